@@ -1,9 +1,10 @@
-// Builds the studio as one self-contained HTML file that makes no network requests.
+// Builds the web UI as one self-contained HTML file that makes no network requests.
 //
-//   node build.js ENGINE.wasm PAGE.html [--small]
+//   node build.js PAGE.html [ENGINE.wasm [ENGINE.html.gz]]
 //
-// --small compresses the engine for distribution, which takes a few seconds longer, and also writes
-// PAGE.html.gz. The lessons come from `scenarios/`, and the course from `docs/concepts/`.
+// Without ENGINE.wasm, the page shows only reports and the console. With it, the page also has the
+// lessons from `scenarios/` and the course from `docs/concepts/`. ENGINE.html.gz receives these
+// additions for the binary to embed, compressed for distribution, which takes a few seconds longer.
 
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,13 +13,14 @@ import { gzipped, packed } from "./pack.js";
 import { course } from "./text/course.js";
 import { data } from "./text/data.js";
 
-const [engine, page, small] = process.argv.slice(2);
-if (!engine || !page) throw new Error("missing arguments; usage: node build.js ENGINE.wasm PAGE.html");
+const [page, wasm, engineFile] = process.argv.slice(2);
+if (!page) throw new Error("missing arguments; usage: node build.js PAGE.html [ENGINE.wasm [ENGINE.html.gz]]");
 const here = import.meta.dirname;
 
 async function bundle(file, format = "iife") {
   const result = await build({
     entryPoints: [join(here, "src", file)],
+    absWorkingDir: here,
     bundle: true,
     minify: true,
     write: false,
@@ -47,16 +49,25 @@ async function streams() {
 
 const code = (text) => text.replaceAll("</script", "<\\/script");
 
-const isSmall = small === "--small";
+/** Returns the elements with the engine, and with the content that only it can run. */
+async function engine() {
+  const module = await packed(readFileSync(wasm), await streams(), Boolean(engineFile));
+  return [
+    `<script type="application/json" id="lessons">${data(lessons())}</script>`,
+    `<script type="application/json" id="course">${data(course(join(here, "..")))}</script>`,
+    `<script type="text/plain" id="engine">${module}</script>`,
+  ].join("\n");
+}
+
 const parts = {
   style: (await bundle("style.css")) + (await bundle("course/course.css")),
-  lessons: data(lessons()),
-  course: data(course(join(here, ".."))),
-  engine: await packed(readFileSync(engine), await streams(), isSmall),
+  engine: wasm ? await engine() : "",
   worker: data(await bundle("engine/worker.ts")),
   program: code(await bundle("main.tsx")),
 };
 const frame = readFileSync(join(here, "src/page.html"), "utf8");
-const html = frame.replace(/\{\{(\w+)\}\}/g, (_, name) => parts[name]);
-writeFileSync(page, html);
-if (isSmall) writeFileSync(`${page}.gz`, await gzipped(Buffer.from(html)));
+writeFileSync(
+  page,
+  frame.replace(/\{\{(\w+)\}\}/g, (_, name) => parts[name]),
+);
+if (engineFile) writeFileSync(engineFile, await gzipped(Buffer.from(parts.engine)));

@@ -1,4 +1,4 @@
-// Compresses the engine into a base64 string, and the HTML file for download.
+// Compresses the engine into a base64 string, and its HTML elements for the binary.
 
 import SevenZip from "7z-wasm";
 

@@ -1,4 +1,4 @@
-//! Embeds the web UI in the binary, if it was built beforehand with `cargo xtask studio --keep`.
+//! Embeds the WebAssembly engine, if `cargo xtask install` or `cargo xtask release` has built it.
 
 use std::path::Path;
 use std::{env, fs};
@@ -7,7 +7,7 @@ fn main() {
     // Watch the directory, because the file may be missing. Cargo treats a missing file as changed,
     // and would rebuild everything that depends on this crate each time.
     println!("cargo::rerun-if-changed=.");
-    let page = fs::read("page.html.gz").unwrap_or_default();
+    let engine = fs::read("engine.html.gz").unwrap_or_default();
     let out = env::var_os("OUT_DIR").expect("cargo sets OUT_DIR");
-    fs::write(Path::new(&out).join("page"), page).expect("OUT_DIR is writable");
+    fs::write(Path::new(&out).join("engine"), engine).expect("OUT_DIR is writable");
 }

@@ -21,7 +21,8 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 WORKSPACE = "workspace"
 # The parts of the repository that the workspace needs. Crates embed docs and scenarios.
 SOURCES = ["Cargo.*", "*.md", "LICENSE-*", "crates", "scenarios", "tests", "xtask", ":!packages"]
-WEB_UI = "crates/klamm-studio-assets/page.html.gz"
+# The WebAssembly engine, which exists during a release.
+ENGINE = "crates/klamm-studio-assets/engine.html.gz"
 PLATFORMS = "Linux (x86-64, arm64), macOS (x86-64, arm64) and Windows (x86-64)"
 
 ELF_MACHINES = {0x3E: "x86_64", 0xB7: "aarch64"}
@@ -54,7 +55,7 @@ def sources(repository: Path) -> dict[str, str]:
     if not (repository / ".git").exists():
         raise SystemExit("a source distribution can be built only in a git checkout of klamm")
     listed = subprocess.check_output(["git", "ls-files", "-z", *SOURCES], cwd=repository, text=True)
-    files = [file for file in [*listed.split("\0"), WEB_UI] if (repository / file).is_file()]
+    files = [file for file in [*listed.split("\0"), ENGINE] if (repository / file).is_file()]
     return {str(repository / file): f"{WORKSPACE}/{file}" for file in files}
 
 

@@ -14,7 +14,7 @@ restoreTheme();
 
 function root() {
   const first = start();
-  if (first?.engine === "served") return <Console />;
+  if (first?.engine === "served") return <Console keywords={first.keywords} />;
   if (first?.engine === "recorded") return <Report start={first} />;
   if (first?.engine === "exploration") return <Exploration data={first.exploration} />;
   return <App />;

@@ -5,6 +5,7 @@ import { Engine } from "./engine/engine";
 import { RejectedError } from "./engine/error";
 import { readOpenedFile } from "./engine/files";
 import { openFinishedRuns } from "./engine/finished_run";
+import { partText } from "./engine/parts";
 import { Recorded } from "./engine/recorded";
 import { ScenarioSource } from "./engine/scenario_source";
 import { start } from "./engine/start";
@@ -134,8 +135,8 @@ export function useStore(): Store {
     }
     if (first?.engine === "recorded") {
       await work(async () => {
-        const { name, recording } = first;
-        home.current = await Recorded.open(engine, { name, recording }, first.said);
+        const recording = await partText("recording");
+        home.current = await Recorded.open(engine, { name: first.name, recording }, first.said);
         return home.current;
       });
     }

@@ -1,6 +1,6 @@
 // Drives each tab of the console against a secured cluster that KafkaJS clients use.
 //
-//   node console.js CHROMIUM KLAMM PAGE.html [SCREENSHOT_DIRECTORY]
+//   node console.js CHROMIUM KLAMM [SCREENSHOT_DIRECTORY]
 //
 // The last line of output starts with OK, or reports the failure.
 
@@ -10,14 +10,14 @@ import { browse } from "./actions.js";
 import { expect_rows, open_tab, post, serve } from "./console_actions.js";
 import { assertQuality, SCREENS, screenshots, watch } from "./quality.js";
 
-const [chromium, klamm, page_file, screenshot_directory] = process.argv.slice(2);
+const [chromium, klamm, screenshot_directory] = process.argv.slice(2);
 
 const HOSTILE = `</script><img src=x onerror="window.injected=1">&amp;/?#%`;
 const ORDERS = 120;
 // The columns of the table of records.
 const [OFFSET, KEY, VALUE] = [2, 3, 4];
 
-const { child, http, bootstrap } = await serve(klamm, page_file, [
+const { child, http, bootstrap } = await serve(klamm, [
   ...["--http", "0", "--user", "alice:open-sesame"],
   ...["--config", "group.initial.rebalance.delay.ms=0", "--config", "offsets.topic.num.partitions=1"],
   ...["--config", "transaction.state.log.num.partitions=1"],
@@ -196,7 +196,8 @@ async function produce_record(page) {
 }
 
 async function transactions(page) {
-  await post(http, "/v1/topics", '{"name": "payments", "partitions": 1}');
+  // A single replica could be placed on the broker that `faults` stops.
+  await post(http, "/v1/topics", '{"name": "payments", "partitions": 1, "replication_factor": 3}');
   await page.getByLabel("Topic").and(page.locator("select")).selectOption("payments");
   await page.getByText("No records yet").waitFor();
   const producer = await create_producer({ transactionalId: "payments", idempotent: true, maxInFlightRequests: 1 });

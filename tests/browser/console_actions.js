@@ -9,14 +9,12 @@ import { createInterface } from "node:readline";
  * Starts a cluster with its web UI. Returns the process, and the fields of the ready line.
  *
  * @param {string} klamm The binary.
- * @param {string} page_file The web UI's HTML file.
  * @param {string[]} options Further options of `klamm serve`.
  * @returns {Promise<{ child: import("node:child_process").ChildProcess, http: string, bootstrap: string }>}
  */
-export async function serve(klamm, page_file, options = ["--http", "0"]) {
+export async function serve(klamm, options = ["--http", "0"]) {
   const given = ["--json", "--port", "0", "--exit-with-parent", ...options];
-  const env = { ...process.env, KLAMM_PAGE: page_file };
-  const child = spawn(klamm, ["serve", ...given], { env, stdio: ["pipe", "pipe", "inherit"] });
+  const child = spawn(klamm, ["serve", ...given], { stdio: ["pipe", "pipe", "inherit"] });
   const [line] = await once(createInterface(child.stdout), "line");
   return { child, ...JSON.parse(line) };
 }

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { browse } from "./actions.js";
 import { assertQuality, SCREENS, screenshots } from "./quality.js";
-import { assertOnFirstScreen, branch, replicas, selectedStep, selectStep, settled } from "./report_actions.js";
+import { assertOnFirstScreen, replicas, selectedStep, selectStep, settled } from "./report_actions.js";
 
 const [chromium, directory, screenshotDirectory] = process.argv.slice(2);
 
@@ -111,10 +111,7 @@ async function lostRecord(page) {
   await page.getByLabel("Internal topics").check();
   await page.getByRole("heading", { name: /^__consumer_offsets-/ }).first().waitFor();
 
-  // The controls for breaking things are one click away, and the dead broker has its record there too.
-  await branch(page);
-  await page.getByRole("button", { name: /^Crash broker/ }).first().waitFor();
-  assert.match(await page.locator(".partition tbody tr", { hasText: "down" }).locator(".lane .visually-hidden").first().innerText(), /"order": 3/);
+  await page.getByRole("link", { name: "Branch from here" }).click();
   await page.getByRole("link", { name: "Back to the report" }).click();
   assert.ok(await page.getByLabel("Internal topics").isChecked(), "the report keeps its state");
 }

@@ -1,26 +1,26 @@
 // Opens a recording, both embedded in an HTML report and as a file in the studio.
 //
-//   node recorded.js CHROMIUM PAGE.html RECORDING
+//   node recorded.js CHROMIUM KLAMM PAGE.html RECORDING
 //
 // In the recording, a client produces the records a and b, broker 1 crashes, and broker 2 is
 // elected. The last line of output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { gzipSync } from "node:zlib";
 import { browse, failure, replica, step } from "./actions.js";
 import { branch, replicas, settled } from "./report_actions.js";
 
-const [chromium, page_file, recording] = process.argv.slice(2);
+const [chromium, klamm, page_file, recording] = process.argv.slice(2);
 
-// Build the HTML report as earlier releases did, without the test's actions.
-const SLOT = '<script type="application/json" id="start">null</script>';
+// Write the recording's report, and add a test's name and failure message to it.
 const said = `expected: <[${"tea, ".repeat(99)}]> but was: <[<b>tea</b>]>\n${"more\n".repeat(50)}the last line`;
 const name = "tests/test_shop.py::test_orders_survive_the_loss_of_a_leader";
-const start = { engine: "recorded", name, said, recording: gzipSync(readFileSync(recording)).toString("base64") };
 const html_file = `${recording}.html`;
-writeFileSync(html_file, readFileSync(page_file, "utf8").replace(SLOT, SLOT.replace("null", () => JSON.stringify(start).replaceAll("<", "\\u003c"))));
+execFileSync(klamm, ["view", recording, "--output", html_file], { env: { ...process.env, KLAMM_PAGE: page_file } });
+const failed = json => JSON.stringify({ ...JSON.parse(json), name, said }).replaceAll("<", "\\u003c");
+writeFileSync(html_file, readFileSync(html_file, "utf8").replace(/(?<=id="start">)[^<]*/, failed));
 
 await browse(chromium, /^(file|blob):/, async open => {
   const page = await open(pathToFileURL(html_file).href);
@@ -44,6 +44,7 @@ await browse(chromium, /^(file|blob):/, async open => {
   await page.locator(".failure-message summary").press("Enter");
   await last.waitFor();
   await page.locator(".failure-message summary").press("Enter");
+  assert.equal((await replica(page, 1)).log, "epoch 0: a, b", "the crashed broker has its last known log");
   assert.equal((await replica(page, 2)).who, "2 leader");
   assert.equal((await replica(page, 2)).log, "epoch 0: a, b");
 

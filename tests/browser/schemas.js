@@ -1,7 +1,7 @@
 // Drives the Schema Registry's views: the console's Schemas tab, decoded records, the produce form,
 // and the HTML report.
 //
-//   node schemas.js CHROMIUM KLAMM PAGE.html [SCREENSHOT_DIRECTORY]
+//   node schemas.js CHROMIUM KLAMM [SCREENSHOT_DIRECTORY]
 //
 // The last line of output starts with OK, or reports the failure.
 
@@ -15,7 +15,7 @@ import { browse } from "./actions.js";
 import { expect_rows, open_tab, serve } from "./console_actions.js";
 import { assertQuality, SCREENS, screenshots } from "./quality.js";
 
-const [chromium, klamm, page_file, screenshot_directory] = process.argv.slice(2);
+const [chromium, klamm, screenshot_directory] = process.argv.slice(2);
 
 const HOSTILE = `</script><img src=x onerror="window.injected=1">/?#%`;
 // The columns of the table of records.
@@ -38,7 +38,7 @@ const PEN = "04" + "0670656e" + "00";
 const PEN_JSON = `{"id":2,"item":"pen","status":"PLACED"}`;
 const framed = (id, hex) => Buffer.from(`00${id.toString(16).padStart(8, "0")}${hex}`, "hex");
 
-const { child, http, bootstrap, schema_registry } = await serve(klamm, page_file, [
+const { child, http, bootstrap, schema_registry } = await serve(klamm, [
   ...["--http", "0", "--report", "--schema-registry", "0", "--topic", "orders:1:3", "--topic", "payments:1:3"],
 ]);
 const directory = mkdtempSync(join(tmpdir(), "klamm-schemas-"));

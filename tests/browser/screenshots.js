@@ -58,7 +58,7 @@ async function studio(page, save) {
 }
 
 async function message_browser(page, save) {
-  const { child, http, bootstrap } = await serve(klamm, page_file);
+  const { child, http, bootstrap } = await serve(klamm);
   try {
     await post(http, "/v1/steps", "create-topic orders partitions=3\ncreate-topic payments partitions=3");
     const kafka = new kafkajs.Kafka({ clientId: "shop", brokers: bootstrap.split(","), logLevel: kafkajs.logLevel.NOTHING });

@@ -1,6 +1,6 @@
 // Follows a live cluster in the console's Brokers and Timeline tabs, and across a restart.
 //
-//   node served.js CHROMIUM KLAMM PAGE.html
+//   node served.js CHROMIUM KLAMM
 //
 // The last line of output starts with OK, or reports the failure.
 
@@ -8,9 +8,9 @@ import assert from "node:assert/strict";
 import { browse, replica } from "./actions.js";
 import { open_tab, post, serve } from "./console_actions.js";
 
-const [chromium, klamm, page_file] = process.argv.slice(2);
+const [chromium, klamm] = process.argv.slice(2);
 
-const { child, http } = await serve(klamm, page_file);
+const { child, http } = await serve(klamm);
 await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) => {
   const page = await open(http);
   const row = text => page.locator(".steps li", { hasText: text });
@@ -64,16 +64,10 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) =
   await page.keyboard.press("End");
   await page.getByRole("button", { name: "Follow the latest", pressed: true }).waitFor();
 
-  // The course opens from the console.
-  const course = await open(http);
-  await course.getByRole("link", { name: "Course" }).click();
-  await course.getByRole("link", { name: /high watermark/i }).first().waitFor();
-  await course.close();
-
   // A new cluster replaces the stopped one.
   child.kill();
   await page.getByRole("status").getByText("The cluster is not responding.").waitFor();
-  const again = await serve(klamm, page_file, ["--http", new URL(http).port]);
+  const again = await serve(klamm, ["--http", new URL(http).port]);
   assert.equal(again.http, http);
   await row("crash 1").waitFor({ state: "detached" });
   await page.getByRole("status").getByText("The cluster is not responding.").waitFor({ state: "detached" });

@@ -175,6 +175,11 @@ def test_generated_configuration_connects_by_host_name_with_tls() -> None:
         it.stop()
 
 
+def test_web_ui_has_the_engine() -> None:
+    with serve() as cluster, urllib.request.urlopen(cluster.ready["http"], None, TIMEOUT) as page:
+        assert b'<script type="text/plain" id="engine">' in page.read()
+
+
 def test_downloaded_recording_replays() -> None:
     with serve("--topic=orders:1:3") as cluster:
         cluster.request("recording", "")

@@ -16,15 +16,14 @@ pub const PROGRAMS: [&str; 3] = ["chromium", "node", "npm"];
 /// times as long while other tests run.
 const DEADLINE: Duration = Duration::from_mins(15);
 
-/// Runs `tests/browser/page.js` on a scenario's HTML report and the JSON of the same run. Returns
-/// the script's `OK` line.
+/// Runs `tests/browser/plain.js`, which uses the web UI of a `klamm` binary that has no engine.
+/// Returns the script's `OK` line.
 ///
 /// # Errors
 ///
-/// Fails if a program is missing or the report differs from the JSON. The error includes the
-/// output's tail.
-pub fn test_scenario_report(page: &Path, json: &Path) -> Result<String> {
-    run("page", &[page, json])
+/// Fails if a program is missing or a check fails. The error includes the output's tail.
+pub fn test_plain_build(klamm: &Path) -> Result<String> {
+    run("plain", &[klamm])
 }
 
 /// Runs `tests/browser/engine.js`, which compares the WebAssembly engine with the CLI's output for
@@ -63,8 +62,18 @@ pub fn test_cluster_view(page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails.
-pub fn test_live_view(klamm: &Path, page: &Path) -> Result<String> {
-    run("served", &[klamm, page])
+pub fn test_live_view(klamm: &Path) -> Result<String> {
+    run("served", &[klamm])
+}
+
+/// Runs `tests/browser/served_course.js`, which opens the course from the console. Returns the
+/// script's `OK` line.
+///
+/// # Errors
+///
+/// Fails if a program is missing or a check fails.
+pub fn test_served_course(klamm: &Path, page: &Path) -> Result<String> {
+    run("served_course", &[klamm, page])
 }
 
 /// Runs `tests/browser/console.js`, which drives each tab of the console against a cluster of this
@@ -73,8 +82,8 @@ pub fn test_live_view(klamm: &Path, page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails.
-pub fn test_console(klamm: &Path, page: &Path) -> Result<String> {
-    run("console", &[klamm, page])
+pub fn test_console(klamm: &Path) -> Result<String> {
+    run("console", &[klamm])
 }
 
 /// Runs `tests/browser/schemas.js`, which drives the Schema Registry's views in the console and in
@@ -83,8 +92,8 @@ pub fn test_console(klamm: &Path, page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails.
-pub fn test_schemas(klamm: &Path, page: &Path) -> Result<String> {
-    run("schemas", &[klamm, page])
+pub fn test_schemas(klamm: &Path) -> Result<String> {
+    run("schemas", &[klamm])
 }
 
 /// Runs `tests/browser/recorded.js`, which views a recording. Returns the script's `OK` line.
@@ -92,8 +101,8 @@ pub fn test_schemas(klamm: &Path, page: &Path) -> Result<String> {
 /// # Errors
 ///
 /// Fails if a program is missing or a check fails.
-pub fn test_recording_view(page: &Path, recording: &Path) -> Result<String> {
-    run("recorded", &[page, recording])
+pub fn test_recording_view(klamm: &Path, page: &Path, recording: &Path) -> Result<String> {
+    run("recorded", &[klamm, page, recording])
 }
 
 /// Runs `tests/browser/report.js`, which opens a failed test's HTML report. Returns the script's
@@ -104,6 +113,16 @@ pub fn test_recording_view(page: &Path, recording: &Path) -> Result<String> {
 /// Fails if a program is missing or a check fails.
 pub fn open_report(page: &Path) -> Result<String> {
     run("report", &[page])
+}
+
+/// Runs `tests/browser/branch.js`, which continues from the same report in the studio. Returns the
+/// script's `OK` line.
+///
+/// # Errors
+///
+/// Fails if a program is missing or a check fails.
+pub fn test_branch(page: &Path) -> Result<String> {
+    run("branch", &[page])
 }
 
 /// Runs `tests/browser/diagnosis.js` on a directory with the reports of `failing_shop.py` and of an
@@ -130,12 +149,7 @@ pub fn test_course(site: &Path) -> Result<String> {
 fn run(script: &str, arguments: &[&Path]) -> Result<String> {
     let chromium = toolchain::find("chromium").context("`chromium` is not installed")?;
     let home = workspace::cache().join("browser");
-    std::fs::create_dir_all(workspace::cache())?;
-    {
-        let lock = std::fs::File::create(workspace::cache().join("browser.lock"))?;
-        lock.lock()?;
-        clients::npm(&workspace::root().join("tests/browser"), &home)?;
-    }
+    workspace::once_per_run("browser", || clients::npm(&workspace::root().join("tests/browser"), &home))?;
     let started = Instant::now();
     let mut node = Command::new("node");
     node.arg(home.join(script).with_extension("js")).arg(chromium).args(arguments);

@@ -20,6 +20,10 @@ const TIMEOUT_VARIABLE: (&str, &str) = ("KLAMM_CLIENT_DEADLINE", "400");
 /// tests run.
 const INSTALL: Duration = Duration::from_secs(900);
 
+/// The arguments of pip for an installation. Compiling every module would take most of its time,
+/// and Python compiles those that it imports.
+pub const PIP_INSTALL: [&str; 4] = ["install", "--quiet", "--disable-pip-version-check", "--no-compile"];
+
 /// A client program.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Client {
@@ -102,18 +106,13 @@ impl Client {
         if let Some(program) = toolchain::missing(self.toolchain()) {
             bail!("`{program}` is not installed");
         }
-        let cache = workspace::cache();
-        std::fs::create_dir_all(&cache)?;
-        // Tests run in parallel, also across processes, so lock each language's installation.
-        let lock = std::fs::File::create(cache.join(format!("{}.lock", self.language.home())))?;
-        lock.lock()?;
-        match self.language {
+        workspace::once_per_run(self.language.home(), || match self.language {
             Language::Go => go(),
             Language::Java => java::compile(),
             Language::Kcat | Language::Python => python(),
             Language::Node => node(),
             Language::Rust => rust(),
-        }
+        })
         .with_context(|| format!("cannot prepare {}", self.name))
     }
 
@@ -222,7 +221,7 @@ fn command(language: Language, program: &str, bootstrap: &str) -> Result<Command
         }
         Language::Kcat | Language::Python => {
             let mut python = Command::new(cache.join("python/bin/python"));
-            python.arg("-B").arg(workspace::clients().join("python").join(program));
+            python.arg(workspace::clients().join("python").join(program));
             python
         }
         Language::Rust => Command::new(cache.join("rust/debug").join(program)),
@@ -272,7 +271,7 @@ fn python() -> Result<()> {
         venv.args(["-m", "venv", "--clear"]).arg(&home);
         run("venv", venv)?;
         let mut pip = Command::new(home.join("bin/pip"));
-        pip.args(["install", "--quiet", "--disable-pip-version-check", "--requirement"]).arg(&requirements);
+        pip.args(PIP_INSTALL).arg("--requirement").arg(&requirements);
         run("pip", pip)
     })
 }

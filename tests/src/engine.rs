@@ -41,12 +41,22 @@ pub const RELEASE: BuildVariant = BuildVariant { profile: "page", directory: "st
 /// The test build, which compiles faster.
 pub const TESTS: BuildVariant = BuildVariant { profile: "page-test", directory: "studio-test" };
 
-/// Builds the engine and returns the path of `klamm.wasm`.
+/// Builds the engine once per run, and returns the path of `klamm.wasm`.
 ///
 /// # Errors
 ///
 /// Fails if compilation fails.
 pub fn build(variant: BuildVariant) -> Result<PathBuf> {
+    let module = workspace::root().join("target").join(variant.directory).join("klamm.wasm");
+    workspace::once_per_run(&format!("engine-{}", variant.profile), || {
+        std::fs::create_dir_all(module.with_file_name(""))?;
+        Ok(std::fs::copy(compile(variant)?, &module).map(drop)?)
+    })?;
+    Ok(module)
+}
+
+/// Runs Cargo, and returns the path of its output.
+fn compile(variant: BuildVariant) -> Result<PathBuf> {
     add_target()?;
     let root = workspace::root();
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -68,33 +78,5 @@ pub fn build(variant: BuildVariant) -> Result<PathBuf> {
         let files = message["filenames"].as_array()?.iter().filter_map(|file| file.as_str());
         files.map(PathBuf::from).find(|file| file.extension().is_some_and(|extension| extension == "wasm"))
     });
-    let module = module.context("cargo reported no .wasm artifact")?;
-    let directory = root.join("target").join(variant.directory);
-    std::fs::create_dir_all(&directory)?;
-    let to = directory.join("klamm.wasm");
-    replace(&to, &module)?;
-    Ok(to)
-}
-
-/// Atomically replaces `old` with a copy of `file`. Safe with concurrent readers and writers.
-fn replace(old: &Path, file: &Path) -> Result<()> {
-    let next = tempfile::NamedTempFile::new_in(old.parent().context("the path has no parent directory")?)?;
-    std::fs::copy(file, &next)?;
-    Ok(next.into_temp_path().persist(old)?)
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn concurrent_replacements_succeed() {
-        let directory = tempfile::tempdir().unwrap();
-        let (old, file) = (directory.path().join("klamm.wasm"), directory.path().join("built"));
-        std::fs::write(&file, "engine").unwrap();
-        std::thread::scope(|scope| {
-            for _ in 0..4 {
-                scope.spawn(|| (0..200).for_each(|_| super::replace(&old, &file).unwrap()));
-            }
-        });
-        assert_eq!(std::fs::read_to_string(old).unwrap(), "engine");
-    }
+    module.context("cargo reported no .wasm artifact")
 }

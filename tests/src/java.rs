@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -14,18 +13,13 @@ use crate::{process, workspace};
 /// The programs required on `PATH`.
 pub const PROGRAMS: [&str; 3] = ["java", "javac", "mvn"];
 
-/// Serializes Maven runs, which write to the same file.
-static RESOLVING: Mutex<()> = Mutex::new(());
-
 /// Returns an `mvn` command for `packages/java`, and a lock on its shared build directory.
 ///
 /// # Errors
 ///
 /// Fails if the lock cannot be acquired.
 pub fn package() -> Result<(Command, File)> {
-    std::fs::create_dir_all(workspace::cache())?;
-    let lock = File::create(workspace::cache().join("package-java.lock"))?;
-    lock.lock()?;
+    let lock = workspace::lock("package-java")?;
     let mut maven = Command::new("mvn");
     maven.current_dir(workspace::root().join("packages/java"));
     Ok((maven, lock))
@@ -53,7 +47,7 @@ pub fn classpath_of(release: &str) -> Result<String> {
 
 /// Resolves the class path of a POM in `tests/clients/java`, cached in the file `name`.
 fn resolve(pom: &str, name: &str, release: Option<&str>) -> Result<String> {
-    let _one = RESOLVING.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let _lock = workspace::lock(name)?;
     let pom = workspace::clients().join("java").join(pom);
     let cache = workspace::cache().join("java");
     let (resolved, resolved_for) = (cache.join(name), cache.join(format!("{name}.pom.xml")));
@@ -123,7 +117,7 @@ pub fn compile() -> Result<()> {
     std::fs::create_dir_all(classes())?;
     let mut javac = Command::new("javac");
     javac
-        .args(["-Xlint:all,-processing,-classfile", "-Werror", "-cp"])
+        .args(["-J-XX:TieredStopAtLevel=1", "-Xlint:all,-processing,-classfile", "-Werror", "-cp"])
         .arg(classpath()?)
         .arg("-d")
         .arg(classes())

@@ -12,6 +12,7 @@ pub mod http;
 pub mod install;
 pub mod java;
 pub mod kafka;
+pub mod packages;
 pub mod probe;
 pub mod process;
 pub mod serve;

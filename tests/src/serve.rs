@@ -121,7 +121,9 @@ fn build() -> Result<PathBuf> {
         return Ok(given.into());
     }
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["build", "--package", "klamm-cli", "--message-format=json"]).current_dir(workspace::root());
+    // `--examples` enables the features of the dev-dependencies, so that Cargo reuses the build of
+    // `cargo test`. klamm is the only binary of the default members.
+    cargo.args(["build", "--bins", "--examples", "--message-format=json"]).current_dir(workspace::root());
     let logs = workspace::cache().join("logs");
     let messages =
         process::run(&format!("build-{}", std::process::id()), cargo, &logs, Duration::from_secs(900))?;

@@ -1,11 +1,10 @@
-//! Builds and lints the studio, the web UI in `studio/`.
+//! Builds, lints and tests the studio, the web UI in `studio/`.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
 
 use crate::engine::{self, BuildVariant};
 use crate::{clients, process, toolchain, workspace};
@@ -32,9 +31,7 @@ fn install() -> Result<()> {
     if let Some(program) = toolchain::missing(&PROGRAMS) {
         bail!("building the web UI requires `{program}`, which is not installed");
     }
-    std::fs::create_dir_all(workspace::cache())?;
-    let lock = std::fs::File::create(workspace::cache().join("studio.lock"))?;
-    lock.lock()?;
+    let _lock = workspace::lock("studio")?;
     let pinned = ["package.json", "package-lock.json"].map(|name| directory().join(name));
     // The stamp is deleted together with the packages.
     clients::once(&directory().join("node_modules/.klamm-stamp"), &pinned, || {
@@ -69,31 +66,69 @@ pub fn lint(directory: &Path) -> Result<()> {
     )
 }
 
-/// Builds the engine and the web UI, and returns the path of `index.html`. The release variant also
-/// writes `index.html.gz`.
+/// Runs the unit tests, which need no browser and no engine.
+///
+/// # Errors
+///
+/// Fails if a test fails.
+pub fn test() -> Result<()> {
+    install()?;
+    run("test", "node", &["test.js"])
+}
+
+/// Returns the path of the committed web UI, which has no engine.
+pub fn bundle() -> PathBuf {
+    workspace::root().join("crates/klamm-studio-assets/web-ui.html")
+}
+
+/// Builds the web UI without the engine, as [`bundle`] must have it.
 ///
 /// # Errors
 ///
 /// Fails if a program is missing or compilation fails.
-pub fn build(audience: BuildVariant) -> Result<PathBuf> {
-    // The tests of one process share the temporary file below.
-    static BUILDING: Mutex<()> = Mutex::new(());
-    let _guard = BUILDING.lock().unwrap_or_else(PoisonError::into_inner);
+pub fn build_bundle(to: &Path) -> Result<()> {
     install()?;
-    let module = engine::build(audience)?;
+    run("bundle", "node", &["build.js", &to.to_string_lossy()])
+}
+
+/// Checks that the committed web UI was built from the current sources.
+///
+/// # Errors
+///
+/// Fails if it is stale, or cannot be built.
+pub fn check_bundle() -> Result<()> {
+    let built = tempfile::NamedTempFile::new()?;
+    build_bundle(built.path())?;
+    ensure!(
+        std::fs::read(built.path())? == std::fs::read(bundle())?,
+        "{} does not match the sources in studio/; run `cargo xtask codegen web-ui`",
+        bundle().display()
+    );
+    Ok(())
+}
+
+/// The file next to the release variant's `index.html` that has the engine for the binary.
+pub const ENGINE_FILE: &str = "engine.html.gz";
+
+/// Builds the web UI with the engine once per run, and returns the path of `index.html`. The
+/// release variant also writes [`ENGINE_FILE`].
+///
+/// # Errors
+///
+/// Fails if a program is missing or compilation fails.
+pub fn build(variant: BuildVariant) -> Result<PathBuf> {
+    install()?;
+    let module = engine::build(variant)?;
     let page = module.with_file_name("index.html");
-    // Write to a temporary file and rename it, for concurrent readers.
-    let next = page.with_extension(format!("{}.next", std::process::id()));
-    let (module, to) = (module.to_string_lossy(), next.to_string_lossy());
-    let mut arguments = vec!["build.js", &*module, &*to];
-    if audience == engine::RELEASE {
-        arguments.push("--small");
-    }
-    run("build", "node", &arguments)?;
-    if audience == engine::RELEASE {
-        std::fs::rename(next.with_added_extension("gz"), page.with_added_extension("gz"))?;
-    }
-    std::fs::rename(&next, &page)?;
+    let is_release = variant == engine::RELEASE;
+    let name = if is_release { "build" } else { "build-test" };
+    workspace::once_per_run(&format!("studio-{name}"), || {
+        let engine_file = module.with_file_name(ENGINE_FILE);
+        let [page, module, engine_file] = [&page, &module, &engine_file].map(|file| file.to_string_lossy());
+        let mut arguments = vec!["build.js", &page, &module];
+        arguments.extend(is_release.then_some(&*engine_file));
+        run(name, "node", &arguments)
+    })?;
     Ok(page)
 }
 

@@ -1,21 +1,22 @@
 //! Tooling: `cargo xtask`.
 
 mod bench;
-mod binaries;
+mod cargo;
+mod check;
 mod clients;
 mod codegen;
 mod conformance;
-mod cross_check;
 mod kafka;
 mod release;
 mod scenarios;
 mod site;
 mod skipped;
-mod slow;
+mod steps;
 mod studio;
 mod terminology;
 mod test;
 mod tidy;
+mod toolchains;
 
 use std::process::ExitCode;
 
@@ -33,13 +34,18 @@ enum Task {
     /// Benchmark klamm against other Kafka implementations.
     #[command(disable_help_flag = true)]
     Bench(bench::Arguments),
+    /// Check formatting and conventions, and run the linters of all languages.
+    Check,
     /// Run third-party client programs against Apache Kafka, klamm or a running cluster.
     Clients(clients::Arguments),
-    /// Generate the Rust schemas of Kafka's internal records, or the language packages' methods.
+    /// Generate the Rust schemas of Kafka's internal records, the language packages' methods, or
+    /// the web UI's bundle.
     Codegen(codegen::Arguments),
     /// Compare klamm's responses with Apache Kafka's, request by request.
     #[command(disable_help_flag = true)]
     Conformance(conformance::Arguments),
+    /// Install the `klamm` binary with the WebAssembly engine. Needs Node.js.
+    Install(studio::InstallArguments),
     /// Run Apache Kafka from its Maven jars, until Enter or a signal.
     Kafka(kafka::Arguments),
     /// Build all release artifacts into `dist/`.
@@ -49,26 +55,31 @@ enum Task {
     Scenarios(scenarios::Arguments),
     /// Build the site (studio, course and manual) into `target/site`.
     Site,
-    /// Build the web UI into `target/studio/index.html`.
-    Studio(studio::Arguments),
-    /// Run every check and test: formatting, tidiness, clippy, unit, property, integration and
-    /// real-client tests.
+    /// Build the web UI with the WebAssembly engine into `target/studio/index.html`.
+    Studio,
+    /// Run the tests. Without options, also run `check`.
     Test(test::Arguments),
     /// Check the repository conventions that the compiler does not enforce.
     Tidy,
 }
 
 fn main() -> ExitCode {
+    if let Err(error) = test::rustc_wrapper::exec_if_called() {
+        eprintln!("xtask: cannot start rustc: {error}");
+        return ExitCode::FAILURE;
+    }
     let result = match Arguments::parse().task {
         Task::Bench(arguments) => bench::run(&arguments),
+        Task::Check => check::run(),
         Task::Clients(arguments) => clients::run(&arguments),
         Task::Codegen(arguments) => codegen::run(&arguments),
         Task::Conformance(arguments) => conformance::run(&arguments),
+        Task::Install(arguments) => studio::install(&arguments),
         Task::Kafka(arguments) => kafka::run(arguments),
         Task::Release(arguments) => release::run(&arguments),
         Task::Scenarios(arguments) => scenarios::run(&arguments),
         Task::Site => site::run(),
-        Task::Studio(arguments) => studio::run(&arguments),
+        Task::Studio => studio::run(),
         Task::Test(arguments) => test::run(&arguments),
         Task::Tidy => tidy::check(&klamm_tests::workspace::root()),
     };

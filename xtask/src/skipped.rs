@@ -12,19 +12,20 @@ pub(crate) fn record(description: &str) {
     SKIPPED.lock().unwrap_or_else(PoisonError::into_inner).push(description.to_owned());
 }
 
-/// Records the skips that a test binary reported on stderr.
-pub(crate) fn record_from(stderr: &str) {
+/// Records the skips that a test reported on stderr. Returns `true` if there are any.
+pub(crate) fn record_from(stderr: &str) -> bool {
     stderr
         .lines()
         .filter_map(|line| line.split_once(PREFIX))
         .for_each(|(_, description)| record(description));
+    stderr.contains(PREFIX)
 }
 
 /// Returns the sorted list of all skips so far.
 pub(crate) fn summary() -> String {
     let mut skipped = SKIPPED.lock().unwrap_or_else(PoisonError::into_inner).clone();
     if skipped.is_empty() {
-        return "no tests were skipped".to_owned();
+        return "nothing was skipped".to_owned();
     }
     skipped.sort_unstable();
     skipped.dedup();
@@ -37,8 +38,9 @@ mod tests {
 
     #[test]
     fn summary_lists_each_skip_once() {
-        assert_eq!(summary(), "no tests were skipped");
-        record_from("a warning\nSKIPPED: kcat: no kcat\nSKIPPED: go: no go\nSKIPPED: go: no go\n");
+        assert_eq!(summary(), "nothing was skipped");
+        assert!(!record_from("a warning\n"));
+        assert!(record_from("a warning\nSKIPPED: kcat: no kcat\nSKIPPED: go: no go\nSKIPPED: go: no go\n"));
         record("fuzz targets: no c++");
         assert_eq!(summary(), "skipped:\n    fuzz targets: no c++\n    go: no go\n    kcat: no kcat");
     }

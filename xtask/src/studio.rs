@@ -1,40 +1,60 @@
-//! `cargo xtask studio`: builds the web UI.
+//! `cargo xtask studio` and `cargo xtask install`: the web UI with its WebAssembly engine.
 
 use std::fs;
+use std::path::PathBuf;
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
 use klamm_tests::{engine, studio, workspace};
 
-/// The maximum compressed size in bytes. The web UI is both served and embedded compressed.
-const MAX_SIZE: usize = 2_000_000;
+use crate::cargo::{call, cargo};
 
-/// Arguments of `cargo xtask studio`.
+/// The maximum size in bytes of the engine, the course and the lessons, compressed.
+const MAX_SIZE: u64 = 2_000_000;
+
+/// Arguments of `cargo xtask install`.
 #[derive(Debug, clap::Args)]
-pub(crate) struct Arguments {
-    /// Embed the web UI in future klamm builds from this checkout
-    #[arg(long)]
-    keep: bool,
+pub(crate) struct InstallArguments {
+    /// Further options for `cargo install`, such as `--root DIR`
+    #[arg(value_name = "OPTION", allow_hyphen_values = true, trailing_var_arg = true)]
+    options: Vec<String>,
+}
+
+/// Builds the web UI, and returns the path of its HTML file.
+fn build() -> Result<PathBuf> {
+    let page = studio::build(engine::RELEASE)?;
+    let size = fs::metadata(page.with_file_name(studio::ENGINE_FILE))?.len();
+    ensure!(size <= MAX_SIZE, "the compressed engine is {size} bytes, over the limit of {MAX_SIZE}");
+    Ok(page)
 }
 
 #[expect(clippy::print_stdout, reason = "the web UI's path is this command's output")]
-pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let page = studio::build(engine::RELEASE)?;
-    let packed = fs::read(page.with_added_extension("gz"))?;
-    let (size, whole) = (packed.len(), fs::metadata(&page)?.len());
-    println!(
-        "open {} in a browser: {:.2} MB to download, {:.2} MB as a file",
-        page.display(),
-        size as f64 / 1e6,
-        whole as f64 / 1e6
-    );
-    ensure!(size <= MAX_SIZE, "the compressed web UI is {size} bytes, over the limit of {MAX_SIZE}");
-    if arguments.keep {
-        fs::write(workspace::root().join("crates/klamm-studio-assets/page.html.gz"), packed)?;
-    }
+pub(crate) fn run() -> Result<()> {
+    let page = build()?;
+    println!("open {} in a browser ({:.2} MB)", page.display(), fs::metadata(&page)?.len() as f64 / 1e6);
     Ok(())
 }
 
-/// Builds the web UI and embeds it in future builds.
-pub(crate) fn keep() -> anyhow::Result<()> {
-    run(&Arguments { keep: true })
+pub(crate) fn install(arguments: &InstallArguments) -> Result<()> {
+    let _engine = EmbeddedEngine::build()?;
+    call(cargo().args(["install", "--locked", "--path", "crates/klamm-cli"]).args(&arguments.options))
+}
+
+/// The engine's file in `klamm-studio-assets`. Builds and packages include it until this is
+/// dropped, so that no later build gets a stale engine.
+pub(crate) struct EmbeddedEngine(PathBuf);
+
+impl EmbeddedEngine {
+    pub(crate) fn build() -> Result<Self> {
+        let file = workspace::root().join("crates/klamm-studio-assets").join(studio::ENGINE_FILE);
+        fs::copy(build()?.with_file_name(studio::ENGINE_FILE), &file)?;
+        Ok(Self(file))
+    }
+}
+
+impl Drop for EmbeddedEngine {
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_file(&self.0) {
+            eprintln!("xtask: cannot delete {}: {error}", self.0.display());
+        }
+    }
 }

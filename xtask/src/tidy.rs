@@ -152,7 +152,7 @@ fn check_links(root: &Path, path: &Path, text: &str, violations: &mut Vec<String
 /// the root's.
 fn check_clippy(root: &Path, paths: &[PathBuf], violations: &mut Vec<String>) -> anyhow::Result<()> {
     let crates: Vec<_> = paths.iter().filter(|path| path.starts_with(root.join("crates"))).collect();
-    for name in crate::test::CORE {
+    for name in crate::check::CORE {
         let path = root.join("crates").join(name).join("clippy.toml");
         if !crates.contains(&&path) {
             violations.push(format!("crates/{name} has no clippy.toml of its own"));
@@ -211,13 +211,6 @@ fn relative(root: &Path, path: &Path) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_repository_is_tidy() {
-        if let Err(error) = check(&klamm_tests::workspace::root()) {
-            panic!("{error:#}");
-        }
-    }
 
     #[test]
     fn detects_violations_in_rust_file() {

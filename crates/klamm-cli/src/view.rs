@@ -7,9 +7,11 @@ use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use klamm_scenario::ScenarioErrors;
-use klamm_studio_assets::{StartData, TestReport};
+use klamm_scenario::report::json;
+use klamm_scenario::{Options, ScenarioErrors};
+use klamm_studio_assets::{Page, PageError, StartData, TestReport};
 use klamm_world::recording::RecordingReader;
+use serde_json::Value;
 
 use crate::errors::UsageError;
 use crate::trace::file::{self, is_recording, is_trace};
@@ -17,8 +19,6 @@ use crate::{browser, output, scenario};
 
 /// Maximum file size in bytes. A browser keeps several copies of the embedded data in memory.
 const MAX_FILE_BYTES: u64 = 128 << 20;
-/// A marker present in every HTML report that klamm writes.
-const HTML_MARKER: &str = r#"<script type="application/json" id="start">"#;
 
 /// Open a run in the browser: a recording (`klamm serve --record`), a trace file (`--trace-file`),
 /// a failed test's report, or a scenario
@@ -36,7 +36,7 @@ enum Content {
     Recording(Vec<u8>),
     Scenario(String),
     /// A trace, converted to the JSON report of a run.
-    Trace(String),
+    Trace(Value),
     /// An HTML report written by klamm.
     Html(String),
 }
@@ -51,25 +51,36 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             return Ok(ExitCode::from(scenario::EXIT_INVALID));
         }
     };
-    let page = match &content {
-        Content::Html(page) => Ok(page.clone()),
-        Content::Scenario(text) => klamm_studio_assets::page(&StartData::Text { name: &name, text }),
-        Content::Trace(reports) => klamm_studio_assets::page(&StartData::Reports { reports }),
+    let unavailable = |error: PageError| UsageError(error.to_string());
+    let web_ui = Page::load().map_err(unavailable)?;
+    let mut is_unchanged = false;
+    let page = match content {
+        Content::Html(html) => web_ui.add_engine_to(&html).unwrap_or_else(|| {
+            is_unchanged = true;
+            html
+        }),
+        Content::Scenario(text) if web_ui.has_engine() => {
+            web_ui.render(&StartData::Text { name: &name, text: &text })
+        }
+        Content::Scenario(text) => {
+            let runs = klamm_scenario::run(&name, &text, Options::default());
+            let runs = runs.map_err(|diagnostics| UsageError(diagnostics.to_string()))?;
+            web_ui.render(&StartData::Reports { reports: &json::render(&runs) })
+        }
+        Content::Trace(reports) => web_ui.render(&StartData::Reports { reports: &reports }),
         Content::Recording(recording) => {
-            let schemas = klamm_server::report_schemas(recording);
-            klamm_studio_assets::report_page(
-                &TestReport::new(&name, recording).with_schemas(schemas.as_deref()),
-            )
+            let schemas = klamm_server::report_schemas(&recording);
+            let report = TestReport::new(&name, &recording).with_schemas(schemas.as_deref());
+            web_ui.render_report(&report).map_err(unavailable)?
         }
     };
-    let page = page.map_err(|missing| UsageError(missing.to_string()))?;
     match &arguments.output {
         Some(to) => {
             let written = fs::write(to, page);
             written.map_err(|error| UsageError(format!("cannot write {}: {error}", to.display())))?;
             output::line(&to.display().to_string())?;
         }
-        None if matches!(content, Content::Html(_)) => show(&std::path::absolute(file)?)?,
+        None if is_unchanged => show(&std::path::absolute(file)?)?,
         None => show(&write_temp_file(&page)?)?,
     }
     Ok(ExitCode::SUCCESS)
@@ -124,7 +135,7 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
     }
     let unrecognized = || UsageError(format!("{name} is not a klamm recording, trace, report or scenario"));
     let text = String::from_utf8(bytes).ok().filter(|_| !is_too_large).ok_or_else(unrecognized)?;
-    if text.contains(HTML_MARKER) {
+    if Page::is_web_ui(&text) {
         return Ok(Ok(Content::Html(text)));
     }
     if klamm_sim::PlanFile::is_plan_file(&text) {

@@ -16,7 +16,8 @@ const SUMMARY_FAULTS: usize = 3;
 
 /// The findings of a run, and the faults that fired in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[cfg_attr(feature = "serialize", derive(serde::Serialize))]
+#[cfg_attr(feature = "json", derive(serde::Deserialize, schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct Analysis {
     /// The findings, ordered by descending severity and then by time.

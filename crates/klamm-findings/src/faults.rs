@@ -13,7 +13,8 @@ use crate::text::printable;
 
 /// An injected fault that fired, or a crash, power loss or shutdown of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[cfg_attr(feature = "serialize", derive(serde::Serialize))]
+#[cfg_attr(feature = "json", derive(serde::Deserialize, schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct FiredFault {
     /// The id of an injected fault. A crash, power loss or shutdown has none.

@@ -31,9 +31,10 @@ macro_rules! named_enum {
     ($(#[$meta:meta])* $type:ident, $noun:literal { $($(#[$doc:meta])* $variant:ident $name:literal,)* }) => {
         $(#[$meta])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+        #[cfg_attr(feature = "serialize", derive(serde::Serialize))]
+        #[cfg_attr(feature = "json", derive(serde::Deserialize, schemars::JsonSchema))]
         pub enum $type {
-            $($(#[$doc])* #[cfg_attr(feature = "json", serde(rename = $name))] $variant,)*
+            $($(#[$doc])* #[cfg_attr(feature = "serialize", serde(rename = $name))] $variant,)*
         }
 
         impl $type {
@@ -146,7 +147,8 @@ impl FindingKind {
 
 /// Something that happened to an application's records, consumers or transactions.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[cfg_attr(feature = "serialize", derive(serde::Serialize))]
+#[cfg_attr(feature = "json", derive(serde::Deserialize, schemars::JsonSchema))]
 #[non_exhaustive]
 pub struct Finding {
     /// The kind of the finding.

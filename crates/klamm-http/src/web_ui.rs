@@ -6,7 +6,8 @@ use hyper::Response;
 use hyper::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS,
 };
-use klamm_studio_assets::StartData;
+use klamm_scenario::syntax::grammar::keywords_json;
+use klamm_studio_assets::{Page, StartData};
 
 use crate::body::HttpResponse;
 
@@ -18,12 +19,14 @@ const NO_CONNECT_DIRECTIVE: &str = "connect-src 'none'";
 const POLICY: &str = "default-src 'none'; connect-src 'self'; script-src 'unsafe-inline' 'wasm-unsafe-eval' blob:; \
                       worker-src blob:; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/// Returns the studio, which shows this cluster live, or a short notice if this build does not
-/// include the web UI.
+/// Returns the console, which shows this cluster live, or a notice if `KLAMM_PAGE` is invalid.
 pub(crate) fn page() -> HttpResponse {
-    let page = match klamm_studio_assets::page(&StartData::Served) {
-        Ok(page) => page.replacen(NO_CONNECT_DIRECTIVE, "connect-src 'self'", 1),
-        Err(missing) => fallback_html(&missing.to_string()),
+    let page = match Page::load() {
+        Ok(page) => {
+            let html = page.render(&StartData::Served { keywords: &keywords_json() });
+            html.replacen(NO_CONNECT_DIRECTIVE, "connect-src 'self'", 1)
+        }
+        Err(error) => fallback_html(&error.to_string()),
     };
     let mut response = Response::new(Full::new(Bytes::from(page)).boxed());
     let headers = [

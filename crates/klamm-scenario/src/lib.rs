@@ -24,7 +24,7 @@ pub use run::{
     IncrementalRunner, OpenError, OpenOptions, Options, Requirement, RunSetup, Session, SimulatedBackend,
 };
 pub use syntax::parse;
-pub use timeline::{Timeline, importance_of, records_per_log};
+pub use timeline::{Timeline, records_per_log};
 
 /// Validates a scenario without running it.
 ///

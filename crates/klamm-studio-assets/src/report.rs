@@ -3,7 +3,12 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::start::{gzip_base64, string};
+use klamm_common::EventId;
+use klamm_history::{DecodedPayloads, History};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::PageError;
 
 /// The maximum number of actions in a report. The latest are kept.
 const MAX_ACTIONS: usize = 2_000;
@@ -11,7 +16,7 @@ const MAX_ACTIONS: usize = 2_000;
 const MAX_CHARS: usize = 500;
 
 /// A line of a test's source code.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SourceLine {
     file: String,
     line: u32,
@@ -22,11 +27,6 @@ impl SourceLine {
     /// Creates a source line. `code` is its text, if that is known.
     pub fn new(file: &str, line: u32, code: Option<&str>) -> Self {
         Self { file: shorten(file), line, code: code.map(shorten) }
-    }
-
-    fn json(&self) -> String {
-        let code = self.code.as_deref().map_or_else(|| "null".to_owned(), string);
-        format!(r#"{{"file":{},"line":{},"code":{code}}}"#, string(&self.file), self.line)
     }
 }
 
@@ -39,11 +39,20 @@ fn shorten(text: &str) -> String {
 pub type RunPosition = (Duration, u64);
 
 /// The calls with which tests have controlled a cluster.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize)]
 pub struct ActionLog {
-    /// Each action as JSON.
-    actions: VecDeque<String>,
+    actions: VecDeque<Action>,
+    #[serde(rename = "omitted_actions")]
     omitted: usize,
+}
+
+#[derive(Debug, Clone, Serialize)]
+struct Action {
+    text: String,
+    source: Option<SourceLine>,
+    /// The time in milliseconds, and the number of trace events so far.
+    start: (f64, u64),
+    end: (f64, u64),
 }
 
 impl ActionLog {
@@ -67,15 +76,41 @@ impl ActionLog {
             self.actions.pop_front();
             self.omitted += 1;
         }
-        let position = |(time, event): RunPosition| format!("[{},{event}]", time.as_secs_f64() * 1e3);
-        self.actions.push_back(format!(
-            r#"{{"text":{},"source":{},"start":{},"end":{}}}"#,
-            string(&description),
-            source.map_or_else(|| "null".to_owned(), |source| source.json()),
-            position(start),
-            position(end)
-        ));
+        let position = |(time, event): RunPosition| (time.as_secs_f64() * 1e3, event);
+        self.actions.push_back(Action {
+            text: description,
+            source,
+            start: position(start),
+            end: position(end),
+        });
     }
+}
+
+/// The schemas of a cluster, as `klamm_server::report_schemas` returns them.
+#[derive(Serialize, Deserialize)]
+struct Schemas {
+    subjects: Value,
+    notes: Value,
+    /// These reach the web UI as a part of their records.
+    #[serde(skip_serializing)]
+    payloads: DecodedPayloads,
+}
+
+/// The start data of a report. The studio's `start.ts` reads it.
+#[derive(Serialize)]
+pub(crate) struct ReportStart<'a> {
+    engine: &'static str,
+    name: &'a str,
+    #[serde(rename = "said", skip_serializing_if = "Option::is_none")]
+    failure_message: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source: Option<&'a SourceLine>,
+    #[serde(flatten)]
+    actions: Option<&'a ActionLog>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    schemas: Option<Schemas>,
+    since: u64,
+    overview: Value,
 }
 
 /// The contents of a failed test's report.
@@ -129,36 +164,49 @@ impl<'a> TestReport<'a> {
         Self { schemas, ..self }
     }
 
-    /// Returns JSON that is safe to embed in a script element.
-    pub(crate) fn json(&self) -> String {
-        let mut fields =
-            vec![r#""engine":"recorded""#.to_owned(), format!(r#""name":{}"#, string(self.name))];
-        fields.extend(self.failure_message.map(|message| format!(r#""said":{}"#, string(message))));
-        fields.extend(self.failure_source.map(|source| format!(r#""source":{}"#, source.json())));
-        if let Some(ActionLog { actions, omitted }) = self.actions {
-            let actions = Vec::from_iter(actions.iter().map(String::as_str)).join(",");
-            fields.push(format!(r#""actions":[{actions}],"omitted_actions":{omitted}"#));
-        }
-        // In JSON, `<` can only occur inside strings, where it can be escaped.
-        fields.extend(self.schemas.map(|json| format!(r#""schemas":{}"#, json.replace('<', "\\u003c"))));
-        fields.push(format!(r#""since":{},"recording":"{}""#, self.since, gzip_base64(self.recording)));
-        format!("{{{}}}", fields.join(","))
+    /// Replays the recording, and returns the start data. Passes the name and the bytes of each
+    /// other part to `emit`.
+    pub(crate) fn export(&self, emit: &mut dyn FnMut(&str, &[u8])) -> Result<ReportStart<'a>, PageError> {
+        let schemas = self.schemas.map(serde_json::from_str::<Schemas>).transpose();
+        let mut schemas =
+            schemas.map_err(|error| PageError::Recording(format!("invalid schemas: {error}")))?;
+        let payloads = schemas.as_mut().map(|schemas| std::mem::take(&mut schemas.payloads));
+        let history = History::replay(self.recording, EventId(self.since), payloads.unwrap_or_default());
+        let history = history.map_err(|error| PageError::Recording(error.to_string()))?;
+        let actions = self.actions.into_iter().flat_map(|log| &log.actions);
+        let mut locate = Vec::from_iter(actions.flat_map(|action| [action.start, action.end]));
+        locate.push((f64::INFINITY, self.since));
+        let overview = history.export(&locate, emit);
+        // Only "Branch from here" reads the recording.
+        emit("recording", self.recording);
+        Ok(ReportStart {
+            engine: "recorded",
+            name: self.name,
+            failure_message: self.failure_message,
+            source: self.failure_source,
+            actions: self.actions,
+            schemas,
+            since: self.since,
+            overview,
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     const START: RunPosition = (Duration::from_millis(1_500), 7);
 
     #[test]
-    fn actions_are_escaped_for_script_element() {
+    fn action_has_its_source_line_and_positions() {
         let mut actions = ActionLog::default();
-        actions.push("crash 1", Some(SourceLine::new("a.py", 3, Some("  x('</script>')\n"))), START, START);
-        let json = TestReport::new("t", b"").with_actions(&actions).json();
-        let expected = r#"[{"text":"crash 1","source":{"file":"a.py","line":3,"code":"x('\u003c/script>')"},"start":[1500,7],"end":[1500,7]}]"#;
-        assert!(json.contains(expected), "{json}");
+        actions.push("crash 1", Some(SourceLine::new("a.py", 3, Some("  crash(1)\n"))), START, START);
+        let source = json!({ "file": "a.py", "line": 3, "code": "crash(1)" });
+        let action = json!({ "text": "crash 1", "source": source, "start": [1500.0, 7], "end": [1500.0, 7] });
+        assert_eq!(json!(actions), json!({ "actions": [action], "omitted_actions": 0 }));
     }
 
     #[test]
@@ -166,7 +214,7 @@ mod tests {
         let mut actions = ActionLog::default();
         let source = SourceLine::new("a.py", 3, Some("klamm.alter_user('bob', 'secret')"));
         actions.push("alter-user bob password=secret", Some(source), START, START);
-        let json = TestReport::new("t", b"").with_actions(&actions).json();
+        let json = json!(actions).to_string();
         assert!(json.contains("alter-user bob") && !json.contains("secret"), "{json}");
     }
 
@@ -176,7 +224,13 @@ mod tests {
         for number in 0..=MAX_ACTIONS {
             actions.push(&format!("step {number}"), None, START, START);
         }
-        let json = TestReport::new("t", b"").with_actions(&actions).json();
-        assert!(json.contains(r#""actions":[{"text":"step 1","#) && json.contains(r#""omitted_actions":1"#));
+        let json = json!(actions);
+        assert_eq!((&json["actions"][0]["text"], &json["omitted_actions"]), (&json!("step 1"), &json!(1)));
+    }
+
+    #[test]
+    fn invalid_recording_is_an_error() {
+        let error = TestReport::new("t", b"not a recording").export(&mut |_, _| {}).err().unwrap();
+        assert!(error.to_string().starts_with("cannot replay the recording: "), "{error}");
     }
 }

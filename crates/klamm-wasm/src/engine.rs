@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use klamm_common::{EventId, Timestamp};
+use klamm_common::Timestamp;
 use klamm_json::{About, Why, partition};
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::report::json;
+use klamm_scenario::syntax::grammar::keywords_json;
 use klamm_scenario::{OpenError, OpenOptions, ScenarioErrors};
 use klamm_world::Question;
 use serde_json::{Value, json};
 
-use crate::history::History;
 use crate::recorded::{RecordedRun, ReplayResult};
 use crate::request::{Open, Request, options};
 use crate::scripts::Scripts;
 use crate::session::InteractiveSession;
-use crate::{grammar, snapshot};
+use crate::snapshot;
 
 /// The engine behind the web UI. It handles JSON requests and owns the open sessions.
 #[derive(Default)]
@@ -25,7 +25,6 @@ pub struct Engine {
     sessions: BTreeMap<u32, InteractiveSession>,
     last_session_id: u32,
     recorded: Option<RecordedRun>,
-    history: Option<History>,
     scripts: Scripts,
 }
 
@@ -133,17 +132,6 @@ impl Engine {
                 self.recorded = Some(recorded);
                 response
             }
-            Request::History { recording, since, locate, payloads } => {
-                let history = History::replay(&decode_recording(&recording)?, EventId(since), payloads);
-                self.history.insert(history.map_err(ErrorResponse::new)?).overview(&locate)
-            }
-            Request::HistoryLogs { partition, moment, around, limit } => {
-                self.history()?.logs(partition, moment, around, limit).map_err(ErrorResponse::new)?
-            }
-            Request::HistoryRecord { partition, offset, epoch } => {
-                self.history()?.record(partition, offset, epoch).map_err(ErrorResponse::new)?
-            }
-            Request::HistoryFields { id } => self.history()?.request(id).map_err(ErrorResponse::new)?,
             Request::Fork { step, messages } => {
                 let recorded = self.recorded.as_ref();
                 let recorded = recorded
@@ -174,13 +162,8 @@ impl Engine {
                 self.sessions.remove(&session);
                 json!({})
             }
-            Request::Words => grammar::all(),
+            Request::Words => json!({ "words": keywords_json() }),
         })
-    }
-
-    fn history(&self) -> Result<&History, ErrorResponse> {
-        let history = self.history.as_ref();
-        history.ok_or_else(|| ErrorResponse::new("no history is loaded; load one with `history`"))
     }
 
     fn open(&mut self, open: Open) -> Result<Value, ErrorResponse> {

@@ -7,8 +7,6 @@
 mod engine;
 #[cfg(target_arch = "wasm32")]
 mod ffi;
-mod grammar;
-mod history;
 mod messages;
 mod recorded;
 mod request;

@@ -4,8 +4,6 @@ use klamm_json::About;
 use klamm_scenario::{OpenOptions, Options};
 use serde::Deserialize;
 
-use crate::history::DecodedPayloads;
-
 #[derive(Debug, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
@@ -56,25 +54,6 @@ pub(crate) enum Request {
         #[serde(default = "ends")]
         ends: String,
     },
-    /// Replays a recording, and returns its findings, events and requests.
-    History {
-        recording: String,
-        /// The last trace event of earlier tests on the same cluster.
-        #[serde(default)]
-        since: u64,
-        /// Points in the run to convert to moments: a time in milliseconds, and a trace event.
-        #[serde(default)]
-        locate: Vec<(f64, u64)>,
-        /// The keys and values that were decoded when the report was written.
-        #[serde(default)]
-        payloads: DecodedPayloads,
-    },
-    /// Returns a part of a partition's logs at a moment of the loaded history.
-    HistoryLogs { partition: usize, moment: u32, around: Option<i64>, limit: u16 },
-    /// Returns a record of the loaded history.
-    HistoryRecord { partition: usize, offset: i64, epoch: i32 },
-    /// Returns the fields of a request in the loaded history, and of its response.
-    HistoryFields { id: u32 },
     /// Opens a session at a timeline entry of the loaded recording.
     Fork {
         step: usize,

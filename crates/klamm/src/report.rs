@@ -1,18 +1,15 @@
-//! The failure report: an HTML file that replays the cluster's history and opens at the moment when
-//! the test failed.
+//! The failure report: an HTML file with the cluster's history, which opens at the moment when the
+//! test failed.
 
 use std::collections::VecDeque;
 use std::io;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
-use klamm_common::{EventKind, TraceEvent};
 use klamm_server::{NoRecording, Server};
-use klamm_studio_assets::{ActionLog, PageError, RunPosition, SourceLine, TestReport};
+use klamm_studio_assets::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
 use klamm_test_report::{last_panic, panic_location, source_code};
 use parking_lot::Mutex;
 
-/// The maximum number of events in a text-only report.
-const MAX_EVENTS: usize = 200;
 /// The maximum number of actions to keep. It exceeds the number that a report shows.
 const MAX_ACTIONS: usize = 10_000;
 
@@ -90,18 +87,14 @@ impl Report {
             .with_schemas(schemas.as_deref())
             .with_actions(&actions)
             .with_since(server.findings_start().0);
-        match klamm_studio_assets::report_page(&report) {
+        match Page::load().and_then(|page| page.render_report(&report)) {
             Ok(page) => {
                 let file = self.file.write_file("html", page.as_bytes())?;
                 Ok(format!("the cluster report was written to {}; open it in a browser", file.display()))
             }
-            Err(missing) => {
+            Err(error) => {
                 let file = self.file.write_file("klamm", &recording)?;
-                let reason = match missing {
-                    PageError::NotEmbedded => String::new(),
-                    _ => format!(" ({missing})"),
-                };
-                Ok(format!("to view the cluster's history, run: klamm view {}{reason}", file.display()))
+                Ok(format!("to view the cluster's history, run: klamm view {} ({error})", file.display()))
             }
         }
     }
@@ -122,23 +115,8 @@ impl Report {
             }
             _ => reason.to_string(),
         };
-        let state = server.inspect(|world| world.status().to_string());
-        let events = server.known_events();
-        let notable: Vec<_> = events.iter().filter(|event| is_notable(event)).collect();
-        let latest = &notable[notable.len().saturating_sub(MAX_EVENTS)..];
-        let event_lines: String =
-            latest.iter().map(|event| format!("{} {}\n", event.at, event.sentence())).collect();
-        let sections = [
-            ("Test failure", failure_message.unwrap_or_default()),
-            ("Cluster state at the time of the failure", &state),
-            ("Latest events, excluding appends and high watermark updates", &event_lines),
-            ("Why this report has no replay", &reason),
-        ];
-        let sections: Vec<_> = sections.into_iter().filter(|(_, text)| !text.is_empty()).collect();
-        klamm_studio_assets::plain(self.file.test_name(), &sections)
+        let state = &server.inspect(|world| world.status().to_string());
+        let (name, events) = (self.file.test_name(), &server.known_events());
+        ReducedReport { name, failure_message, state, events, reason: &reason }.render()
     }
-}
-
-const fn is_notable(event: &TraceEvent) -> bool {
-    !matches!(event.kind.kind(), EventKind::Appended | EventKind::HighWatermarkMoved)
 }

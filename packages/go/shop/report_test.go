@@ -44,12 +44,13 @@ func (r reports) expect(t *testing.T, output, name, want string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var start struct{ Name, Said, Recording string }
+	var start struct{ Name, Said string }
 	_, content, _ := strings.Cut(string(text), `id="start">`)
-	if err := json.Unmarshal([]byte(strings.TrimSuffix(content, "</script>")), &start); err != nil {
+	content, parts, _ := strings.Cut(content, "</script>")
+	if err := json.Unmarshal([]byte(content), &start); err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}
-	if start.Name != "shop.TestFailures" || !strings.Contains(start.Said, want) || start.Recording == "" {
+	if start.Name != "shop.TestFailures" || !strings.Contains(start.Said, want) || !strings.Contains(parts, "part-recording") {
 		t.Errorf("the report lacks %q: %+v", want, start)
 	}
 }

@@ -17,5 +17,5 @@ export function reporting(t) {
 /** Returns the data embedded in a report. */
 export function startOf(file) {
   const [, start] = readFileSync(file, "utf8").split('id="start">');
-  return JSON.parse(start.replace(/<\/script>$/, ""));
+  return JSON.parse(start.slice(0, start.indexOf("</script>")));
 }

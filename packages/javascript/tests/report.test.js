@@ -36,9 +36,9 @@ test("reports follow KLAMM_REPORT and CI", async (t) => {
     assert.equal(said !== "", isWanted, said);
   }
   assert.deepEqual(readdirSync(folder), ["a-b-2.html", "a-b.html"]);
-  const { name, said, recording } = startOf(join(folder, "a-b.html"));
+  const { name, said, overview } = startOf(join(folder, "a-b.html"));
   assert.deepEqual([name, said.slice(0, 2)], ["../a/b", "🍵"]);
-  assert.ok(recording);
+  assert.ok(overview.end.moment > 0);
 });
 
 test("a recording is written when the HTML template is missing", async (t) => {

@@ -23,7 +23,7 @@ def reports(monkeypatch, tmp_path):
 
 def start(file):
     """Returns the data embedded in a report."""
-    return json.loads(file.read_text().split('id="start">')[1].removesuffix("</script>"))
+    return json.loads(file.read_text().split('id="start">')[1].partition("</script>")[0])
 
 
 def test_each_failing_test_writes_a_report(pytester):
@@ -78,7 +78,7 @@ def test_each_failing_test_writes_a_report(pytester):
     }
     for name in said:
         outcome.stdout.fnmatch_lines([f"*the cluster report was written to {folder / name}"])
-        assert start(folder / name)["recording"]
+        assert start(folder / name)["overview"]["end"]["moment"] > 0
 
 
 def test_xdist_workers_keep_each_others_reports(pytester):
@@ -123,6 +123,26 @@ def test_reports_follow_the_environment(monkeypatch, tmp_path, capsys):
             cluster.report("a/b", "\ud800" * 100_000)
         assert capsys.readouterr().err.count("a-b") == wanted
     assert {file.name for file in (tmp_path / "reports").iterdir()} == {"a-b.html", "a-b-2.html"}
+
+
+def test_report_is_reduced_above_the_size_limit(pytester):
+    pytester.makepyfile(
+        """
+        from confluent_kafka import Producer
+
+        def test_it(klamm):
+            producer = Producer({"bootstrap.servers": klamm.bootstrap_servers})
+            for _ in range(40):
+                producer.produce("orders", bytes(900_000))
+            assert producer.flush(60) == 0
+            assert False, "an order is lost"
+        """
+    )
+    outcome = pytester.runpytest_subprocess()
+    outcome.stdout.fnmatch_lines(["*the cluster report was written to*"])
+    (report,) = (pytester.path / "klamm-report").iterdir()
+    for expected in ["an order is lost", "orders-0", "exceeded 32 MiB"]:
+        assert expected in report.read_text()
 
 
 def test_without_pytest_it_has_the_name_of_the_function(tmp_path):

@@ -1,7 +1,7 @@
 /** The Brokers tab: the nodes and replicas as they are now, and the controls that inject faults. */
 
 import { useMemo, useState } from "preact/hooks";
-import { Engine } from "../engine/engine";
+import type { Keyword } from "../engine/engine";
 import { RejectedError } from "../engine/error";
 import type { Metric } from "../engine/step_details";
 import { animation } from "../model/messages";
@@ -25,10 +25,13 @@ interface Fault {
   fired: number;
 }
 
-/** The engine that describes the keywords of steps. It starts when it is first used. */
-const engine = new Engine();
+interface Props {
+  live: LiveCluster;
+  overview: Overview | undefined;
+  keywords: Keyword[];
+}
 
-export function BrokersTab({ live, overview }: { live: LiveCluster; overview: Overview | undefined }) {
+export function BrokersTab({ live, overview, keywords }: Props) {
   const run = useRun(live);
   const faults = usePoll<Fault[]>("/v1/faults");
   const clock = usePoll<{ paused: boolean }>("/v1/clock");
@@ -52,7 +55,7 @@ export function BrokersTab({ live, overview }: { live: LiveCluster; overview: Ov
       clock.reload();
     }
   };
-  const store = { engine, act: (text: string) => attempt(live.act(text)) };
+  const store = { act: (text: string) => attempt(live.act(text)) };
   const isPaused = clock.data?.paused ?? false;
   const pauseButton = (
     <button
@@ -91,7 +94,7 @@ export function BrokersTab({ live, overview }: { live: LiveCluster; overview: Ov
                   <Advance store={store} />
                   <Cut store={store} nodes={overview?.cluster.nodes ?? []} />
                 </div>
-                <StepInput store={store} />
+                <StepInput store={store} grammar={keywords} />
               </div>
               <ActiveFaults
                 faults={faults.data?.filter(({ armed }) => armed) ?? []}

@@ -1,6 +1,7 @@
 /** The console: the web UI of a running cluster, with one tab per task. */
 
 import { useEffect, useMemo, useRef } from "preact/hooks";
+import type { Keyword } from "../engine/engine";
 import { Badge, Callout, PageHeader, TabPanel, Tabs } from "../ui";
 import { NOT_RESPONDING, type Overview } from "./api";
 import { BrokersTab } from "./brokers";
@@ -28,7 +29,7 @@ const TABS = [
   { id: "timeline", label: "Timeline" },
 ] as const;
 
-export function Console() {
+export function Console({ keywords }: { keywords: Keyword[] }) {
   const { tab: name, params } = useRoute();
   const { id: tab, label } = TABS.find(({ id }) => id === name) ?? TABS[0];
   const { data: overview, error } = usePoll<Overview>("/v1/overview", tab === "overview" ? 1000 : 2000);
@@ -75,7 +76,7 @@ export function Console() {
           {tab === "messages" && <MessagesTab params={params} />}
           {tab === "groups" && (params.group ? <GroupDetails key={params.group} id={params.group} /> : <GroupsTab />)}
           {tab === "schemas" && overview && <SchemasTab overview={overview} params={params} />}
-          {tab === "brokers" && <BrokersTab live={live} overview={overview} />}
+          {tab === "brokers" && <BrokersTab live={live} overview={overview} keywords={keywords} />}
           {tab === "timeline" && <TimelineTab live={live} overview={overview} />}
         </TabPanel>
       </main>

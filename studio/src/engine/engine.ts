@@ -19,8 +19,12 @@ export interface Keyword {
 const TIMEOUT_MS = 20_000;
 /** The timeout for requests that replay a recording. */
 const REPLAY_TIMEOUT_MS = 120_000;
-/** The timeout for the history of a recording, without which a report has nothing to show. */
-const HISTORY_TIMEOUT_MS = 900_000;
+
+/** The command that installs a klamm binary with the engine, in a checkout. */
+export const INSTALL_COMMAND = "cargo xtask install";
+
+/** Returns whether this file has the engine. A plain Cargo build of klamm does not. */
+export const hasEngine = (): boolean => document.getElementById("engine") !== null;
 
 type PendingRequest = {
   done: (response: unknown) => void;
@@ -137,16 +141,14 @@ export class Engine {
     };
   }
 
-  /** Sends a request about the history of a recording. */
-  send<T>(request: { op: string } & Record<string, unknown>): Promise<T> {
-    return this.#request<T>(request, HISTORY_TIMEOUT_MS);
-  }
-
   async keywords(): Promise<Keyword[]> {
     return (await this.#request<{ words: Keyword[] }>({ op: "words" })).words;
   }
 
   async #request<T>(request: object, timeoutMs = TIMEOUT_MS): Promise<T> {
+    if (!hasEngine()) {
+      throw new Error(`This needs the WebAssembly engine. Install klamm with \`${INSTALL_COMMAND}\` to get it.`);
+    }
     this.#worker ??= this.#start();
     const id = ++this.#last;
     const response = await new Promise<unknown>((done, fail) => {

@@ -2,7 +2,9 @@
 
 import type { Reports } from "../model/report";
 import type { ExplorationData } from "../report/exploration";
+import type { Overview } from "../report/history";
 import type { Subject } from "../schemas/subject";
+import type { Keyword } from "./engine";
 
 /** A line of the test. */
 export interface SourceLine {
@@ -14,11 +16,11 @@ export interface SourceLine {
 /** A point in a run: the time in milliseconds, and the number of trace events so far. */
 type Position = [number, number];
 
-/** A failed test, or a recording without a test. Reports of older releases have only some fields. */
+/** A failed test, or a recording without a test. */
 export interface RecordedStart {
   engine: "recorded";
   name: string;
-  recording: string;
+  overview: Overview;
   /** The test's failure message. */
   said?: string;
   /** The line at which the test failed. */
@@ -28,22 +30,24 @@ export interface RecordedStart {
   omitted_actions?: number;
   /** The last trace event of earlier tests on the same cluster. */
   since?: number;
-  /** Set if the cluster had a Schema Registry. The engine looks up decoded records in `payloads`. */
-  schemas?: { subjects: Subject[]; payloads: object[]; notes: string[] };
+  /** Set if the cluster had a Schema Registry. */
+  schemas?: { subjects: Subject[]; notes: string[] };
 }
 
 export type Start =
   | null
   /** The live cluster whose control API served the HTML file. */
-  | { engine: "served" }
+  | { engine: "served"; keywords: Keyword[] }
   | { engine: "text"; name: string; text: string }
   | RecordedStart
   | { engine: "exploration"; exploration: ExplorationData }
   /** Finished scenario runs. */
   | { engine: "reports"; reports: Reports };
 
+let embedded: Start = null;
+
 export function start(): Start {
-  const embedded: Start = JSON.parse(document.getElementById("start")?.textContent || "null");
+  embedded ??= JSON.parse(document.getElementById("start")?.textContent || "null");
   // The console links to the course with `?course`.
   return embedded?.engine === "served" && location.search === "?course" ? null : embedded;
 }

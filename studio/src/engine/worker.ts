@@ -1,6 +1,7 @@
 /** Runs the engine in a web worker to keep the UI responsive. */
 
 import { XzReadableStream } from "xz-decompress";
+import { fromBase64 } from "./parts";
 import { joinStreams } from "./streams";
 
 interface Exports {
@@ -24,10 +25,7 @@ async function instantiate(): Promise<Exports> {
 
 /** Decodes the module that `pack.js` packed. */
 async function unpacked(text: string): Promise<ArrayBuffer> {
-  const letters = atob(text);
-  const bytes = new Uint8Array(letters.length);
-  for (let at = 0; at < bytes.length; at += 1) bytes[at] = letters.charCodeAt(at);
-  const streams = new Response(new XzReadableStream(new Blob([bytes]).stream()));
+  const streams = new Response(new XzReadableStream(new Blob([fromBase64(text)]).stream()));
   return joinStreams(new Uint8Array(await streams.arrayBuffer())).buffer;
 }
 

@@ -1,12 +1,14 @@
 /**
- * The history of a recorded run, as the engine returns it. A moment is the index of an instant at
- * which something happened. Unlike a time, it is unique.
+ * The history of a recorded run, as the crate `klamm-history` exports it. A moment is the index of
+ * an instant at which something happened. Unlike a time, it is unique.
  */
 
-import { Engine } from "../engine/engine";
-import type { RecordedStart } from "../engine/start";
+import { fromBase64 } from "../engine/parts";
 import type { RecordData } from "../record/payload";
-import type { Subject } from "../schemas/subject";
+import type { DecodedPayload, Subject } from "../schemas/subject";
+import { type Changes, type Location, type Logs, logsAt, type PartitionLog, recordAt } from "./log_history";
+
+export type { Logs, RecordPreview, Replica } from "./log_history";
 
 export interface Point {
   moment: number;
@@ -64,6 +66,8 @@ export interface ClientRequest extends Point {
   routine: boolean;
   /** The records that were appended or fetched. */
   records: Span[];
+  /** The fields of the request and of its response, unless they are omitted. */
+  fields: Location | null;
 }
 
 export interface PartitionInfo {
@@ -84,41 +88,11 @@ export interface Overview {
   notes: string[];
   events: ClusterEvent[];
   omitted_events: number;
+  /** For each node id, the reason that the node is down. */
+  outages: Record<number, Changes<string | null>>;
   requests: ClientRequest[];
   omitted_requests: number;
   partitions: PartitionInfo[];
-}
-
-export interface RecordPreview {
-  offset: number;
-  leader_epoch: number;
-  key: string | null;
-  value: string | null;
-  marker: "commit" | "abort" | "control" | null;
-  /** The moment at which a broker without this record became the leader. */
-  lost: number | null;
-}
-
-export interface Replica {
-  broker: number;
-  /** The reason that the broker is down. */
-  down: string | null;
-  in_sync: boolean;
-  log_end_offset: number | null;
-  records: RecordPreview[];
-}
-
-/** A partition at one moment, with the records at the offsets `from` to `to`. */
-export interface Logs {
-  leader: number | null;
-  leader_epoch: number | null;
-  high_watermark: number | null;
-  start: number;
-  end: number;
-  from: number;
-  to: number;
-  replicas: Replica[];
-  committed: { group: string; offset: number }[];
 }
 
 export interface RecordHistory {
@@ -128,36 +102,82 @@ export interface RecordHistory {
   request: number | null;
 }
 
-export class History {
-  private constructor(
-    private readonly engine: Engine,
-    readonly overview: Overview,
-    readonly subjects: Subject[],
-  ) {}
+/** The bytes of a key, value or header value. */
+type Bytes = string | { base64: string } | null;
 
-  /** Replays a recording. */
-  static async open({ recording, since = 0, actions = [], schemas }: RecordedStart): Promise<History> {
-    const engine = new Engine();
-    const locate = actions.flatMap(({ start, end }) => [start, end]);
-    locate.push([Number.MAX_SAFE_INTEGER, since]);
-    const payloads = schemas?.payloads;
-    const overview = await engine.send<Overview>({ op: "history", recording, since, locate, payloads });
+interface RecordDetails {
+  key: Bytes;
+  value: Bytes;
+  key_decoded: DecodedPayload | null;
+  value_decoded: DecodedPayload | null;
+  headers: [string, Bytes][];
+  timestamp: number;
+  timestamp_type: string;
+  stored: [number, Point, Point | null][];
+  lost: Point | null;
+  request: number | null;
+}
+
+/** Returns bytes in the control API's format: the text, and the base64 if they are not UTF-8. */
+function textOf(bytes: Bytes): [string | null, string | null] {
+  if (bytes === null || typeof bytes === "string") return [bytes, null];
+  return [new TextDecoder().decode(fromBase64(bytes.base64)), bytes.base64];
+}
+
+export class History {
+  readonly overview: Overview;
+  readonly #parts = new Map<string, Promise<unknown>>();
+
+  /** `readPart` returns the JSON of a named part. It is called once for each part that is needed. */
+  constructor(
+    overview: Overview,
+    readonly subjects: Subject[],
+    private readonly readPart: (name: string) => Promise<unknown>,
+  ) {
     // What happened to records comes before what led to it, such as an eviction.
-    overview.findings.sort((a, b) => Number(a.breaks === null) - Number(b.breaks === null));
-    return new History(engine, overview, schemas?.subjects ?? []);
+    const findings = overview.findings.toSorted((a, b) => Number(a.breaks === null) - Number(b.breaks === null));
+    this.overview = { ...overview, findings };
   }
 
   /** Returns `limit` offsets of a partition's logs around an offset, or at their end. */
-  logs(partition: number, moment: number, around: number | null, limit: number): Promise<Logs> {
-    return this.engine.send({ op: "history-logs", partition, moment, around, limit });
+  async logs(partition: number, moment: number, around: number | null, limit: number): Promise<Logs> {
+    return logsAt(await this.#log(partition), this.overview.outages, moment, around, limit);
   }
 
-  record(partition: number, offset: number, epoch: number): Promise<RecordHistory> {
-    return this.engine.send({ op: "history-record", partition, offset, epoch });
+  async record(partition: number, offset: number, epoch: number): Promise<RecordHistory> {
+    const found = recordAt(await this.#log(partition), offset, epoch);
+    if (!found) throw new Error(`The partition has no record at offset ${offset} with leader epoch ${epoch}.`);
+    const { stored, lost, request, ...content } = await this.#details<RecordDetails>(found.details);
+    const [[key, key_base64], [value, value_base64]] = [textOf(content.key), textOf(content.value)];
+    const headers = content.headers.map(([key, bytes]) => {
+      const [value, value_base64] = textOf(bytes);
+      return { key, value, value_base64 };
+    });
+    return {
+      record: { ...content, key, key_base64, value, value_base64, headers },
+      stored: stored.map(([broker, added, removed]) => ({ broker, added, removed })),
+      lost,
+      request,
+    };
   }
 
   /** Returns the fields of a request and of its response, as text. */
-  fields(id: number): Promise<{ request: string; response: string | null }> {
-    return this.engine.send({ op: "history-fields", id });
+  async fields({ fields }: ClientRequest): Promise<{ request: string; response: string | null }> {
+    if (!fields) throw new Error("This run is long, so the report omits the fields of this request.");
+    const [request, response] = await this.#details<[string, string | null]>(fields);
+    return { request, response };
+  }
+
+  #log(partition: number): Promise<PartitionLog> {
+    return this.#part(`log-${partition}`);
+  }
+
+  async #details<T>([chunk, index]: Location): Promise<T> {
+    return (await this.#part<T[]>(`details-${chunk}`))[index] as T;
+  }
+
+  #part<T>(name: string): Promise<T> {
+    if (!this.#parts.has(name)) this.#parts.set(name, this.readPart(name));
+    return this.#parts.get(name) as Promise<T>;
   }
 }

@@ -1,4 +1,4 @@
-/** A hook for values that the engine computes. */
+/** A hook for values that are decoded on demand. */
 
 import { useEffect, useState } from "preact/hooks";
 

@@ -1,6 +1,7 @@
 /** The report of a failed test or of a recording. */
 
-import { useCallback, useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { readPart } from "../engine/parts";
 import type { RecordedStart } from "../engine/start";
 import { Badge, Callout, Icon, PageHeader, TabPanel, Tabs } from "../ui";
 import { App } from "../view/app";
@@ -9,7 +10,6 @@ import { Failure } from "./failure";
 import { Findings } from "./findings";
 import { count, seconds } from "./format";
 import { History, type Overview } from "./history";
-import { useLoaded } from "./loaded";
 import { Logs } from "./logs";
 import { DEFAULT_QUERY, Requests } from "./requests";
 import { Schemas } from "./schemas";
@@ -30,7 +30,7 @@ export function Report({ start }: { start: RecordedStart }) {
   useEffect(() => {
     if (isOpen) document.title = `${start.name} (klamm report)`;
   }, [isOpen, start]);
-  const { value: history, error } = useLoaded(useCallback(() => History.open(start), [start]));
+  const history = useMemo(() => new History(start.overview, start.schemas?.subjects ?? [], readPart), [start]);
   return (
     <>
       {/* The report stays mounted, so that it keeps its selection. */}
@@ -39,22 +39,7 @@ export function Report({ start }: { start: RecordedStart }) {
           <h2 class="report-name">{start.name}</h2>
           {start.said !== undefined && <Badge tone="bad">Failed</Badge>}
         </PageHeader>
-        {history ? (
-          <Replayed start={start} history={history} isOpen={isOpen} />
-        ) : (
-          <main class="page stack">
-            <Failure start={start} />
-            {error ? (
-              <Callout tone="bad" role="alert" title="Cannot replay the recording">
-                {error}
-              </Callout>
-            ) : (
-              <p class="loading" role="status">
-                Replaying the recording…
-              </p>
-            )}
-          </main>
-        )}
+        <Contents start={start} history={history} isOpen={isOpen} />
       </div>
       {!isOpen && (
         <>
@@ -80,12 +65,6 @@ function firstStep(steps: Step[], { overview }: History): Step {
 /** Returns what the report omits, and how its replay differs from the recorded run. */
 function notesOf({ omitted_actions }: RecordedStart, overview: Overview): string[] {
   const notes = [...overview.notes];
-  if (notes.length && overview.requests.some(({ errors }) => errors.includes("UNSUPPORTED_COMPRESSION_TYPE"))) {
-    notes.push(
-      "The replay in the browser cannot decompress zstd, and rejects records that the cluster accepted. " +
-        "Use another compression type in the test.",
-    );
-  }
   const omitted = [
     omitted_actions && count(omitted_actions, "action"),
     overview.omitted_events && count(overview.omitted_events, "event"),
@@ -96,7 +75,7 @@ function notesOf({ omitted_actions }: RecordedStart, overview: Overview): string
   return notes;
 }
 
-function Replayed({ start, history, isOpen }: { start: RecordedStart; history: History; isOpen: boolean }) {
+function Contents({ start, history, isOpen }: { start: RecordedStart; history: History; isOpen: boolean }) {
   const current = useMemo(() => currentTest(start, history.overview), [start, history]);
   const [shown, setShown] = useState<Shown>({ internal: false, empty: false, earlier: !current });
   const overview = current && !shown.earlier ? current : history.overview;

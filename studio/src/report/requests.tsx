@@ -276,7 +276,7 @@ function Row({ request, isSelected, isRelated, onSelect }: RowProps) {
 }
 
 function Fields({ history, request }: { history: History; request: ClientRequest }) {
-  const { value, error, isStale } = useLoaded(useCallback(() => history.fields(request.id), [history, request.id]));
+  const { value, error, isStale } = useLoaded(useCallback(() => history.fields(request), [history, request]));
   const { text, tone } = status(request);
   const written = request.api === "Produce" ? request.records : [];
   return (

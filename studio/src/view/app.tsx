@@ -3,11 +3,13 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { ChapterPage } from "../course/chapter";
 import { Contents } from "../course/contents";
+import { hasEngine } from "../engine/engine";
 import { start } from "../engine/start";
 import { hash } from "../model/link";
 import { parseRoute, type Route } from "../model/route";
 import { useStore } from "../studio";
 import { ClusterPage } from "./cluster";
+import { EngineMissing } from "./engine_missing";
 import { Gallery } from "./gallery";
 import { Header } from "./header";
 
@@ -35,6 +37,9 @@ export function App() {
   useEffect(() => {
     if (route.page === "contents" || route.page === "gallery") document.title = "klamm studio";
   }, [route]);
+
+  const showsFinishedRuns = start()?.engine === "reports" && route.page === "cluster" && !route.isFreePlay;
+  if (!hasEngine() && !showsFinishedRuns) return <EngineMissing />;
 
   const openFile = (file: File) => {
     if (route.page !== "cluster") history.pushState(null, "", "#cluster");

@@ -7,10 +7,10 @@ import type { Run } from "../model/report";
 import type { Store } from "../studio";
 import { InlineCode } from "./inline_code";
 
-type Actor = Pick<Store, "act" | "engine">;
+type Actor = Pick<Store, "act">;
 
 interface Props {
-  store: Actor;
+  store: Pick<Store, "act" | "engine">;
   run: Run;
   at: number;
   text: string;
@@ -23,6 +23,11 @@ export function Play({ store, run, at, text }: Props) {
   const consumers = known.filter(({ role, settings }) => role === "consumer" && !settings.includes("group="));
   const partitions = state?.partitions.map(({ name }) => name) ?? [];
   const [chosen, setChosen] = useState("");
+  const [keywords, setKeywords] = useState<Keyword[]>([]);
+  useEffect(() => {
+    // The step input also works without the grammar.
+    store.engine.keywords().then(setKeywords, () => {});
+  }, [store.engine]);
   const partition = partitions.includes(chosen) ? chosen : (partitions[0] ?? "");
   const only = partitions.length === 1;
   const send = () => {
@@ -58,7 +63,7 @@ export function Play({ store, run, at, text }: Props) {
         <Cut store={store} nodes={[...(state?.brokers ?? []), ...(state?.controllers ?? [])]} text={text} />
         <Topic store={store} partitions={partitions} brokers={state?.brokers.filter(({ up }) => up).length ?? 0} />
       </div>
-      <StepInput store={store} />
+      <StepInput store={store} grammar={keywords} />
     </section>
   );
 }
@@ -133,16 +138,9 @@ function Topic({ store, partitions, brokers }: { store: Actor; partitions: strin
 }
 
 /** The step input, with completion and help from the scenario grammar. */
-export function StepInput({ store }: { store: Actor }) {
+export function StepInput({ store, grammar }: { store: Actor; grammar: Keyword[] }) {
   const [line, setLine] = useState("");
-  const [keywords, setKeywords] = useState<Keyword[]>([]);
-  useEffect(() => {
-    store.engine.keywords().then(
-      (all) => setKeywords(all.filter(({ live, place }) => live && ["step", "head"].includes(place))),
-      // The input also works without the grammar.
-      () => {},
-    );
-  }, [store.engine]);
+  const keywords = grammar.filter(({ live, place }) => live && ["step", "head"].includes(place));
   const first = line.trimStart().split(/\s/)[0];
   const keyword = keywords.find(({ name }) => name === first);
   return (

@@ -17,9 +17,7 @@ const INSTALL: Duration = Duration::from_secs(420);
 /// Returns a Python interpreter with schemathesis installed. The environment is cached.
 fn python() -> PathBuf {
     let (cache, home) = (workspace::cache(), workspace::cache().join("schemathesis"));
-    std::fs::create_dir_all(&cache).unwrap();
-    let lock = std::fs::File::create(cache.join("schemathesis.lock")).unwrap();
-    lock.lock().unwrap();
+    let _lock = workspace::lock("schemathesis").unwrap();
     let stamp = home.join("installed");
     if std::fs::read_to_string(&stamp).is_ok_and(|installed| installed == PACKAGE) {
         return home.join("bin/python");
@@ -28,7 +26,7 @@ fn python() -> PathBuf {
     venv.args(["-m", "venv", "--clear"]).arg(&home);
     process::run("schemathesis-venv", venv, &cache.join("logs"), INSTALL).unwrap();
     let mut pip = Command::new(home.join("bin/pip"));
-    pip.args(["install", "--quiet", "--disable-pip-version-check", PACKAGE]);
+    pip.args(klamm_tests::clients::PIP_INSTALL).arg(PACKAGE);
     process::run("schemathesis-pip", pip, &cache.join("logs"), INSTALL).unwrap();
     std::fs::write(&stamp, PACKAGE).unwrap();
     home.join("bin/python")
@@ -45,10 +43,7 @@ fn responses_match_openapi_document() {
         &[("KLAMM_PAGE", page.path().as_os_str())],
         &["--topic", "orders:1:3", "--report", "--schema-registry", "0"],
     );
-    python
-        .arg("-B")
-        .arg(workspace::root().join("tests/it/control/described.py"))
-        .arg(api.serve.http().unwrap());
+    python.arg(workspace::root().join("tests/it/control/described.py")).arg(api.serve.http().unwrap());
     let output = process::run("described", python, &workspace::cache().join("logs"), 3 * TIMEOUT).unwrap();
     assert!(output.lines().last().is_some_and(|line| line.starts_with("OK ")), "{output}");
     // The cluster still works after all of those requests.

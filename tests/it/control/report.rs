@@ -51,11 +51,12 @@ fn report_contains_cluster_history_so_far() {
     assert!(String::from_utf8(with_message.body).unwrap().contains(r#""said":"an order is lost""#));
     assert!(response.head.to_lowercase().contains("content-type: text/html"), "{}", response.head);
     let start = html.strip_prefix("<title>a page</title>").unwrap();
-    let start = start.split_once('>').unwrap().1.strip_suffix("</script>").unwrap();
+    let (start, parts) = start.split_once('>').unwrap().1.split_once("</script>").unwrap();
     assert!(!start.contains('<'), "markup is escaped: {start}");
     let start: Value = serde_json::from_str(start).unwrap();
     assert_eq!((&start["name"], &start["said"]), (&"orders survive".into(), &failure_message.into()));
-    assert!(start["recording"].as_str().unwrap().starts_with("H4s"), "{start}");
+    assert_eq!(start["overview"]["partitions"][0]["records"], 2, "{start}");
+    assert!(parts.contains(r#"id="part-recording">H4s"#), "{parts}");
 
     assert_eq!(start["actions"][0]["text"], "producer p\nproduce p a b\ncrash 1\nadvance 12s");
 
@@ -94,9 +95,13 @@ fn unavailable_report_returns_error_with_reason() {
     (0..40).for_each(|_| lines.write_all(&line).unwrap());
     drop(lines);
     assert!(produce.wait().unwrap().success());
-    let (error, message) = request_report(&api);
+    let (error, message) = api.request("GET /v1/report/recording", &Value::Null).expect_error(409);
     assert!(error == "REPORT_TOO_LARGE" && message.contains("32 MiB"), "{message}");
-    assert_eq!(api.request("GET /v1/report/recording", &Value::Null).expect_error(409).0, "REPORT_TOO_LARGE");
+    let reduced = api.request("POST /v1/report", &json!({ "name": "t", "message": "a <b> is lost" }));
+    let html = String::from_utf8(reduced.body).unwrap();
+    for expected in ["a &lt;b&gt; is lost", "exceeded 32 MiB", "orders-0"] {
+        assert!(reduced.status == 200 && html.contains(expected), "{expected}: {html}");
+    }
     api.post("/v1/reset");
     assert_eq!(request_report(&api).0, "PAGE_MISSING", "a reset starts a new recording");
 }

@@ -1,33 +1,18 @@
 //! The services in `examples/`, and `check.py`, which explores them.
 
-use std::process::Command;
 use std::time::Duration;
 
 use klamm_tests::{java, process, toolchain, workspace};
 
-use super::{go, python};
+use super::python;
 
 /// The timeout for a tool. Most of it is for the slow test.
 const DEADLINE: Duration = Duration::from_secs(1200);
 
-/// Runs a command in a directory of `examples/`, and returns its output.
-fn run(name: &str, directory: &str, mut command: Command) -> String {
-    command.current_dir(workspace::root().join("examples").join(directory)).env("KLAMM_REPORT", "0");
-    process::run(&format!("examples-{name}"), command, &workspace::cache().join("logs"), DEADLINE).unwrap()
-}
-
 fn check(name: &str, checks: &[&str]) {
-    run(name, "", python::command("python", &[&["check.py"], checks].concat()));
-}
-
-#[test]
-fn python_passes_its_linters() {
-    if toolchain::skip("examples: Python's linters", &["python3"]) {
-        return;
-    }
-    run("format", "", python::command("ruff", &["format", "--no-cache", "--check", "--diff"]));
-    run("lint", "", python::command("ruff", &["check", "--no-cache"]));
-    run("types", "", python::command("mypy", &["--cache-dir=/dev/null"]));
+    let mut command = python::command("python", &[&["check.py"], checks].concat());
+    command.current_dir(workspace::root().join("examples")).env("KLAMM_REPORT", "0");
+    process::run(&format!("examples-{name}"), command, &workspace::cache().join("logs"), DEADLINE).unwrap();
 }
 
 /// The bugs in this test and the next two fail their tests without waiting for a timeout.
@@ -39,14 +24,10 @@ fn exploration_catches_python_bugs() {
 }
 
 #[test]
-fn go_passes_its_linters_and_exploration_catches_a_bug() {
-    if toolchain::skip("examples/go", &["python3", "go", "gofmt"]) {
-        return;
+fn exploration_catches_a_go_bug() {
+    if !toolchain::skip("examples/go", &["python3", "go"]) {
+        check("go", &["go/prices", "go/fails-on-tombstone"]);
     }
-    assert_eq!(run("gofmt", "go", go::command("", "gofmt", &["-l", "."])), "", "these files need gofmt");
-    run("vet", "go", go::command("", "go", &["vet", "./..."]));
-    run("staticcheck", "go", go::command("", "go", &["run", go::STATICCHECK, "./..."]));
-    check("go", &["go/prices", "go/fails-on-tombstone"]);
 }
 
 /// The build includes Error Prone and every lint of javac.

@@ -1,13 +1,11 @@
-//! The Go module: gofmt, vet and staticcheck, and its tests with franz-go.
+//! The Go module's tests, with franz-go.
 
 use std::process::Command;
 use std::time::Duration;
 
 use klamm_tests::{process, serve, toolchain, workspace};
 
-pub(super) const STATICCHECK: &str = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
-
-/// Most of this time is for the first download and build of staticcheck.
+/// Most of this time is for the first download and build of the dependencies.
 const DEADLINE: Duration = Duration::from_secs(600);
 
 /// Builds a command that runs in a directory of the package.
@@ -18,25 +16,17 @@ pub(super) fn command(directory: &str, program: &str, arguments: &[&str]) -> Com
     command
 }
 
-/// Runs a command and returns its output.
-fn run(directory: &str, program: &str, arguments: &[&str]) -> String {
-    let command = command(directory, program, arguments);
-    let name = format!("go-package-{}", arguments[0]);
-    process::run(&name, command, &workspace::cache().join("logs"), DEADLINE).unwrap()
-}
-
 #[test]
 fn the_go_module_passes_its_tests() {
-    if toolchain::skip("the Go module", &["go", "gofmt"]) {
+    if toolchain::skip("the Go module", &["go"]) {
         return;
     }
-    assert_eq!(run("", "gofmt", &["-l", "."]), "", "these files need gofmt");
     // `shop` is a separate module, so that users of klamm do not depend on the client that its
     // tests use.
     for directory in ["", "shop"] {
-        run(directory, "go", &["vet", "./..."]);
-        run(directory, "go", &["run", STATICCHECK, "./..."]);
-        let output = run(directory, "go", &["test", "-count=1", "./..."]);
+        let test = command(directory, "go", &["test", "-count=1", "./..."]);
+        let output =
+            process::run("go-package-test", test, &workspace::cache().join("logs"), DEADLINE).unwrap();
         assert!(output.contains("ok  \t"), "Go ran no test:\n{output}");
     }
 }

@@ -7,7 +7,6 @@
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
-use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -22,13 +21,11 @@ const TOOLS: [&str; 6] = ["java", "javac", "mvn", "node", "npm", "python3"];
 
 /// Runs `install` on the release, which the first caller builds.
 fn installs(what: &str, tools: &[&str], install: impl FnOnce(&Path) -> Result<()>) {
-    static WRITTEN: OnceLock<Result<(), String>> = OnceLock::new();
     if toolchain::skip(what, &TOOLS) || toolchain::skip(what, tools) {
         return;
     }
     let dist = workspace::root().join("target/install/dist");
-    let written = WRITTEN.get_or_init(|| write(&dist).map_err(|error| format!("{error:#}")));
-    assert_eq!(written, &Ok(()));
+    workspace::once_per_run("release", || write(&dist)).unwrap();
     install(&dist).unwrap();
 }
 

@@ -1,6 +1,7 @@
 //! The Java package and its integrations: javac with every lint and Error Prone, and their tests
 //! with Kafka's client, Spring Boot and Testcontainers.
 
+use std::process::Command;
 use std::time::Duration;
 
 use klamm_tests::{java, process, serve, toolchain, workspace};
@@ -8,9 +9,18 @@ use klamm_tests::{java, process, serve, toolchain, workspace};
 /// Most of this time is for Maven's first download of dependencies.
 const DEADLINE: Duration = Duration::from_secs(600);
 
-/// Runs Maven on the package and all integrations, and checks that these test classes ran.
+/// The test classes of the integrations that also run with their previous major versions.
+const CLASSES: [&str; 3] = [
+    "klamm.spring.kafka.SpringContextTest",
+    "klamm.spring.kafka.NoContextTest",
+    "klamm.testcontainers.ServiceConnectionTest",
+];
+
+/// Runs Maven on the package and all integrations, and checks that these test classes ran. The
+/// caller must have the lock of [`java::package`].
 fn run_maven(name: &str, arguments: &[&str], classes: &[&str]) {
-    let (mut maven, _alone) = java::package().unwrap();
+    let mut maven = Command::new("mvn");
+    maven.current_dir(workspace::root().join("packages/java"));
     maven.args(["-B", "-ntp", "--file", "integrations/pom.xml"]).args(arguments);
     maven.env("KLAMM", serve::binary().unwrap());
     let output = process::run(name, maven, &workspace::cache().join("logs"), DEADLINE).unwrap();
@@ -24,16 +34,24 @@ fn the_java_package_passes_its_tests() {
     if toolchain::skip("the Java package", &java::PROGRAMS) {
         return;
     }
-    let classes = [
-        "klamm.spring.kafka.SpringContextTest",
-        "klamm.spring.kafka.NoContextTest",
-        "klamm.testcontainers.ServiceConnectionTest",
-    ];
-    run_maven("java-package", &["verify"], &[&classes[..], &["shop.OrdersTest"]].concat());
+    let (_, _alone) = java::package().unwrap();
+    run_maven("java-package", &["verify"], &[&CLASSES[..], &["shop.OrdersTest"]].concat());
+}
 
-    // The same classes, without compiling them again, with Spring Boot 3 and Testcontainers 1.
-    let selection = format!("-Dtest={}", classes.join(","));
+/// Runs the classes that were compiled for the latest versions, without compiling them again.
+#[test]
+fn integrations_work_with_spring_boot_3_and_testcontainers_1() {
+    if toolchain::skip("the Java integrations", &java::PROGRAMS) {
+        return;
+    }
+    let (_, _alone) = java::package().unwrap();
+    let modules = ["--projects", "spring-kafka,testcontainers", "--also-make"];
+    run_maven("java-compile", &[&modules[..], &["test-compile"]].concat(), &[]);
+    let selection = format!("-Dtest={}", CLASSES.join(","));
     let arguments = ["-Dspring-boot-3", "-Dmaven.main.skip", "-Dsurefire.failIfNoSpecifiedTests=false"];
-    let modules = ["--projects", "spring-kafka,testcontainers", "--also-make", &selection, "test"];
-    run_maven("java-spring-boot-3", &[&arguments[..], &modules[..]].concat(), &classes);
+    run_maven(
+        "java-spring-boot-3",
+        &[&arguments[..], &modules[..], &[&selection, "test"]].concat(),
+        &CLASSES,
+    );
 }

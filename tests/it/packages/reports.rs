@@ -1,21 +1,18 @@
 //! Checks the HTML report of a failing test in each language. Chromium must open it at the failure,
 //! with the test's message and the records that its client produced.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
 use klamm_common::NodeId;
-use klamm_tests::{TIMEOUT, browser, engine, java, process, serve, studio, toolchain, workspace};
+use klamm_tests::{TIMEOUT, browser, java, process, serve, toolchain, workspace};
 
 use super::{go, javascript, python};
 
 /// Most of this time is for Go and Maven builds.
 const DEADLINE: Duration = Duration::from_secs(420);
-
-static PAGE: LazyLock<PathBuf> = LazyLock::new(|| studio::build(engine::TESTS).unwrap());
 
 fn skip(language: &str, programs: &[&str]) -> bool {
     toolchain::skip(
@@ -24,17 +21,22 @@ fn skip(language: &str, programs: &[&str]) -> bool {
     )
 }
 
-/// Runs a test that must fail, and opens the report that it writes.
-fn opens(language: &str, mut test: Command) {
-    let directory = tempfile::tempdir().unwrap();
-    test.env("KLAMM_PAGE", &*PAGE).env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", directory.path());
-    let name = format!("report-{language}");
+/// Runs a test that must fail, and returns the report that it writes to an empty directory.
+pub(crate) fn write(name: &str, mut test: Command, directory: &Path) -> PathBuf {
+    test.env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", directory);
+    let name = format!("report-{name}");
     let failing = process::Running::start(&name, test, &workspace::cache().join("logs")).unwrap();
     let failed = failing.finish(DEADLINE).unwrap();
-    let left: Vec<_> = directory.path().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
-    let [page] = &left[..] else { panic!("{language} wrote {left:?}: {failed:?}") };
-    assert!(!failed.status.success(), "{language}: {failed:?}");
-    if let Err(error) = browser::open_report(page) {
+    let left: Vec<_> = directory.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
+    let [page] = &left[..] else { panic!("{name} wrote {left:?}: {failed:?}") };
+    assert!(!failed.status.success(), "{name}: {failed:?}");
+    page.clone()
+}
+
+/// Runs a test that must fail, and opens the report that it writes.
+fn opens(language: &str, test: Command) {
+    let directory = tempfile::tempdir().unwrap();
+    if let Err(error) = browser::open_report(&write(language, test, directory.path())) {
         panic!("the HTML report of a {language} test: {error:#}");
     }
 }
@@ -42,16 +44,20 @@ fn opens(language: &str, mut test: Command) {
 /// The environment variable that makes `the_cake` fail.
 const FAILS: &str = "KLAMM_TEST_FAILS";
 
+pub(crate) fn failing_rust_test() -> Command {
+    let mut test = Command::new(std::env::current_exe().unwrap());
+    test.args(["--exact", "packages::reports::the_cake"]).env(FAILS, "1");
+    test
+}
+
 #[test]
 fn rust_failure_writes_report() {
     if !skip("Rust", &["kcat"]) {
-        let mut test = Command::new(std::env::current_exe().unwrap());
-        test.args(["--exact", "packages::reports::the_cake"]).env(FAILS, "1");
-        opens("rust", test);
+        opens("rust", failing_rust_test());
     }
 }
 
-/// A fixture that fails only when `rust_failure_writes_report` runs it.
+/// A fixture that fails only in the process of [`failing_rust_test`].
 #[test]
 fn the_cake() {
     if std::env::var_os(FAILS).is_none() {
@@ -93,7 +99,7 @@ fn report_names_the_record_and_the_cause() {
     explore.arg(failing.get_program()).args(failing.get_args()).args(["-k", "explored"]);
     explore.current_dir(failing.get_current_dir().unwrap()).env("KLAMM", serve::binary().unwrap());
     for (name, mut command) in [("report-diagnosis", failing), ("report-exploration", explore)] {
-        command.env("KLAMM_PAGE", &*PAGE).env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", directory.path());
+        command.env("KLAMM_REPORT", "1").env("KLAMM_REPORT_DIR", directory.path());
         let running = process::Running::start(name, command, &workspace::cache().join("logs")).unwrap();
         let finished = running.finish(DEADLINE).unwrap();
         assert_eq!(finished.status.code(), Some(1), "{name}: {finished:?}");

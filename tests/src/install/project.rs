@@ -110,9 +110,7 @@ impl<'a> Project<'a> {
     /// not reach any other process on these ports.
     fn serve(&mut self, line: &str) -> Result<String> {
         self.server = None;
-        fs::create_dir_all(workspace::cache())?;
-        let lock = File::create(workspace::cache().join("default-ports.lock"))?;
-        lock.lock()?;
+        let lock = workspace::lock("default-ports")?;
         for port in DEFAULT_PORTS {
             TcpListener::bind(("127.0.0.1", port))
                 .with_context(|| format!("`{line}` needs port {port}; stop the process that uses it"))?;
@@ -133,7 +131,9 @@ impl<'a> Project<'a> {
 
     fn start(&self, name: &str, line: &str) -> Result<Running> {
         let (root, home) = (workspace::root(), self.home.path());
-        let is_for_checkout = line.starts_with(CARGO_RUN) || line.contains("--path crates/");
+        let is_for_checkout = line.starts_with(CARGO_RUN)
+            || line.starts_with("cargo xtask ")
+            || line.contains("--path crates/");
         let mut bash = Command::new("bash");
         bash.args(["-o", "pipefail", "-c", &self.resolve(line)]);
         bash.current_dir(if is_for_checkout { root.clone() } else { self.directory() });

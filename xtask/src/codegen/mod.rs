@@ -4,7 +4,8 @@
 //!
 //! Only names, types, versions and defaults are copied. The source tree is never committed.
 //!
-//! `cargo xtask codegen packages` runs the generator in `xtask/packages` instead.
+//! `cargo xtask codegen packages` runs the generator in `xtask/packages` instead, and
+//! `cargo xtask codegen web-ui` the bundler in `studio/`.
 
 mod addresses;
 mod limits;
@@ -17,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
+use klamm_tests::studio;
 
 use schema::Message;
 
@@ -34,6 +36,8 @@ pub(crate) struct Arguments {
 enum Target {
     /// Generate the step and fault methods of the language packages from the scenario grammar.
     Packages,
+    /// Bundle `studio/` into the web UI that every build embeds.
+    WebUi,
 }
 
 /// The arguments for generating Kafka's schemas.
@@ -167,8 +171,9 @@ fn is_of(requests: &[&str], message: &str) -> bool {
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     match (&arguments.target, &arguments.schemas) {
         (Some(Target::Packages), _) => generate_packages(),
+        (Some(Target::WebUi), _) => studio::build_bundle(&studio::bundle()),
         (None, Some(schemas)) => generate_schemas(schemas),
-        (None, None) => bail!("specify `packages`, or the two Kafka source trees"),
+        (None, None) => bail!("specify `packages`, `web-ui`, or the two Kafka source trees"),
     }
 }
 

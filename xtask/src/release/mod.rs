@@ -26,7 +26,7 @@ use std::process::Command;
 use anyhow::{Context as _, bail};
 use klamm_tests::{install, workspace};
 
-use crate::studio;
+use crate::studio::EmbeddedEngine;
 
 pub(crate) use platform::Platform;
 pub(crate) use tools::add_target;
@@ -44,9 +44,6 @@ pub(crate) struct Arguments {
     /// Output directory; its contents are deleted
     #[arg(long, value_name = "DIR", default_value = "dist")]
     to: PathBuf,
-    /// Do not build the web UI; a page from an earlier build is still embedded
-    #[arg(long)]
-    skip_studio: bool,
     /// Do not build the klamm-kafka image, which needs Debian's packages
     #[arg(long, conflicts_with_all = ["images_only", "check"])]
     skip_kafka_image: bool,
@@ -106,6 +103,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.images_only && !arguments.platform.iter().all(has_image) {
         bail!("container images exist only for Linux; pass --platform linux-x86_64 or linux-aarch64");
     }
+    // The binaries, the source distribution and the crates all get the engine.
+    let engine = arguments.binary.is_none().then(EmbeddedEngine::build).transpose()?;
     let binaries = binaries(&root, arguments)?;
     let release = Release { root, dist, binaries, version };
     image::pack(&release)?;
@@ -123,6 +122,8 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     java_integrations::pack(&release)?;
     crates::pack(&release)?;
     checksums::write(&release.dist)?;
+    // The tests expect plain builds.
+    drop(engine);
     if arguments.check.is_some() {
         for (platform, binary) in &release.binaries {
             format::check(*platform, binary)?;
@@ -132,7 +133,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.check == Some(Check::All) {
         image::check(&release)?;
         test_fast_path(&release.root)?;
-        crate::test::slow_tests(&release.root)?;
+        crate::test::run_slow()?;
         crates::verify(&release)?;
         install::everything(&release.dist)?;
     }
@@ -152,9 +153,6 @@ fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platf
             _ => bail!("--binary is the binary of one platform; pass at most one --platform"),
         };
         return Ok([(platform, binary.canonicalize().with_context(|| binary.display().to_string())?)].into());
-    }
-    if !arguments.skip_studio {
-        studio::keep()?;
     }
     let with_images = image::PLATFORMS.map(|(platform, _)| platform);
     let default = if arguments.images_only { &with_images[..] } else { &Platform::ALL };

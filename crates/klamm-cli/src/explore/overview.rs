@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use klamm_explore::{Plan, Search, Step};
-use klamm_studio_assets::PageError;
+use klamm_studio_assets::{Page, StartData};
 use serde_json::{Value, json};
 
 use super::json;
@@ -12,7 +12,7 @@ use super::summary::Summary;
 use crate::run::report::{self, Saved};
 
 /// Writes the overview into the directory of the failures' reports. Returns `None` if reports are
-/// disabled, or if this build has no web UI.
+/// disabled.
 pub(super) fn write(
     command: &[OsString],
     search: &Search,
@@ -22,10 +22,7 @@ pub(super) fn write(
         return Ok(None);
     }
     let command = Vec::from_iter(command.iter().map(|word| word.to_string_lossy())).join(" ");
-    let page = match klamm_studio_assets::exploration_page(&data(&command, summary).to_string()) {
-        Err(PageError::NotEmbedded) => return Ok(None),
-        page => page?,
-    };
+    let page = Page::load()?.render(&StartData::Exploration { exploration: &data(&command, summary) });
     let save = |report: &klamm_test_report::Report| {
         Ok(Saved { file: report.write_file("html", page.as_bytes())?, no_html: None })
     };

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use klamm_studio_assets::{PageError, TestReport};
+use klamm_studio_assets::{Page, TestReport};
 use klamm_test_report::Report;
 
 /// Returns `true` unless `KLAMM_REPORT` disables reports.
@@ -44,20 +44,16 @@ pub(crate) struct Saved {
     pub(crate) no_html: Option<String>,
 }
 
-/// Writes the HTML file or, if the web UI is not available, the recording.
+/// Writes the HTML file or, if that fails, the recording.
 pub(crate) fn save(report: &Report, failure: &str, recording: &[u8]) -> anyhow::Result<Saved> {
     let schemas = klamm_server::report_schemas(recording);
     let contents = TestReport::new(report.test_name(), recording)
         .with_failure(Some(failure), None)
         .with_schemas(schemas.as_deref());
-    match klamm_studio_assets::report_page(&contents) {
+    match Page::load().and_then(|page| page.render_report(&contents)) {
         Ok(html) => Ok(Saved { file: report.write_file("html", html.as_bytes())?, no_html: None }),
-        Err(missing) => {
-            let reason = match missing {
-                PageError::NotEmbedded => "this klamm was built without the web UI".to_owned(),
-                _ => missing.to_string(),
-            };
-            Ok(Saved { file: report.write_file("klamm", recording)?, no_html: Some(reason) })
+        Err(error) => {
+            Ok(Saved { file: report.write_file("klamm", recording)?, no_html: Some(error.to_string()) })
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Converts a trace to a run report. The report has events and their causes, but no cluster state.
 
 use klamm_common::Timestamp;
-use klamm_scenario::importance_of;
+use klamm_common::trace::importance::importance_of;
 use serde_json::{Value, json};
 
 use crate::trace::file::Entry;
@@ -11,7 +11,7 @@ use crate::trace::file::Entry;
 const MIN_IMPORTANCE: u8 = 2;
 
 /// Returns the report in the format of `klamm scenario run --json`.
-pub(super) fn report(name: &str, entries: &[Entry]) -> String {
+pub(super) fn report(name: &str, entries: &[Entry]) -> Value {
     let importance = |entry: &Entry| entry.kind.parse().ok().and_then(importance_of);
     let ends_entry = |entry: &Entry| importance(entry) >= Some(MIN_IMPORTANCE) && !is_internal(entry);
     let mut steps: Vec<Value> = entries
@@ -28,7 +28,7 @@ pub(super) fn report(name: &str, entries: &[Entry]) -> String {
         "id": name, "title": "trace events", "version": null, "variant": null, "held": true, "passed": true,
         "steps": steps,
     });
-    json!({ "held": true, "passed": true, "runs": [run] }).to_string()
+    json!({ "held": true, "passed": true, "runs": [run] })
 }
 
 /// Returns whether the event is about an internal topic. Those are rarely of interest.

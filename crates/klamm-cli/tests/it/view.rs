@@ -9,7 +9,8 @@ use serde_json::Value;
 
 use crate::process::{KlammProcess, klamm, klamm_ok};
 
-const HTML_PREFIX: &str = "<title>a page</title><script type=\"application/json\" id=\"start\">";
+const HTML_PREFIX: &str =
+    "<!--engine-->an engine<!--/engine--><script type=\"application/json\" id=\"start\">";
 
 /// Runs `klamm` with an empty HTML template in place of the studio.
 fn klamm_with_template(dir: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Output {
@@ -30,7 +31,7 @@ pub(crate) fn start_data(dir: &Path, arguments: &[&str]) -> Value {
 
 fn read(page: &Path) -> Value {
     let text = fs::read_to_string(page).unwrap();
-    let start_data = text.strip_prefix(HTML_PREFIX).unwrap().strip_suffix("</script>").unwrap();
+    let start_data = text.split_once(r#"id="start">"#).unwrap().1.split_once("</script>").unwrap().0;
     assert!(!start_data.contains('<'), "user input must be escaped: {start_data}");
     serde_json::from_str(start_data).unwrap()
 }
@@ -59,7 +60,21 @@ fn recordings_scenarios_and_reports_can_be_viewed() {
     assert!(KlammProcess::start(&["--brokers", "1", "--record", &recording]).signal("TERM").0.success());
     let shown = start_data(dir.path(), &["view", &recording, "--output"]);
     assert_eq!((&shown["engine"], &shown["name"]), (&"recorded".into(), &recording.as_str().into()));
-    assert!(shown["recording"].as_str().unwrap().len() > 100 && shown.get("said").is_none(), "{shown}");
+    assert!(shown["overview"]["end"]["moment"].as_u64() > Some(0) && shown.get("said").is_none(), "{shown}");
+}
+
+#[test]
+fn build_without_the_engine_shows_results_and_a_build_with_it_adds_the_engine() {
+    let dir = tempfile::tempdir().unwrap();
+    let (scenario, plain) = (file(dir.path(), "a.kdl", SCENARIO), dir.path().join("plain.html"));
+    for command in [&["view", &scenario, "--output"][..], &["scenario", "run", &scenario, "--html"]] {
+        klamm_ok(&[command, &[plain.to_str().unwrap()]].concat(), "");
+        let shown = read(&plain);
+        assert_eq!((&shown["engine"], &shown["reports"]["runs"][0]["id"]), (&"reports".into(), &"A".into()));
+    }
+    assert_eq!(start_data(dir.path(), &["view", plain.to_str().unwrap(), "--output"]), read(&plain));
+    let html = fs::read_to_string(dir.path().join("page.html")).unwrap();
+    assert!(html.starts_with("<!doctype html>") && html.contains("<!--engine-->an engine<!--/engine-->"));
 }
 
 #[test]
@@ -123,7 +138,6 @@ fn unsupported_files_are_rejected_with_a_hint() {
     }
     assert!(view_error("/nowhere").starts_with("klamm: cannot read /nowhere: "));
     assert!(view_error("/dev/zero").contains("is not a klamm recording"));
-    // An unwritable output path is reported, whether or not the studio is built in.
     let scenario = file(dir.path(), "a.kdl", SCENARIO);
     assert!(
         klamm_with_template(dir.path(), &["view", &scenario, "--output", "/nowhere/at/all"], &[])

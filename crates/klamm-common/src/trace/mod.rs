@@ -12,6 +12,7 @@ mod event;
 mod former_line;
 mod group;
 mod hash;
+pub mod importance;
 mod names;
 mod narrative;
 mod pattern;

@@ -1,7 +1,7 @@
-//! Endpoints for the failure report, an HTML file that replays the cluster's history.
+//! Endpoints for the failure report, an HTML file with the cluster's history.
 
 use klamm_server::NoRecording;
-use klamm_studio_assets::TestReport;
+use klamm_studio_assets::{Page, ReducedReport, SourceLine, TestReport};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -21,19 +21,51 @@ struct NewReport {
     message: Option<String>,
 }
 
-/// Returns the in-memory recording of the cluster's run so far.
-fn recording(hosted: &HostedCluster) -> Result<Vec<u8>, ApiError> {
-    hosted.server().recording().map_err(|reason| match reason {
-        NoRecording::Off => ApiError::conflict(
-            "REPORT_OFF",
-            format!("{reason}; enable it with klamm serve --http PORT --report"),
-        ),
-        NoRecording::OldData => ApiError::conflict("REPORT_OFF", reason.to_string()),
-        NoRecording::TooLarge => ApiError::conflict(
+/// Describes why the cluster has no recording, and how to get one.
+fn no_recording(reason: NoRecording) -> (&'static str, String) {
+    match reason {
+        NoRecording::Off => {
+            ("REPORT_OFF", format!("{reason}; enable it with klamm serve --http PORT --report"))
+        }
+        NoRecording::OldData => ("REPORT_OFF", reason.to_string()),
+        NoRecording::TooLarge => (
             "REPORT_TOO_LARGE",
             format!("{reason}; use klamm serve --record FILE to record a run of any length"),
         ),
-    })
+    }
+}
+
+fn conflict(reason: NoRecording) -> ApiError {
+    let (name, message) = no_recording(reason);
+    ApiError::conflict(name, message)
+}
+
+/// Returns the HTML report. It has only text if the recording has grown too large.
+fn render(
+    hosted: &HostedCluster,
+    name: &str,
+    failure_message: Option<&str>,
+    source: Option<&SourceLine>,
+) -> Result<String, ApiError> {
+    let server = hosted.server();
+    let recording = match server.recording() {
+        Ok(recording) => recording,
+        Err(reason @ NoRecording::TooLarge) => {
+            let state = &server.inspect(|world| world.status().to_string());
+            let (events, reason) = (&server.known_events(), &no_recording(reason).1);
+            return Ok(ReducedReport { name, failure_message, state, events, reason }.render());
+        }
+        Err(reason) => return Err(conflict(reason)),
+    };
+    let actions = hosted.actions();
+    let schemas = klamm_server::report_schemas(&recording);
+    let report = TestReport::new(name, &recording)
+        .with_failure(failure_message, source)
+        .with_schemas(schemas.as_deref())
+        .with_actions(&actions)
+        .with_since(hosted.session_start().max(server.findings_start()).0);
+    let html = Page::load().and_then(|page| page.render_report(&report));
+    html.map_err(|error| ApiError::conflict("PAGE_MISSING", error.to_string()))
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -46,17 +78,7 @@ pub(super) fn routes() -> Vec<Route> {
             None,
             ResponseFormat::Html,
             |hosted, request, NewReport { name, said, message }| {
-                let failure_message = message.or(said);
-                let recording = recording(hosted)?;
-                let actions = hosted.actions();
-                let schemas = klamm_server::report_schemas(&recording);
-                let report = TestReport::new(&name, &recording)
-                    .with_failure(failure_message.as_deref(), request.source.as_ref())
-                    .with_schemas(schemas.as_deref())
-                    .with_actions(&actions)
-                    .with_since(hosted.session_start().max(hosted.server().findings_start()).0);
-                let page = klamm_studio_assets::report_page(&report)
-                    .map_err(|missing| ApiError::conflict("PAGE_MISSING", missing.to_string()))?;
+                let page = render(hosted, &name, message.or(said).as_deref(), request.source.as_ref())?;
                 Ok(Reply::Text("text/html; charset=utf-8", page))
             },
         ),
@@ -66,7 +88,9 @@ pub(super) fn routes() -> Vec<Route> {
             "Downloads the recording that the report is based on, as a file for `klamm view`, `klamm \
              replay` and `klamm trace`.",
             ResponseFormat::File,
-            |hosted, _, NoFields {}: NoFields| Ok(Reply::Bytes(recording(hosted)?)),
+            |hosted, _, NoFields {}: NoFields| {
+                Ok(Reply::Bytes(hosted.server().recording().map_err(conflict)?))
+            },
         ),
     ]
 }

@@ -41,7 +41,6 @@ fn root_serves_web_ui_restricted_to_same_origin() {
     let (head, body) = get(control.address(), "/");
     assert!(head.starts_with("HTTP/1.0 200") && head.contains("text/html"), "{head}");
     assert!(head.contains("connect-src 'self'") && head.contains("frame-ancestors 'none'"), "{head}");
-    // A build without the web UI explains how to get it.
-    assert!(body.contains("\"engine\":\"served\"") || body.contains("cargo xtask studio"), "{body:.500}");
+    assert!(body.contains("\"engine\":\"served\""), "{body:.500}");
     assert!(!body.contains("connect-src 'none'"));
 }

@@ -1,6 +1,5 @@
-//! The results of a scenario run, and their rendering as text, JSON or HTML.
+//! The results of a scenario run, and their rendering as text or JSON.
 
-pub mod html;
 pub mod json;
 mod selection;
 pub(crate) mod state;

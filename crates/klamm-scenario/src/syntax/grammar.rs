@@ -6,6 +6,7 @@
 
 mod expectations;
 mod faults;
+mod json;
 mod load;
 mod members;
 mod recipes;
@@ -16,6 +17,7 @@ mod share;
 mod steps;
 mod users;
 
+pub use json::keywords_json;
 pub use reference::reference;
 
 /// The definition of a keyword.

@@ -4,19 +4,17 @@
 //! everything else that happened since the previous entry.
 
 mod clients;
-mod importance;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_common::trace::importance::{self, importance};
 use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::SortedMap;
 use klamm_world::{ClientRequest, Output, World};
 
 use self::clients::ClientActivity;
-use self::importance::importance;
-pub use self::importance::importance_of;
 use crate::report::{PartitionSelection, State, TimelineEntry};
 
 /// Maximum number of trace events per entry. The latest are kept.

@@ -47,7 +47,7 @@ const MUST_HAVE_CAUSE: &[EventKind] = &[
 ];
 
 #[test]
-fn all_scenarios_pass() {
+fn all_scenarios_pass_and_are_named_after_their_id() {
     let mut failed = String::new();
     for (name, text) in all() {
         match run(&name, &text, Options::default()) {
@@ -67,6 +67,9 @@ fn all_scenarios_pass() {
                         failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
                     }
                 }
+                if !name.starts_with(&format!("{}-", reports[0].id)) {
+                    failed.push_str(&format!("{name}: the name must start with {}\n", reports[0].id));
+                }
                 for report in reports.iter().filter(|report| !report.passed()) {
                     failed.push_str(&text::render(report, text::Style::default()));
                 }
@@ -74,15 +77,6 @@ fn all_scenarios_pass() {
         }
     }
     assert!(failed.is_empty(), "{failed}");
-}
-
-#[test]
-fn file_name_starts_with_scenario_id() {
-    for (name, text) in all() {
-        let reports = run(&name, &text, Options::default());
-        let id = reports.ok().and_then(|reports| reports.first().map(|report| report.id.clone()));
-        assert!(id.is_none_or(|id| name.starts_with(&format!("{id}-"))), "{name}");
-    }
 }
 
 #[test]

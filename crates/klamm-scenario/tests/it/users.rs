@@ -1,7 +1,7 @@
 //! Users, SASL authentication and ACLs, for cases that `scenarios/security` does not cover.
 
+use klamm_scenario::report::json;
 use klamm_scenario::report::text::{Style, render};
-use klamm_scenario::report::{html, json};
 use klamm_scenario::{Options, Report, check, check_portable, run};
 
 const HEAD: &str = "cluster brokers=1\ntopic t\nuser alice password=\"open sesame\"\n";
@@ -64,7 +64,7 @@ fn reports_and_diagnostics_redact_passwords() {
     let invalid = format!("scenario \"A\"\n{HEAD}{steps}\nproducer p user=alicf password=guessed x=1\n");
     let diagnostics = check("a.kdl", &invalid).unwrap_err().render(false);
     assert!(diagnostics.contains("user=alicf password="), "{diagnostics}");
-    for rendered in [rendered, json::render(&reports).to_string(), html::render(&reports), diagnostics] {
+    for rendered in [rendered, json::render(&reports).to_string(), diagnostics] {
         for secret in ["sesame", "new word", "guessed"] {
             assert!(!rendered.contains(secret), "{secret}: {rendered}");
         }

@@ -1,21 +1,19 @@
 //! Replays a recording to build its timeline, and restores the cluster at any timeline entry.
 
-pub(crate) mod file;
+mod file;
 mod timeline;
 
 use std::io::Cursor;
 use std::sync::Arc;
 
-use klamm_scenario::Timeline;
-use klamm_scenario::report::Report;
-use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
+use klamm_history::{History, LastLog, MAX_INSTANTS, fidelity_note};
+use klamm_scenario::report::{LogState, Report, State};
+use klamm_scenario::{Timeline, records_per_log};
+use klamm_world::recording::{RecordingError, RecordingReader, Replay};
 use klamm_world::{CannotFork, Input, World};
 
 use self::timeline::BoundedTimeline;
-use crate::history::History;
 
-/// Maximum number of instants to replay. An instant is a point in time at which something happens.
-pub(crate) const MAX_INSTANTS: u64 = 5_000_000;
 /// Maximum number of checkpoints to keep.
 const MAX_CHECKPOINTS: usize = 12;
 /// The initial distance between checkpoints, in instants.
@@ -98,7 +96,7 @@ impl RecordedRun {
             timeline.on_events(events);
             timeline.on_outputs(current.replay.outputs(), current.replay.world());
             if let Some(mut entry) = timeline.poll_entry(current.replay.world()) {
-                history.add_stopped_logs(current.replay.world(), &mut entry.state);
+                add_stopped_logs(&history, current.replay.world(), &mut entry.state);
                 entries.push(entry, current.instants);
             }
             if current.instants == MAX_INSTANTS {
@@ -118,11 +116,9 @@ impl RecordedRun {
             }
         }
         let mut last = timeline.finish(current.replay.world(), ends);
-        history.add_stopped_logs(current.replay.world(), &mut last.state);
+        add_stopped_logs(&history, current.replay.world(), &mut last.state);
         entries.push(last, current.instants);
-        if let Some(note) = note(current.replay.fidelity()) {
-            notes.push(note);
-        }
+        notes.extend(fidelity_note(current.replay.fidelity()));
         let (entries, instants) = entries.finish();
         let report = Report {
             file: name.to_owned(),
@@ -162,14 +158,18 @@ impl RecordedRun {
     }
 }
 
-/// Returns a note if the replay may differ from the recorded run.
-pub(crate) fn note(fidelity: &Fidelity) -> Option<String> {
-    let mut note = match fidelity {
-        Fidelity::Same => return None,
-        other => other.to_string(),
-    };
-    if let Some(first) = note.get_mut(..1) {
-        first.make_ascii_uppercase();
+/// Adds the logs of the brokers that are down to a snapshot of the latest instant.
+fn add_stopped_logs(history: &History, world: &World, state: &mut State) {
+    for (name, partition) in state.partitions.iter_mut() {
+        for (broker, log) in partition.replicas.iter_mut().filter(|(broker, _)| !world.is_up(*broker)) {
+            let last = history.last_log(name, *broker, records_per_log(world));
+            *log = last.map(|LastLog { status, records }| LogState {
+                start: status.log_start,
+                end: status.log_end,
+                high_watermark: status.high_watermark,
+                last_stable_offset: status.last_stable_offset,
+                records,
+            });
+        }
     }
-    Some(note + ".")
 }

@@ -2,9 +2,9 @@
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 mod errors;
-mod history;
 mod messages;
 mod recorded;
+#[path = "../../../klamm-history/tests/it/recorder.rs"]
 mod recorder;
 mod scripts;
 mod session;
@@ -20,7 +20,7 @@ fn send(engine: &mut Engine, request: &Value) -> Value {
     serde_json::from_str(&engine.handle(&request.to_string())).unwrap()
 }
 
-/// Like [`ask`], but the response must not be an error.
+/// Like [`send`], but the response must not be an error.
 fn send_ok(engine: &mut Engine, request: Value) -> Value {
     let response = send(engine, &request);
     assert!(response.get("error").is_none(), "{request}: {response}");

@@ -142,3 +142,10 @@ fn invalid_recording_is_rejected() {
         "no recording is loaded; load one with `replay`"
     );
 }
+
+#[test]
+fn timeline_has_the_log_of_a_crashed_broker() {
+    let run = replay(&mut Engine::default(), &super::recorder::lost_record().recording());
+    let last = run["runs"][0]["steps"].as_array().unwrap().last().unwrap();
+    assert_eq!(last["state"]["partitions"][0]["replicas"][0]["log"]["records"][1]["value"], "b");
+}

@@ -73,7 +73,7 @@ fn html_report_is_written_for_each_cluster() {
     assert!(printed.contains("an order </script> is lost"), "{printed}");
     let html = std::fs::read_to_string(dir.join("report-two_orders.html")).unwrap();
     assert!(html.contains(r#""name":"report::two_orders","said":"assertion `left == right` failed: an order \u003c/script> is lost"#), "{html}");
-    assert!(html.contains(r"\u000aat crates/klamm/tests/it/report.rs:"), "{html}");
+    assert!(html.contains(r"\nat crates/klamm/tests/it/report.rs:"), "{html}");
     assert!(html.contains(r#""code":"assert_eq!(cluster.partition("#), "{html}");
     let other = std::fs::read_to_string(dir.join("report-two_orders-2.html")).unwrap();
     assert!(
@@ -84,7 +84,7 @@ fn html_report_is_written_for_each_cluster() {
 }
 
 #[test]
-fn recording_is_written_if_web_ui_is_missing() {
+fn recording_is_written_if_klamm_page_is_invalid() {
     let home = tempfile::tempdir().unwrap();
     let dir = home.path().join("deep/er");
     let missing_page = home.path().join("nowhere.html");
@@ -146,6 +146,15 @@ fn a_fault_for_nothing() {
     if should_fail() {
         let _ = cluster.faults().on(ApiKey::Produce).error(ErrorCode::NotLeaderOrFollower).unwrap();
     }
+}
+
+#[test]
+fn plain_build_writes_an_html_report_with_the_findings() {
+    let (work_dir, printed) = run_failing_test("duplicate_order", &[("KLAMM_REPORT", "1".as_ref())]);
+    let dir = work_dir.path().join("klamm-report");
+    assert_eq!(files(&dir), ["report-duplicate_order.html"], "{printed}");
+    let html = std::fs::read_to_string(dir.join("report-duplicate_order.html")).unwrap();
+    assert!(html.starts_with("<!doctype html>") && html.contains(r#""kind":"record-duplicated""#));
 }
 
 #[test]

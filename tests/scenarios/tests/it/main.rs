@@ -3,19 +3,15 @@
 
 use std::path::Path;
 use std::process::{Command, Output};
-use std::sync::{Mutex, PoisonError};
 
 use klamm_tests::{toolchain, workspace};
-
-/// Runs one cluster at a time: three starting concurrently on two cores exceed the runner's
-/// timeout.
-static TURN: Mutex<()> = Mutex::new(());
 
 fn run(arguments: &[&Path]) -> Option<(Output, String)> {
     if toolchain::skip("scenarios-on-kafka", &["java", "javac", "mvn"]) {
         return None;
     }
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
+    // One cluster at a time: three that start together on two cores exceed the runner's timeout.
+    let _turn = workspace::lock("scenarios-on-kafka").unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_klamm-scenarios-on-kafka"))
         .args(arguments)
         .current_dir(workspace::root())

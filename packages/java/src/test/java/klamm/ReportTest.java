@@ -105,9 +105,9 @@ class ReportTest {
       Path file = folder.resolve("klamm-ReportTest-Orders-" + failure.getKey() + ".html");
       assertTrue(output.contains("klamm: the cluster report was written to " + file), output);
       String text = Files.readString(file);
-      Json embedded = Json.read(text.substring(start.length(), text.length() - "</script>".length()));
+      Json embedded = Json.read(text.substring(start.length(), text.indexOf("</script>")));
       assertTrue(embedded.get("said").text().contains(failure.getValue()), text);
-      assertFalse(embedded.get("recording").text().isEmpty());
+      assertTrue(text.contains("id=\"part-recording\">H4s"), text);
     }
     Path recording = folder.resolve("klamm-ReportTest-Shared-never.klamm");
     assertTrue(output.contains("klamm: to view the cluster's history, run: klamm view " + recording), output);

@@ -1,0 +1,308 @@
+//! The requests of external clients, and their outcomes.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use klamm_common::{ConnectionId, NodeId, TopicPartition, TraceKind};
+use klamm_wire::api::api_of;
+use klamm_wire::{BatchIter, Request, Response};
+use klamm_world::{ClientRequest, Input, Output};
+use serde::Serialize;
+
+use super::export::{Details, Location};
+use super::record::Content;
+use super::summary::{self, Span};
+use super::{Instant, fields, millis, partition_of};
+
+/// The maximum number of requests to keep. Routine requests are dropped first, and failed ones
+/// last.
+const MAX_REQUESTS: usize = 20_000;
+/// The maximum size of the fields of all requests, in bytes. They are omitted in the same order.
+const MAX_FIELD_BYTES: usize = 16 << 20;
+
+/// How a request ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum Outcome {
+    Pending,
+    Responded,
+    /// A fault truncated or corrupted the response.
+    Damaged,
+    /// The broker sent no response, as for `acks=0`.
+    NoResponse,
+    ClosedByBroker,
+    ClosedByClient,
+}
+
+/// What the list of requests shows.
+#[derive(Debug, Serialize)]
+struct Row {
+    id: u32,
+    moment: u32,
+    at_ms: f64,
+    end_moment: Option<u32>,
+    end_ms: Option<f64>,
+    client: String,
+    broker: i32,
+    api: &'static str,
+    version: i16,
+    request: String,
+    response: String,
+    outcome: Outcome,
+    /// The names of the error codes in the response.
+    errors: Vec<String>,
+    /// The effect of the fault that fired at this request.
+    fault: Option<String>,
+    /// Whether the request only keeps a client running, such as a heartbeat or an empty fetch.
+    routine: bool,
+    /// The records that were appended or fetched.
+    records: Vec<Span>,
+}
+
+/// A request as the report reads it.
+#[derive(Serialize)]
+pub(super) struct ExportedRow<'a> {
+    #[serde(flatten)]
+    row: &'a Row,
+    /// The fields of the request and of its response, unless they are omitted.
+    fields: Option<Location>,
+}
+
+#[derive(Debug)]
+struct Exchange {
+    row: Row,
+    request: Request,
+    response: Option<Response>,
+}
+
+/// Returns a key that is higher for the requests that are more likely to explain a failure.
+fn rank(Exchange { row, .. }: &Exchange) -> (bool, bool, u32) {
+    let is_normal = matches!(row.outcome, Outcome::Responded | Outcome::NoResponse | Outcome::ClosedByClient);
+    (!is_normal || !row.errors.is_empty() || row.fault.is_some(), !row.routine, row.id)
+}
+
+/// A batch of a Produce request that is still in flight, and has not been appended.
+#[derive(Debug)]
+struct Unappended {
+    id: u32,
+    broker: NodeId,
+    partition: TopicPartition,
+    batches: Bytes,
+}
+
+#[derive(Debug)]
+struct Connection {
+    broker: NodeId,
+    is_closed: bool,
+    /// The correlation id and the id of each request that is in flight.
+    pending: Vec<(i32, u32)>,
+}
+
+/// The requests of a run.
+#[derive(Debug, Default)]
+pub(super) struct Requests {
+    /// The requests that are kept, ordered by id.
+    kept: Vec<Exchange>,
+    count: u32,
+    connections: BTreeMap<ConnectionId, Connection>,
+    unappended: Vec<Unappended>,
+}
+
+fn find(kept: &mut [Exchange], id: u32) -> Option<&mut Exchange> {
+    let index = kept.binary_search_by_key(&id, |exchange| exchange.row.id).ok()?;
+    kept.get_mut(index)
+}
+
+impl Requests {
+    /// Observes the input of an instant, and the faults that fired in it.
+    pub(super) fn observe_request(&mut self, instant: &Instant<'_>) {
+        match instant.input {
+            Some(Input::Connect { connection, broker, .. }) => {
+                let opened = Connection { broker: *broker, is_closed: false, pending: Vec::new() };
+                self.connections.insert(*connection, opened);
+            }
+            Some(Input::Request(request)) => self.add(instant, request),
+            _ => {}
+        }
+        for event in instant.events {
+            if let TraceKind::FaultFired { text, .. } = &event.kind {
+                self.attribute(text);
+            }
+        }
+    }
+
+    fn add(&mut self, instant: &Instant<'_>, sent: &ClientRequest) {
+        let Some(connection) = self.connections.get_mut(&sent.connection) else { return };
+        let (id, broker, world) = (self.count, connection.broker, instant.world);
+        self.count += 1;
+        connection.pending.push((sent.correlation_id, id));
+        if let Request::Produce(request) = &sent.request {
+            for topic in &request.topic_data {
+                self.unappended.extend(topic.partition_data.iter().map(|data| Unappended {
+                    id,
+                    broker,
+                    partition: partition_of(world, &topic.name, topic.topic_id, data.index),
+                    batches: data.records.clone().unwrap_or_default(),
+                }));
+            }
+        }
+        let row = Row {
+            id,
+            moment: instant.moment,
+            at_ms: millis(world.now()),
+            end_moment: None,
+            end_ms: None,
+            client: sent.client_id.as_deref().unwrap_or_default().to_owned(),
+            broker: broker.0,
+            api: api_of(&sent.request).name,
+            version: sent.api_version,
+            request: summary::request(world, &sent.request, instant.decoded),
+            response: String::new(),
+            outcome: Outcome::Pending,
+            errors: Vec::new(),
+            fault: None,
+            routine: summary::is_routine(&sent.request),
+            records: Vec::new(),
+        };
+        self.kept.push(Exchange { row, request: sent.request.clone(), response: None });
+        // The request raced with a close by the broker, and is dropped.
+        if connection.is_closed {
+            self.close(instant, sent.connection, Outcome::ClosedByBroker);
+        }
+        if self.kept.len() >= 2 * MAX_REQUESTS {
+            self.prune();
+        }
+    }
+
+    /// Attributes a fault to its request. `text` is that of the `FaultFired` event, such as
+    /// `Produce over connection 7: close after`.
+    fn attribute(&mut self, text: &str) -> Option<()> {
+        let (api, rest) = text.split_once(" over connection ")?;
+        let (connection, effect) = rest.split_once(": ")?;
+        for (_, id) in &self.connections.get(&ConnectionId(connection.parse().ok()?))?.pending {
+            if let Some(exchange) = find(&mut self.kept, *id).filter(|exchange| exchange.row.api == api) {
+                exchange.row.fault = Some(effect.to_owned());
+                break;
+            }
+        }
+        Some(())
+    }
+
+    /// Observes the responses and the closed connections of an instant.
+    pub(super) fn observe_responses(&mut self, instant: &Instant<'_>) {
+        for output in instant.outputs {
+            let (connection, correlation_id, outcome, response) = match output {
+                Output::Response { connection, correlation_id, response, .. } => {
+                    (connection, correlation_id, Outcome::Responded, Some(response))
+                }
+                Output::Damaged { connection, correlation_id, response, .. } => {
+                    (connection, correlation_id, Outcome::Damaged, Some(response))
+                }
+                Output::NoResponse { connection, correlation_id } => {
+                    (connection, correlation_id, Outcome::NoResponse, None)
+                }
+                Output::Close { connection } => {
+                    self.close(instant, *connection, Outcome::ClosedByBroker);
+                    continue;
+                }
+                _ => continue,
+            };
+            if let Some(Connection { pending, .. }) = self.connections.get_mut(connection)
+                && let Some(index) = pending.iter().position(|(of, _)| of == correlation_id)
+            {
+                let (_, id) = pending.remove(index);
+                self.end(instant, id, outcome, response);
+            }
+        }
+        if let Some(Input::Disconnect { connection }) = instant.input {
+            self.close(instant, *connection, Outcome::ClosedByClient);
+            self.connections.remove(connection);
+        }
+    }
+
+    fn close(&mut self, instant: &Instant<'_>, connection: ConnectionId, outcome: Outcome) {
+        let Some(connection) = self.connections.get_mut(&connection) else { return };
+        connection.is_closed = true;
+        for (_, id) in std::mem::take(&mut connection.pending) {
+            self.end(instant, id, outcome, None);
+        }
+    }
+
+    fn end(&mut self, instant: &Instant<'_>, id: u32, outcome: Outcome, response: Option<&Response>) {
+        self.unappended.retain(|batch| batch.id != id);
+        let Some(exchange) = find(&mut self.kept, id) else { return };
+        let row = &mut exchange.row;
+        (row.outcome, row.end_moment, row.end_ms) =
+            (outcome, Some(instant.moment), Some(millis(instant.world.now())));
+        if let Some(response) = response {
+            let summary = summary::response(instant.world, &exchange.request, response);
+            row.routine &= summary.fetched.is_empty();
+            (row.response, row.errors) = (summary.text, summary.errors);
+            row.records.extend(summary.fetched);
+            exchange.response = Some(response.clone());
+        }
+    }
+
+    /// Returns the oldest batches for a partition that a broker has received and not appended.
+    pub(super) fn unappended(&self, broker: NodeId, partition: &TopicPartition) -> Option<Bytes> {
+        let found = self.unappended.iter().find(|it| it.broker == broker && it.partition == *partition);
+        found.map(|found| found.batches.clone())
+    }
+
+    /// Finds the request whose records start with one that a broker appended at this offset and
+    /// epoch. Returns its id, and the offset after its records.
+    pub(super) fn claim(
+        &mut self,
+        broker: NodeId,
+        partition: &TopicPartition,
+        (offset, epoch): (i64, i32),
+        first: &Content,
+    ) -> Option<(u32, i64)> {
+        let is_first = |sent: &Content| sent.key == first.key && sent.value == first.value;
+        let index = self.unappended.iter().position(|it| {
+            it.broker == broker
+                && it.partition == *partition
+                && Content::decode(&it.batches, 1).iter().any(is_first)
+        })?;
+        let Unappended { id, batches, .. } = self.unappended.remove(index);
+        let end = offset + summary::count(BatchIter::new(batches));
+        if let Some(exchange) = find(&mut self.kept, id) {
+            exchange.row.records.push(Span::new(partition, offset..end, epoch));
+        }
+        Some((id, end))
+    }
+
+    /// Drops the least relevant requests that exceed the limit.
+    pub(super) fn prune(&mut self) {
+        let mut ranks: Vec<_> = self.kept.iter().map(rank).collect();
+        if let Some(excess) = ranks.len().checked_sub(MAX_REQUESTS) {
+            let lowest = *ranks.select_nth_unstable(excess).1;
+            self.kept.retain(|exchange| rank(exchange) >= lowest);
+        }
+    }
+
+    /// Returns the number of requests that were dropped.
+    pub(super) const fn omitted(&self) -> usize {
+        self.count as usize - self.kept.len()
+    }
+
+    /// Returns the requests in order, and adds the text of their fields to `details`.
+    pub(super) fn export(&self, details: &mut Details<'_>) -> Vec<ExportedRow<'_>> {
+        let mut rows =
+            Vec::from_iter(self.kept.iter().map(|kept| ExportedRow { row: &kept.row, fields: None }));
+        let mut ranked = Vec::from_iter(self.kept.iter().zip(&mut rows));
+        ranked.sort_by_key(|(exchange, _)| Reverse(rank(exchange)));
+        let mut size = 0;
+        for (exchange, row) in ranked {
+            let request = fields::of_request(&exchange.request);
+            let response = exchange.response.as_ref().map(fields::of_response);
+            size += request.len() + response.as_ref().map_or(0, String::len);
+            if size > MAX_FIELD_BYTES {
+                break;
+            }
+            row.fields = Some(details.push(&(request, response)));
+        }
+        rows
+    }
+}

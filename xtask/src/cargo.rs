@@ -1,0 +1,22 @@
+//! Runs Cargo and other programs.
+
+use std::process::Command;
+
+use anyhow::{Context as _, ensure};
+use klamm_tests::workspace;
+
+/// Returns a command for the current `cargo` in the workspace.
+pub(crate) fn cargo() -> Command {
+    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    command.current_dir(workspace::root());
+    command
+}
+
+/// Runs a command, and includes it in the error if it fails.
+pub(crate) fn call(command: &mut Command) -> anyhow::Result<()> {
+    let program = command.get_program().to_string_lossy().into_owned();
+    let status = command.status().with_context(|| program.clone())?;
+    let arguments: Vec<_> = command.get_args().map(|argument| argument.to_string_lossy()).collect();
+    ensure!(status.success(), "{program} {} failed with {status}", arguments.join(" "));
+    Ok(())
+}

@@ -1,0 +1,71 @@
+//! The formatters, linters and type checkers of Python, JavaScript and Go. Java's are part of its
+//! compilation, and therefore run with its tests.
+
+use std::ffi::OsStr;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use klamm_tests::{packages, process, studio, toolchain, workspace};
+
+use crate::skipped;
+
+const STATICCHECK: &str = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
+
+/// The timeout for a tool. Most of it is for the first download and build of staticcheck.
+const DEADLINE: Duration = Duration::from_mins(15);
+
+/// Returns whether a language's linters are skipped because a program is missing. In CI that is an
+/// error.
+fn skip(language: &str, programs: &[&str]) -> Result<bool> {
+    let Some(program) = toolchain::missing(programs) else { return Ok(false) };
+    ensure!(!toolchain::in_ci(), "`{program}` is not installed, and CI=true requires every toolchain");
+    skipped::record(&format!("{language} linters: `{program}` is not installed"));
+    Ok(true)
+}
+
+/// Runs a tool in a directory of the repository, and returns its output.
+fn run(directory: &str, program: impl AsRef<OsStr>, arguments: &[&str]) -> Result<String> {
+    let mut command = Command::new(program);
+    command.args(arguments).current_dir(workspace::root().join(directory));
+    let line = format!("{command:?}");
+    process::run("linter", command, &workspace::cache().join("logs"), DEADLINE).context(line)
+}
+
+pub(super) fn python() -> Result<()> {
+    if skip("Python", &["python3"])? {
+        return Ok(());
+    }
+    let tools = packages::python()?.join("bin");
+    for directory in ["packages/python", "examples"] {
+        run(directory, tools.join("ruff"), &["format", "--no-cache", "--check", "--diff"])?;
+        run(directory, tools.join("ruff"), &["check", "--no-cache"])?;
+        run(directory, tools.join("mypy"), &["--cache-dir=/dev/null"])?;
+    }
+    run("packages/python", tools.join("ruff"), &["check", "--no-cache", "../../tests", "../../xtask"])
+        .map(drop)
+}
+
+pub(super) fn javascript() -> Result<()> {
+    if skip("JavaScript", &studio::PROGRAMS)? {
+        return Ok(());
+    }
+    studio::check()?;
+    studio::check_bundle()?;
+    studio::lint(&workspace::root().join("tests"))?;
+    packages::javascript()?;
+    run("packages/javascript", "node", &["node_modules/@biomejs/biome/bin/biome", "ci"]).map(drop)
+}
+
+pub(super) fn go() -> Result<()> {
+    const PUBLIC: [&str; 3] = ["packages/go", "packages/go/shop", "examples/go"];
+    if skip("Go", &["go", "gofmt"])? {
+        return Ok(());
+    }
+    for module in PUBLIC.into_iter().chain(["tests/clients/go", "xtask/bench/peers/kfake"]) {
+        let unformatted = run(module, "gofmt", &["-l", "."])?;
+        ensure!(unformatted.is_empty(), "these files in {module} need gofmt:\n{unformatted}");
+        run(module, "go", &["vet", "./..."])?;
+    }
+    PUBLIC.into_iter().try_for_each(|module| run(module, "go", &["run", STATICCHECK, "./..."]).map(drop))
+}

@@ -1,0 +1,97 @@
+//! `cargo xtask check`: formatting, tidy and the linters of all languages.
+
+mod linters;
+
+use std::env::consts::EXE_SUFFIX;
+use std::path::Path;
+
+use anyhow::{Context as _, bail};
+use klamm_tests::workspace;
+
+use crate::cargo::{call, cargo};
+use crate::steps::{self, Step};
+use crate::{tidy, toolchains};
+
+/// The sans-IO crates, which use no clock, thread, file or socket.
+pub(crate) const CORE: &[&str] = &[
+    "klamm-sorted",
+    "klamm-kdl",
+    "klamm-wire",
+    "klamm-log",
+    "klamm-common",
+    "klamm-sim-client",
+    "klamm-metadata",
+    "klamm-controller",
+    "klamm-coordinator",
+    "klamm-broker",
+    "klamm-world",
+    "klamm-scenario",
+    "klamm-sim",
+    "klamm-findings",
+    "klamm-history",
+    "klamm-json",
+    "klamm-wasm",
+];
+
+/// Crates that would bring in a runtime, a clock or ambient randomness.
+const IMPURE: &[&str] = &["getrandom", "mio", "parking_lot", "rand", "socket2", "tokio"];
+
+/// The checks that compile nothing.
+pub(crate) const QUICK: &[Step] = &[
+    ("formatting", formatting),
+    ("tidy", || tidy::check(&workspace::root())),
+    ("core crates are pure", purity),
+];
+
+/// The linters of the other languages.
+pub(crate) const SCRIPTS: &[Step] = &[
+    ("Python linters", linters::python),
+    ("JavaScript linters", linters::javascript),
+    ("Go linters", linters::go),
+];
+
+/// The checks that compile the workspace.
+pub(crate) const RUST: &[Step] = &[("clippy", clippy), ("documentation", documentation)];
+
+pub(crate) fn run() -> anyhow::Result<()> {
+    toolchains::install()?;
+    steps::finish(&steps::run_all(&[QUICK, SCRIPTS, RUST].concat()))
+}
+
+fn formatting() -> anyhow::Result<()> {
+    call(cargo().args(["fmt", "--all", "--check"]))
+}
+
+fn purity() -> anyhow::Result<()> {
+    for krate in CORE {
+        let mut command = cargo();
+        command.args(["tree", "--edges", "normal", "--prefix", "none", "--package", krate]);
+        let output = command.output().context("cargo tree")?;
+        if !output.status.success() {
+            bail!("cargo tree --package {krate}: {}", String::from_utf8_lossy(&output.stderr).trim());
+        }
+        let tree = String::from_utf8_lossy(&output.stdout).into_owned();
+        let names = || tree.lines().filter_map(|line| line.split_whitespace().next());
+        if let Some(impure) = names().find(|name| IMPURE.contains(name)) {
+            bail!("{krate} depends on {impure}");
+        }
+    }
+    Ok(())
+}
+
+fn clippy() -> anyhow::Result<()> {
+    call(cargo().args(["clippy", "--locked", "--quiet", "--workspace", "--all-targets", "--", "-Dwarnings"]))
+}
+
+/// Checks for broken doc links, including in private items.
+fn documentation() -> anyhow::Result<()> {
+    let mut doc = cargo();
+    doc.args(["doc", "--locked", "--quiet", "--workspace", "--no-deps", "--document-private-items"]);
+    // Rustdoc needs each crate to be checked first. Cargo reuses clippy's results if the features
+    // and the compiler are the same: `--examples` enables the features of the dev-dependencies, and
+    // the variables are those that `cargo clippy` sets.
+    doc.args(["--lib", "--bins", "--examples"]);
+    let driver = Path::new(doc.get_program()).with_file_name(format!("clippy-driver{EXE_SUFFIX}"));
+    doc.env("RUSTC_WORKSPACE_WRAPPER", driver).env("CLIPPY_ARGS", "-Dwarnings__CLIPPY_HACKERY__");
+    call(doc.env("RUSTDOCFLAGS", "--deny warnings"))
+}

@@ -1,0 +1,124 @@
+//! Builds the test binaries, and lists their tests.
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, Result, ensure};
+use klamm_tests::workspace;
+use serde_json::Value;
+
+use crate::cargo::cargo;
+
+/// A test binary.
+pub(super) struct Binary {
+    /// The name of its package.
+    pub(super) package: String,
+    /// The package's directory, which Cargo uses as the working directory.
+    home: PathBuf,
+    file: PathBuf,
+}
+
+/// The result of building the tests.
+#[derive(Default)]
+pub(super) struct Binaries {
+    tests: Vec<Binary>,
+    /// The `klamm` binary, if its package is selected. Otherwise the tests that need it build it.
+    klamm: Option<PathBuf>,
+    /// Whether a selected package can have doc tests.
+    pub(super) has_library: bool,
+}
+
+/// Returns the name in a package id, such as `path+file:///a/tests#klamm-tests@0.1.0`. Cargo omits
+/// the name if it is that of the directory.
+fn package_name(id: &str) -> Option<&str> {
+    let (url, fragment) = id.rsplit_once('#')?;
+    fragment.split_once('@').map(|(name, _)| name).or_else(|| url.rsplit('/').next())
+}
+
+impl Binaries {
+    /// Builds the tests of the packages that Cargo's arguments select.
+    pub(super) fn build(packages: &[&str]) -> Result<Self> {
+        let mut build = cargo();
+        build
+            .args(["test", "--locked", "--no-run", "--message-format=json-render-diagnostics"])
+            .args(packages);
+        super::rustc_wrapper::enable(&mut build)?;
+        let built = build.stderr(Stdio::inherit()).output().context("cargo")?;
+        ensure!(built.status.success(), "the tests do not build");
+        let mut binaries = Self::default();
+        for line in String::from_utf8(built.stdout)?.lines() {
+            let message: Value = serde_json::from_str(line).with_context(|| line.to_owned())?;
+            let Some(file) = message["executable"].as_str() else { continue };
+            if message["profile"]["test"] == true {
+                let package = message["package_id"].as_str().and_then(package_name);
+                let home =
+                    message["manifest_path"].as_str().and_then(|manifest| Path::new(manifest).parent());
+                let (package, home) =
+                    package.zip(home).with_context(|| format!("unknown package in {line}"))?;
+                binaries.tests.push(Binary {
+                    package: package.to_owned(),
+                    home: home.to_owned(),
+                    file: file.into(),
+                });
+                binaries.has_library |= message["target"]["doctest"] == true;
+            } else if message["target"]["name"] == "klamm" {
+                binaries.klamm = Some(file.into());
+            }
+        }
+        binaries.tests.sort_by(|a, b| (&a.package, &a.file).cmp(&(&b.package, &b.file)));
+        Ok(binaries)
+    }
+
+    /// Returns the binary and the name of each test.
+    pub(super) fn list(&self) -> Result<Vec<(&Binary, String)>> {
+        let mut tests = Vec::new();
+        for binary in &self.tests {
+            let listed = Command::new(&binary.file).args(["--list", "--format", "terse"]).output()?;
+            ensure!(listed.status.success(), "cannot list the tests of {}", binary.file.display());
+            let lines = String::from_utf8(listed.stdout)?;
+            tests.extend(
+                lines.lines().filter_map(|line| Some((binary, line.strip_suffix(": test")?.to_owned()))),
+            );
+        }
+        Ok(tests)
+    }
+
+    /// Returns the command that runs one test.
+    pub(super) fn command(&self, binary: &Binary, test: &str) -> Command {
+        let mut command = Command::new(&binary.file);
+        command.args(["--exact", test]).current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
+        command.env(workspace::RUN_VAR, workspace::run_id());
+        command.envs(self.klamm.as_ref().map(|klamm| ("KLAMM_BINARY", klamm)));
+        command.envs(proptest_seed(|name| std::env::var_os(name).is_some()));
+        if std::env::var_os("MAVEN_OPTS").is_none() {
+            // The optimizing compiler would use much of the CPU time of Maven's short runs.
+            command.env("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
+        }
+        command
+    }
+}
+
+/// Returns the environment variable that makes property tests reproducible in CI, unless the caller
+/// has chosen a seed.
+fn proptest_seed(is_set: impl Fn(&str) -> bool) -> Option<(&'static str, &'static str)> {
+    const SEED: &str = "PROPTEST_RNG_SEED";
+    (is_set("CI") && !is_set(SEED)).then_some((SEED, "9092"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn package_name_is_in_the_fragment_or_the_directory() {
+        assert_eq!(package_name("path+file:///a@b/tests#klamm-tests@0.1.0"), Some("klamm-tests"));
+        assert_eq!(package_name("path+file:///a@b/crates/klamm-log#0.1.0"), Some("klamm-log"));
+    }
+
+    #[test]
+    fn proptest_seed_is_fixed_only_in_ci() {
+        assert_eq!(proptest_seed(|name| name == "CI"), Some(("PROPTEST_RNG_SEED", "9092")));
+        assert_eq!(proptest_seed(|_| false), None);
+        assert_eq!(proptest_seed(|_| true), None, "the caller's seed takes precedence");
+    }
+}

@@ -1,0 +1,202 @@
+//! `cargo xtask test`: the tests and, without options, all checks that a change must pass.
+
+mod binaries;
+mod platforms;
+mod runner;
+pub(crate) mod rustc_wrapper;
+mod slow;
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use klamm_tests::{engine, process, toolchain, workspace};
+
+use self::binaries::Binaries;
+use self::runner::Test;
+use crate::cargo::{call, cargo};
+use crate::steps::Step;
+use crate::{check, skipped, steps, toolchains};
+
+/// The packages whose tests need third-party clients, a browser or Apache Kafka.
+const CLIENT_PACKAGES: [&str; 3] = ["klamm-compatibility", "klamm-scenarios-on-kafka", "klamm-tests"];
+
+/// The timeout for a test that needs only Rust.
+const TIMEOUT: Duration = Duration::from_mins(5);
+/// The timeout for a test that may install and build other programs first.
+const CLIENT_TIMEOUT: Duration = Duration::from_mins(20);
+
+/// The checks of `--slow`. Each compiles all of klamm again, for little code that rarely changes.
+const SLOW_CHECKS: &[Step] = &[("fuzz targets", check_fuzz_targets), ("Windows and macOS", platforms::check)];
+
+/// Arguments of `cargo xtask test`.
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct Arguments {
+    /// Run only the tests whose names contain one of these strings, slow ones included
+    #[arg(value_name = "NAME")]
+    filters: Vec<String>,
+    /// Run only the tests of this package; can be repeated
+    #[arg(long, short, value_name = "PACKAGE")]
+    package: Vec<String>,
+    /// Run only the tests that need no other language's toolchain
+    #[arg(long, conflicts_with = "package")]
+    fast: bool,
+    /// Run only the slow tests, which `xtask/src/test/slow.rs` lists, and check that the fuzz
+    /// targets and the binaries for Windows and macOS compile
+    #[arg(long, conflicts_with_all = ["fast", "package", "filters"])]
+    slow: bool,
+    /// Run all tests but the slow ones, without `cargo xtask check`
+    #[arg(long)]
+    no_check: bool,
+}
+
+impl Arguments {
+    /// Returns Cargo's arguments for the selected packages.
+    fn packages(&self) -> Vec<&str> {
+        if !self.package.is_empty() {
+            return self.package.iter().flat_map(|package| ["--package", package]).collect();
+        }
+        let excluded = CLIENT_PACKAGES.into_iter().filter(|_| self.fast);
+        ["--workspace"].into_iter().chain(excluded.flat_map(|package| ["--exclude", package])).collect()
+    }
+
+    /// Returns `true` unless packages or tests are left out, apart from the slow tests.
+    fn selects_all(&self) -> bool {
+        !self.fast && self.package.is_empty() && self.filters.is_empty()
+    }
+
+    fn selects(&self, test: &str) -> bool {
+        if self.filters.is_empty() {
+            slow::is_slow(test) == self.slow
+        } else {
+            self.filters.iter().any(|filter| test.contains(filter))
+        }
+    }
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    if arguments.selects_all() {
+        toolchains::install()?;
+    }
+    let with_checks = arguments.selects_all() && !arguments.slow && !arguments.no_check;
+    let [first, while_building, while_testing]: [&[Step]; 3] = if with_checks {
+        [check::QUICK, check::SCRIPTS, check::RUST]
+    } else if arguments.slow {
+        // The engine is built first, because its tests would occupy all threads while they wait.
+        [&[], &[("WebAssembly build", build_engine)], SLOW_CHECKS]
+    } else {
+        [&[]; 3]
+    };
+    let mut failed = steps::run_all(first);
+    let mut selection = None;
+    failed.extend(alongside(
+        || steps::run_all(while_building),
+        || {
+            Vec::from_iter(steps::run("test build", || {
+                select(arguments).map(|built| selection = Some(built))
+            }))
+        },
+    ));
+    if let Some(Selection { tests, has_doc_tests }) = selection {
+        failed.extend(alongside(
+            || {
+                // These use the CPU time that the tests leave while they wait.
+                process::lower_thread_priority();
+                steps::run_all(while_testing)
+            },
+            || {
+                let tests = steps::run("tests", || runner::run(tests));
+                let doc_tests = has_doc_tests.then(|| steps::run("doc tests", || run_doc_tests(arguments)));
+                tests.into_iter().chain(doc_tests.flatten()).collect()
+            },
+        ));
+    }
+    steps::finish(&failed)
+}
+
+/// Runs `background` on another thread. Returns the steps that failed on either.
+fn alongside(
+    background: impl FnOnce() -> Vec<&'static str> + Send,
+    foreground: impl FnOnce() -> Vec<&'static str>,
+) -> Vec<&'static str> {
+    std::thread::scope(|scope| {
+        let background = scope.spawn(background);
+        let mut failed = foreground();
+        failed.extend(background.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
+        failed
+    })
+}
+
+/// Runs what the default run skips.
+pub(crate) fn run_slow() -> Result<()> {
+    run(&Arguments { slow: true, ..Arguments::default() })
+}
+
+/// The selected tests.
+struct Selection {
+    /// The tests, in the order in which they start.
+    tests: Vec<Test>,
+    has_doc_tests: bool,
+}
+
+/// Builds the selected packages, and returns the selected tests.
+fn select(arguments: &Arguments) -> Result<Selection> {
+    let binaries = Binaries::build(&arguments.packages())?;
+    let mut all = binaries.list()?;
+    if arguments.selects_all() {
+        slow::check_filters(&Vec::from_iter(all.iter().map(|(_, name)| name.as_str())))?;
+    }
+    let omitted = all.iter().filter(|(_, name)| !arguments.selects(name)).count();
+    if omitted > 0 && arguments.filters.is_empty() && !arguments.slow {
+        skipped::record(&format!("{omitted} slow tests, which `cargo xtask test --slow` runs"));
+    }
+    if arguments.selects_all() && !arguments.slow {
+        skipped::record("the WebAssembly, fuzz, Windows and macOS builds, which `--slow` checks");
+    }
+    if arguments.fast {
+        skipped::record(&format!("{}: excluded by --fast", CLIENT_PACKAGES.join(", ")));
+    }
+    all.retain(|(_, name)| arguments.selects(name));
+    ensure!(!all.is_empty(), "no test matches; `cargo test -p PACKAGE -- --list` prints the names");
+    // The tests with clients take longest, so they start first.
+    let has_clients = |package: &str| CLIENT_PACKAGES.contains(&package);
+    all.sort_by_key(|(binary, _)| !has_clients(&binary.package));
+    let tests = all.into_iter().map(|(binary, name)| Test {
+        command: binaries.command(binary, &name),
+        timeout: if has_clients(&binary.package) || slow::is_slow(&name) { CLIENT_TIMEOUT } else { TIMEOUT },
+        name: format!("{} {name}", binary.package),
+    });
+    let has_doc_tests = binaries.has_library && arguments.filters.is_empty() && !arguments.slow;
+    Ok(Selection { tests: tests.collect(), has_doc_tests })
+}
+
+fn run_doc_tests(arguments: &Arguments) -> Result<()> {
+    let mut command = cargo();
+    command.args(["test", "--locked", "--quiet", "--doc"]).args(arguments.packages());
+    process::run("doc-tests", command, &workspace::cache().join("logs"), CLIENT_TIMEOUT).map(drop)
+}
+
+fn build_engine() -> Result<()> {
+    if let Err(error) = engine::add_target() {
+        ensure!(!toolchain::in_ci(), error);
+        skipped::record(&format!("WebAssembly build: {error}"));
+        return Ok(());
+    }
+    engine::build(engine::TESTS).map(drop)
+}
+
+/// Checks the fuzz targets, which are outside the workspace because running them needs nightly.
+/// They build on stable.
+fn check_fuzz_targets() -> Result<()> {
+    if toolchain::skip("fuzz targets", &["c++"]) {
+        skipped::record("fuzz targets: `c++` is not installed");
+        return Ok(());
+    }
+    call(cargo().args([
+        "check",
+        "--locked",
+        "--manifest-path",
+        "tests/fuzz/Cargo.toml",
+        "--target-dir",
+        "target",
+    ]))
+}

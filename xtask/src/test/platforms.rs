@@ -1,0 +1,44 @@
+//! Type-checks the binary and `klamm-process` for Windows and macOS.
+
+use anyhow::{Context as _, ensure};
+use klamm_tests::{toolchain, workspace};
+
+use crate::cargo::cargo;
+use crate::release::{Platform, add_target};
+use crate::skipped;
+
+/// One platform for each operating system. No code depends on the architecture.
+const PLATFORMS: [Platform; 2] = [Platform::WINDOWS_X86_64, Platform::MACOS_AARCH64];
+
+/// Runs `cargo check` for the platforms. It needs no C compiler or linker for them.
+pub(crate) fn check() -> anyhow::Result<()> {
+    let libraries = native_libraries()?;
+    let mut check = cargo();
+    check.args(["check", "--locked", "--quiet", "--package", "klamm-cli", "--package", "klamm-process"]);
+    for Platform { target, .. } in PLATFORMS {
+        if let Err(error) = add_target(&workspace::root(), target) {
+            ensure!(!toolchain::in_ci(), error);
+            skipped::record(&format!("check for Windows and macOS: {error:#}"));
+            return Ok(());
+        }
+        check.args(["--target", target]);
+        for library in &libraries {
+            // Any setting for a library replaces the build script that compiles it.
+            check.args(["--config", &format!("target.{target}.{library}.rustc-link-lib=[]")]);
+        }
+    }
+    let status = check.status().context("cargo")?;
+    ensure!(status.success(), "cargo check failed for Windows or macOS");
+    Ok(())
+}
+
+/// Returns the `links` names of the dependencies that compile C code.
+fn native_libraries() -> anyhow::Result<Vec<String>> {
+    let mut metadata = cargo();
+    metadata.args(["metadata", "--locked", "--format-version=1", "--filter-platform", PLATFORMS[0].target]);
+    let output = metadata.output().context("cargo metadata")?;
+    let metadata: serde_json::Value = serde_json::from_slice(&output.stdout)
+        .with_context(|| String::from_utf8_lossy(&output.stderr).into_owned())?;
+    let packages = metadata["packages"].as_array().context("cargo metadata lists no packages")?;
+    Ok(packages.iter().filter_map(|package| Some(package["links"].as_str()?.to_owned())).collect())
+}

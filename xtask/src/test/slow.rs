@@ -1,0 +1,71 @@
+//! The tests that take too long for every run. `cargo xtask test --slow` and
+//! `cargo xtask release --check` run them.
+
+use anyhow::{Result, ensure};
+
+/// Filters for the names of the slow tests, grouped by the reason that they are here.
+const SLOW_TESTS: &[&str] = &[
+    // These start Apache Kafka.
+    "admin_tools::tools_work_against_apache_kafka",
+    "apache_kafka::",
+    "consumers_and_transactions_use_supported_api_versions",
+    "doctor::kafka::",
+    "failover_with_held_fetches_passes_on_kafka",
+    "incorrect_expectation_fails",
+    "mirror_maker::",
+    "proxy::real::",
+    // These compile librdkafka, or all of klamm again for WebAssembly.
+    "clients::rdkafka",
+    "engine::",
+    // These install a package and its dependencies into an empty project.
+    "install::go_quickstart_runs_as_written",
+    "install::java_quickstart_runs_as_written",
+    "install::javascript_quickstart_runs_as_written",
+    "install::python_package_installs_from_git",
+    "install::python_quickstart_runs_as_written",
+    "install::wheel_installs",
+    // These repeat a program of the default run with another setting or version. The default run
+    // has each client, and each setting with at least one client.
+    "admin_tools::replicas_move_between_log_directories_on_disk",
+    "all_scenarios_pass_against_a_cluster_with_a_scenario_port",
+    "history::java_history_has_no_anomalies",
+    "java::integrations_work_with_spring_boot_3",
+    "kafka_versions::librdkafka_works_with_kafka_4_0",
+    "kafka_versions::the_java_client_works_with_kafka_3_6",
+    "secured_clients::aiokafka",
+    "secured_clients::franz_go",
+    "secured_clients::java",
+    "secured_clients::kafka_python",
+    "secured_clients::kafkajs",
+    "secured_clients::platformatic",
+    "secured_clients::sarama",
+    "streams::at_least_once",
+    // These build and explore the example services, which takes minutes.
+    "examples::all_java_and_go_bugs",
+    "examples::exploration_catches_a_java_bug",
+];
+
+pub(super) fn is_slow(test: &str) -> bool {
+    SLOW_TESTS.iter().any(|filter| test.contains(filter))
+}
+
+/// Checks that each filter matches one of the workspace's tests.
+pub(super) fn check_filters(tests: &[&str]) -> Result<()> {
+    for filter in SLOW_TESTS {
+        let is_used = tests.iter().any(|test| test.contains(filter));
+        ensure!(is_used, "no test matches `{filter}`; correct or remove it in {}", file!());
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn filter_without_a_test_is_an_error() {
+        check_filters(SLOW_TESTS).unwrap();
+        let error = check_filters(&SLOW_TESTS[1..]).unwrap_err().to_string();
+        assert!(error.contains(SLOW_TESTS[0]), "{error}");
+    }
+}

@@ -12,14 +12,27 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
+env:
+  CARGO_INCREMENTAL: "0"
+  CARGO_PROFILE_DEV_DEBUG: "0"
+
 jobs:
   test:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # Together, the first two jobs do what `.ci/run` does.
+        include:
+          - { name: check, task: check }
+          - { name: test, task: test --no-check }
+          - { name: slow, task: test --slow }
     runs-on: ubuntu-24.04
-    # On Debian, as root, `cargo xtask test` installs the client toolchains that it needs.
+    # On Debian, as root, `cargo xtask` installs the toolchains that it needs.
     container:
       image: rust:1.95.0-trixie
       options: --init --shm-size=1g
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -28,13 +41,30 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt
-      - name: Run all checks and tests
-        run: .ci/run
-      - name: Run the slow tests
-        run: cargo xtask test --slow
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.name }}
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - name: Cache the other languages' downloads and builds
+        uses: actions/cache@v4
+        with:
+          path: |
+            ~/.cache/go-build
+            ~/.cache/pip
+            ~/.m2/repository
+            ~/.npm
+            ~/go/pkg/mod
+          key: clients-${{ matrix.name }}-${{ hashFiles('**/go.sum', '**/*pom.xml', '**/package-lock.json', '**/requirements*.txt') }}
+          restore-keys: clients-${{ matrix.name }}-
+      - run: cargo xtask ${{ matrix.task }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() && matrix.name != 'check' }}
+        with:
+          name: durations-${{ matrix.name }}
+          path: target/test-durations.tsv
 
   release:
-    # Pull requests only type-check Windows and macOS, in the test job.
+    # Pull requests only type-check Windows and macOS, in the slow job.
     if: github.event_name == 'push'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -42,6 +72,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: "20"
+      - uses: Swatinem/rust-cache@v2
       - name: Download the pinned Debian packages of the klamm-kafka image
         run: |
           mkdir -p target/release-tools/debian
@@ -49,7 +83,7 @@ jobs:
           docker run --rm -v "$PWD/target/release-tools/debian:/debs" -w /debs debian:12 \
             sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh $packages
       - name: Build the release for all platforms
-        run: cargo xtask release --skip-studio
+        run: cargo xtask release
       - uses: actions/upload-artifact@v4
         with:
           name: dist

@@ -1,0 +1,74 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  simulator:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo build --locked --release --package klamm-cli
+      - name: Run 10,000 new seeds
+        env:
+          SHARD: ${{ matrix.shard }}
+        # Each run of this workflow has its own range, and a rerun repeats it.
+        run: |
+          first=$((100000000 + GITHUB_RUN_NUMBER * 10000))
+          target/release/klamm sim --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: simulator-${{ matrix.shard }}
+          path: klamm-sim-*.kdl
+
+  fuzz:
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [http, internal, records, request, sasl, scenario, schema]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      RUSTUP_TOOLCHAIN: nightly
+      TARGET: ${{ matrix.target }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install nightly --profile minimal
+      - uses: Swatinem/rust-cache@v2
+        with:
+          workspaces: tests/fuzz
+      - name: Continue with the corpus of earlier runs
+        uses: actions/cache@v4
+        with:
+          path: tests/fuzz/corpus/${{ matrix.target }}
+          key: corpus-${{ matrix.target }}-${{ github.run_id }}
+          restore-keys: corpus-${{ matrix.target }}-
+      - run: cargo install --locked cargo-fuzz
+      - name: Fuzz for 15 minutes
+        run: |
+          corpus=("tests/fuzz/corpus/$TARGET")
+          mkdir -p "${corpus[0]}"
+          if [ "$TARGET" = scenario ]; then corpus+=(scenarios); fi
+          cargo fuzz run --fuzz-dir tests/fuzz "$TARGET" "${corpus[@]}" -- \
+            -max_total_time=900 -malloc_limit_mb=160 -rss_limit_mb=1024
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: fuzz-${{ matrix.target }}
+          path: tests/fuzz/artifacts

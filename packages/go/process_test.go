@@ -27,6 +27,10 @@ func TestCallToFrozenProcessTimesOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = process.Signal(syscall.SIGCONT) }()
+	// On a busy machine, the process can still respond before the signal stops it.
+	if _, err := syscall.Wait4(process.Pid, nil, syscall.WUNTRACED, nil); err != nil {
+		t.Fatal(err)
+	}
 	wantError(t, cluster.Try(func(c *Cluster) { c.Run("advance 1s") }), "did not respond within 1s")
 	wantError(t, cluster.Try(func(c *Cluster) { c.Snapshot() }), "did not respond within 1s")
 }

@@ -17,6 +17,10 @@ test("a call to a frozen process times out", { timeout: 30_000 }, async (t) => {
   const cluster = await startWithTimeout("1", t);
   process.kill(cluster.serve.ready.pid, "SIGSTOP");
   try {
+    // On a busy machine, the process can still respond before the signal stops it.
+    const isStopped = () => /^\s*T/.test(spawnSync("ps", ["-o", "stat=", "-p", `${cluster.serve.ready.pid}`]).stdout);
+    const deadline = Date.now() + 10_000;
+    while (!isStopped()) assert.ok(Date.now() < deadline, "the process did not stop");
     const calls = [cluster.snapshot(), cluster.run("advance 1s"), cluster.clock.advance("1s")];
     await Promise.all(calls.map((call) => assert.rejects(call, /ClusterDeadError: .*did not respond within 1 s/)));
   } finally {

@@ -17,7 +17,10 @@ def test_call_to_a_frozen_process_times_out(monkeypatch, call):
     cluster = Cluster(brokers=1).start()
     try:
         monkeypatch.setattr(cluster._api, "_timeout", 0.2)
-        os.kill(cluster._process.ready["pid"], signal.SIGSTOP)
+        pid = cluster._process.ready["pid"]
+        os.kill(pid, signal.SIGSTOP)
+        # On a busy machine, the process can still respond before the signal stops it.
+        os.waitpid(pid, os.WUNTRACED)
         with pytest.raises(package.ClusterDeadError, match=r"did not respond within 0\.2 s"):
             call(cluster)
     finally:

@@ -25,8 +25,12 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 /// The timeout for a test that may install and build other programs first.
 const CLIENT_TIMEOUT: Duration = Duration::from_mins(20);
 
-/// The checks of `--slow`. Each compiles all of klamm again, for little code that rarely changes.
-const SLOW_CHECKS: &[Step] = &[("fuzz targets", check_fuzz_targets), ("Windows and macOS", platforms::check)];
+/// The checks of `--slow`. Each compiles all of klamm again, for another target or workspace.
+const SLOW_CHECKS: &[Step] = &[
+    ("WebAssembly build", build_engine),
+    ("fuzz targets", check_fuzz_targets),
+    ("Windows and macOS", platforms::check),
+];
 
 /// Arguments of `cargo xtask test`.
 #[derive(Debug, Default, clap::Args)]
@@ -81,8 +85,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let [first, while_building, while_testing]: [&[Step]; 3] = if with_checks {
         [check::QUICK, check::SCRIPTS, check::RUST]
     } else if arguments.slow {
-        // The engine is built first, because its tests would occupy all threads while they wait.
-        [&[], &[("WebAssembly build", build_engine)], SLOW_CHECKS]
+        // Some slow tests run Cargo, and would wait for the lock of a build with a low priority.
+        [&[], SLOW_CHECKS, &[]]
     } else {
         [&[]; 3]
     };

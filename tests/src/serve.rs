@@ -120,10 +120,10 @@ fn build() -> Result<PathBuf> {
     if let Some(given) = std::env::var_os("KLAMM_BINARY") {
         return Ok(given.into());
     }
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut cargo = workspace::cargo();
     // `--examples` enables the features of the dev-dependencies, so that Cargo reuses the build of
     // `cargo test`. klamm is the only binary of the default members.
-    cargo.args(["build", "--bins", "--examples", "--message-format=json"]).current_dir(workspace::root());
+    cargo.args(["build", "--bins", "--examples", "--message-format=json"]);
     let logs = workspace::cache().join("logs");
     let messages =
         process::run(&format!("build-{}", std::process::id()), cargo, &logs, Duration::from_secs(900))?;

@@ -2,6 +2,7 @@
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::sync::LazyLock;
 use std::time::SystemTime;
 
@@ -25,6 +26,21 @@ pub fn clients() -> PathBuf {
 /// it.
 pub fn cache() -> PathBuf {
     clients().join(".cache")
+}
+
+/// Returns a command for the current `cargo` in the workspace.
+pub fn cargo() -> Command {
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    // Cargo sets these for the program that it runs. The build script of `ring` watches them, so
+    // passing them on would rebuild most of klamm after each build from a shell.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(&name);
+        }
+    }
+    cargo.current_dir(root());
+    cargo
 }
 
 /// Waits for a lock that all tests share, also across processes. Dropping the file releases it.

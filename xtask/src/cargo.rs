@@ -3,14 +3,7 @@
 use std::process::Command;
 
 use anyhow::{Context as _, ensure};
-use klamm_tests::workspace;
-
-/// Returns a command for the current `cargo` in the workspace.
-pub(crate) fn cargo() -> Command {
-    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    command.current_dir(workspace::root());
-    command
-}
+pub(crate) use klamm_tests::workspace::cargo;
 
 /// Runs a command, and includes it in the error if it fails.
 pub(crate) fn call(command: &mut Command) -> anyhow::Result<()> {

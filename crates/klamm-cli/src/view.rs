@@ -52,26 +52,21 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
     };
     let unavailable = |error: PageError| UsageError(error.to_string());
-    let web_ui = Page::load().map_err(unavailable)?;
-    let mut is_unchanged = false;
+    let web_ui = || Page::load().map_err(unavailable);
+    // An existing report has its own web UI, and opens even if the engine cannot be added.
+    let with_engine = match &content {
+        Content::Html(html) => Page::load().ok().and_then(|web_ui| web_ui.add_engine_to(html)),
+        _ => None,
+    };
+    let is_unchanged = matches!(content, Content::Html(_)) && with_engine.is_none();
     let page = match content {
-        Content::Html(html) => web_ui.add_engine_to(&html).unwrap_or_else(|| {
-            is_unchanged = true;
-            html
-        }),
-        Content::Scenario(text) if web_ui.has_engine() => {
-            web_ui.render(&StartData::Text { name: &name, text: &text })
-        }
-        Content::Scenario(text) => {
-            let runs = klamm_scenario::run(&name, &text, Options::default());
-            let runs = runs.map_err(|diagnostics| UsageError(diagnostics.to_string()))?;
-            web_ui.render(&StartData::Reports { reports: &json::render(&runs) })
-        }
-        Content::Trace(reports) => web_ui.render(&StartData::Reports { reports: &reports }),
+        Content::Html(html) => with_engine.unwrap_or(html),
+        Content::Scenario(text) => render_scenario(&web_ui()?, &name, &text)?,
+        Content::Trace(reports) => web_ui()?.render(&StartData::Reports { reports: &reports }),
         Content::Recording(recording) => {
             let schemas = klamm_server::report_schemas(&recording);
             let report = TestReport::new(&name, &recording).with_schemas(schemas.as_deref());
-            web_ui.render_report(&report).map_err(unavailable)?
+            web_ui()?.render_report(&report).map_err(unavailable)?
         }
     };
     match &arguments.output {
@@ -84,6 +79,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         None => show(&write_temp_file(&page)?)?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Embeds a scenario for the engine to run or, without the engine, the results of running it here.
+fn render_scenario(web_ui: &Page, name: &str, text: &str) -> Result<String, UsageError> {
+    if web_ui.has_engine() {
+        return Ok(web_ui.render(&StartData::Text { name, text }));
+    }
+    let runs = klamm_scenario::run(name, text, Options::default());
+    let runs = runs.map_err(|diagnostics| UsageError(diagnostics.to_string()))?;
+    Ok(web_ui.render(&StartData::Reports { reports: &json::render(&runs) }))
 }
 
 /// Writes the HTML to a temporary file that is not deleted, because the browser reads it after

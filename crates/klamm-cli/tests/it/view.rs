@@ -78,6 +78,17 @@ fn build_without_the_engine_shows_results_and_a_build_with_it_adds_the_engine() 
 }
 
 #[test]
+fn existing_report_opens_even_if_klamm_page_is_invalid() {
+    let dir = tempfile::tempdir().unwrap();
+    let html = format!("{HTML_PREFIX}{{}}</script>");
+    let (report, copy) = (file(dir.path(), "report.html", &html), dir.path().join("copy.html"));
+    let arguments = ["view", &report, "--output", copy.to_str().unwrap()];
+    let output = klamm_with_template(dir.path(), &arguments, &[("KLAMM_PAGE", "/nowhere.html")]);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    assert_eq!(fs::read_to_string(copy).unwrap(), html);
+}
+
+#[test]
 fn trace_is_shown_as_timeline_entries() {
     let dir = tempfile::tempdir().unwrap();
     let trace = dir.path().join("trace").to_str().unwrap().to_owned();

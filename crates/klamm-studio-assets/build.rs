@@ -1,13 +1,16 @@
 //! Embeds the WebAssembly engine, if `cargo xtask install` or `cargo xtask release` has built it.
 
 use std::path::Path;
-use std::{env, fs};
+use std::{env, fs, io};
 
 fn main() {
     // Watch the directory, because the file may be missing. Cargo treats a missing file as changed,
     // and would rebuild everything that depends on this crate each time.
     println!("cargo::rerun-if-changed=.");
-    let engine = fs::read("engine.html.gz").unwrap_or_default();
+    let engine = match fs::read("engine.html.gz") {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
+        read => read.expect("engine.html.gz is readable"),
+    };
     let out = env::var_os("OUT_DIR").expect("cargo sets OUT_DIR");
     fs::write(Path::new(&out).join("engine"), engine).expect("OUT_DIR is writable");
 }

@@ -316,7 +316,7 @@ pub(crate) fn npm(sources: &Path, home: &Path) -> Result<()> {
 
 /// Builds the Rust client, a separate Cargo project that keeps librdkafka out of the workspace.
 fn rust() -> Result<()> {
-    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut build = workspace::cargo();
     build.args(["build", "--quiet", "--locked", "--target-dir"]).arg(workspace::cache().join("rust"));
     build.current_dir(workspace::clients().join("rust"));
     // librdkafka compiles faster without optimization.

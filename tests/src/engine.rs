@@ -58,8 +58,7 @@ pub fn build(variant: BuildVariant) -> Result<PathBuf> {
 /// Runs Cargo, and returns the path of its output.
 fn compile(variant: BuildVariant) -> Result<PathBuf> {
     add_target()?;
-    let root = workspace::root();
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut cargo = workspace::cargo();
     // The crate is a `cdylib` only here. Elsewhere it is a regular library.
     cargo.args(["rustc", "--locked", "--package", "klamm-wasm", "--lib", "--crate-type", "cdylib"]);
     cargo.args([
@@ -71,7 +70,7 @@ fn compile(variant: BuildVariant) -> Result<PathBuf> {
     ]);
     // Without this the linker pads relocations, which take up a fifteenth of the module.
     cargo.args(["--", "-C", "link-arg=--compress-relocations"]);
-    let built = cargo.current_dir(&root).stderr(Stdio::inherit()).output().context("cargo")?;
+    let built = cargo.stderr(Stdio::inherit()).output().context("cargo")?;
     ensure!(built.status.success(), "klamm-wasm does not build for {TARGET}");
     let module = String::from_utf8(built.stdout)?.lines().rev().find_map(|line| {
         let message: serde_json::Value = serde_json::from_str(line).ok()?;

@@ -1,8 +1,6 @@
 //! `cargo xtask bench`: builds klamm and the load generator with release optimizations, and runs
 //! the benchmarks.
 
-use std::process::Command;
-
 use anyhow::{Context, Result, ensure};
 
 /// The Cargo profile: release settings, with symbols.
@@ -17,13 +15,12 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let root = klamm_tests::workspace::root();
-    let mut build = Command::new(&cargo);
+    let mut build = klamm_tests::workspace::cargo();
     build.args(["build", "--profile", PROFILE, "--bin", "klamm", "--bin", "klamm-bench"]).current_dir(&root);
     build.args(["-p", "klamm-cli", "-p", "klamm-bench"]);
     ensure!(build.status().context("cannot run cargo")?.success(), "klamm does not build");
-    let mut bench = Command::new(&cargo);
+    let mut bench = klamm_tests::workspace::cargo();
     bench
         .args(["run", "--profile", PROFILE, "--quiet", "-p", "klamm-bench", "--"])
         .args(&arguments.arguments);

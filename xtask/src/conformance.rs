@@ -1,7 +1,5 @@
 //! `cargo xtask conformance`: builds and runs the conformance tests against Apache Kafka.
 
-use std::process::Command;
-
 use anyhow::{Context, Result, ensure};
 
 /// Arguments of `cargo xtask conformance`.
@@ -13,10 +11,8 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut compare = Command::new(cargo);
+    let mut compare = klamm_tests::workspace::cargo();
     compare.args(["run", "--quiet", "-p", "klamm-conformance", "--"]).args(&arguments.arguments);
-    compare.current_dir(klamm_tests::workspace::root());
     ensure!(compare.status().context("cannot run cargo")?.success(), "klamm's responses differ from Kafka's");
     Ok(())
 }

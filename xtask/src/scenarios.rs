@@ -1,7 +1,5 @@
 //! `cargo xtask scenarios`: runs the scenario files against Apache Kafka.
 
-use std::process::Command;
-
 use anyhow::{Context, Result, ensure};
 
 /// Arguments of `cargo xtask scenarios`.
@@ -13,8 +11,9 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut runner = Command::new(cargo);
+    let mut runner = klamm_tests::workspace::cargo();
+    // The arguments name files relative to the caller's directory.
+    runner.current_dir(std::env::current_dir()?);
     runner.args(["run", "--quiet", "-p", "klamm-scenarios-on-kafka", "--"]).args(&arguments.arguments);
     ensure!(runner.status().context("cannot run cargo")?.success(), "some scenarios failed on Kafka");
     Ok(())

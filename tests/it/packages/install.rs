@@ -6,7 +6,6 @@
 
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -30,10 +29,10 @@ fn installs(what: &str, tools: &[&str], install: impl FnOnce(&Path) -> Result<()
 }
 
 fn write(dist: &Path) -> Result<()> {
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut cargo = workspace::cargo();
     cargo.args(["run", "--quiet", "--package", "xtask", "--", "release", "--skip-kafka-image"]);
     cargo.arg("--binary").arg(serve::binary()?);
-    cargo.arg("--to").arg(dist).current_dir(workspace::root());
+    cargo.arg("--to").arg(dist);
     process::run("release", cargo, &workspace::cache().join("logs"), DEADLINE).map(drop)
 }
 

@@ -178,10 +178,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 }
 
 fn generate_packages() -> Result<()> {
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo
-        .args(["run", "--quiet", "-p", "klamm-packages-codegen"])
-        .current_dir(klamm_tests::workspace::root());
+    let mut cargo = klamm_tests::workspace::cargo();
+    cargo.args(["run", "--quiet", "-p", "klamm-packages-codegen"]);
     if !cargo.status().context("cannot run cargo")?.success() {
         bail!("the generator in xtask/packages failed");
     }

@@ -196,7 +196,7 @@ fn call(command: &mut Command) -> anyhow::Result<()> {
 /// Returns a command for the current `cargo` in the workspace, with the target directory forced to
 /// `target`.
 fn cargo(root: &Path) -> Command {
-    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    command.current_dir(root).env("CARGO_TARGET_DIR", root.join("target"));
+    let mut command = workspace::cargo();
+    command.env("CARGO_TARGET_DIR", root.join("target"));
     command
 }

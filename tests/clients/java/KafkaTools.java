@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  */
 public final class KafkaTools {
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
-    private static final int PER_CODEC = 20_000;
+    private static final int PER_CODEC = Records.PER_CODEC;
     private static final int TOTAL = PER_CODEC * CODECS.size();
     private static final int PARTITIONS = 6;
 

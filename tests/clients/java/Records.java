@@ -15,7 +15,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
  * language: see ../README.md.
  */
 final class Records {
-    static final int PER_CODEC = 20_000;
+    static final int PER_CODEC = Integer.parseInt(System.getenv().getOrDefault("KLAMM_CLIENT_PER_CODEC", "20000"));
 
     final List<String> codecs;
     final long base = System.currentTimeMillis() - 600_000;

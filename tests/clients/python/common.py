@@ -1,6 +1,6 @@
 """Shared helpers of the Python programs: test records, the checker, the group rebalance test and the deadline.
 
-The records, the same in every language (ordinal n, codec n // 20000):
+The records, the same in every language (ordinal n, codec n // PER_CODEC):
 key "key-NNN" of n % 997; value of 16 + n % 113 bytes, byte j being (n + 31 j) & 255, but null where n % 1000 == 999
 and empty where n % 1000 == 500; headers seq = n in decimal, codec, bin = 00 ff (n & 255), empty; timestamp BASE + n ms.
 """
@@ -14,7 +14,7 @@ import threading
 import time
 import traceback
 
-PER_CODEC = 20_000
+PER_CODEC = int(os.environ.get("KLAMM_CLIENT_PER_CODEC", "20000"))
 KEYS = 997
 PARTITIONS = 6
 REPLICAS = 3

@@ -182,10 +182,11 @@ fn select(arguments: &Arguments) -> Result<Selection> {
     // The tests with clients take longest, so they start first.
     let has_clients = |package: &str| CLIENT_PACKAGES.contains(&package);
     all.sort_by_key(|(binary, _)| !has_clients(&binary.package));
-    let tests = all.into_iter().map(|(binary, name)| Test {
-        command: binaries.command(binary, &name),
-        timeout: if has_clients(&binary.package) || slow::is_slow(&name) { CLIENT_TIMEOUT } else { TIMEOUT },
-        name: format!("{} {name}", binary.package),
+    let tests = all.into_iter().map(|(binary, name)| {
+        let (mut command, is_slow) = (binaries.command(binary, &name), slow::is_slow(&name));
+        command.envs((!is_slow).then_some(slow::FEWER_RECORDS));
+        let timeout = if has_clients(&binary.package) || is_slow { CLIENT_TIMEOUT } else { TIMEOUT };
+        Test { command, timeout, name: format!("{} {name}", binary.package) }
     });
     let has_doc_tests = binaries.has_library && arguments.filters.is_empty() && !arguments.slow;
     Ok(Selection { tests: tests.collect(), has_doc_tests })

@@ -16,12 +16,21 @@ import (
 )
 
 const (
-	PerCodec   = 20_000
 	Partitions = 6
 	Replicas   = 3
 	Resumed    = 500
 	wait       = 100 * time.Second
 )
+
+// PerCodec is the number of records for each codec.
+var PerCodec = perCodec()
+
+func perCodec() int {
+	if count, err := strconv.Atoi(os.Getenv("KLAMM_CLIENT_PER_CODEC")); err == nil {
+		return count
+	}
+	return 20_000
+}
 
 // Header is a client-independent record header.
 type Header struct {

@@ -1,6 +1,8 @@
 """Checks that exploration catches each bug, and passes each correct service.
 
-Usage: python check.py [LANGUAGE | LANGUAGE/SERVICE | LANGUAGE/BUG ...]
+Usage: python check.py [GROUP | GROUP/SERVICE | GROUP/BUG ...]
+
+A group is a language, or `service` for the services without a test.
 """
 
 import json
@@ -30,6 +32,11 @@ BUGS = {
     "python/assumes-no-offset-gaps": ("revenue", "offset-gap"),
     "python/exits-without-flushing": ("shipping", "restart"),
     "python/ignores-fencing": ("invoicing", "transaction-timeout"),
+    "service/stops-after-outage": ("relay", "brokers-down"),
+    "service/drops-expired-writes": ("relay", "not-enough-replicas"),
+    "service/commits-unsent-records": ("relay", "crash-while-writes-fail"),
+    "service/misses-new-partitions": ("relay", "add-partitions"),
+    "service/skips-failed-writes": ("archive", "custom"),
     "java/stops-after-failed-commit": ("loyalty", "rebalance"),
     "java/loops-on-poison-record": ("loyalty", "undecodable-record"),
     "java/fails-on-tombstone": ("loyalty", "tombstone"),
@@ -42,6 +49,7 @@ BUGS = {
     "go/assumes-no-offset-gaps": ("prices", "offset-gap"),
     "go/fails-on-tombstone": ("prices", "tombstone"),
 }
+GROUPS = ["python", "service", "java", "go"]
 SERVICES = sorted({f"{name.split('/')[0]}/{service}" for name, (service, _) in BUGS.items()})
 # The faults that a correct Python service must survive, if not all. The relays copy records without
 # decoding them, so inserted records would reach the test. Java and Go tests select their own.
@@ -50,6 +58,14 @@ RELAY_FAULTS = {
     # Under broker-outage, librdkafka 2.16 blocks in send_offsets_to_transaction.
     "invoicing": "default,storage-error,offset-gap,non-retriable-error",
 }
+# The archive's drive is a directory, which the custom fault renames.
+ARCHIVE_OPTIONS = [
+    '--setup=mkdir "$KLAMM_RUN_DIR/drive"',
+    '--observe=cat "$KLAMM_RUN_DIR/drive/orders.log"',
+    '--inject=cd "$KLAMM_RUN_DIR" && mv drive unmounted',
+    '--heal=cd "$KLAMM_RUN_DIR" && mv unmounted drive',
+    "--jobs=16",
+]
 
 
 class Result(NamedTuple):
@@ -66,14 +82,22 @@ def run(command: list[str], directory: str, bug: str) -> subprocess.CompletedPro
     )
 
 
-def explore_command(service: str, bug: str, faults: str) -> Result:
-    command = [os.environ.get("KLAMM", "klamm"), "explore", "--json", f"--faults={faults}"]
+def explore_test(service: str, bug: str, faults: str) -> Result:
+    options = [f"--faults={faults}"]
     if service != "checkout":
-        command += [f"--topic={topic}:1:3" for topic in ("orders", "shipments", "invoices")]
-        command += ["--service", shlex.join([sys.executable, f"{service}.py"])]
-    ended = run(
-        [*command, "--", sys.executable, "-m", "pytest", f"test_{service}.py"], "python", bug
-    )
+        options += [f"--topic={topic}:1:3" for topic in ("orders", "shipments", "invoices")]
+        options += ["--service", shlex.join([sys.executable, f"{service}.py"])]
+    return explore([*options, "--", sys.executable, "-m", "pytest", f"test_{service}.py"], bug)
+
+
+def explore_service(service: str, bug: str, faults: str) -> Result:
+    options = [f"--faults={faults}", "--topic=in:2:3", "--topic=out:2:3"]
+    options += ["--records=in=orders.jsonl", *(ARCHIVE_OPTIONS if service == "archive" else [])]
+    return explore([*options, "--service", shlex.join([sys.executable, f"{service}.py"])], bug)
+
+
+def explore(options: list[str], bug: str) -> Result:
+    ended = run([os.environ.get("KLAMM", "klamm"), "explore", "--json", *options], "python", bug)
     failures = json.loads(ended.stdout)["failures"] if ended.returncode == 1 else []
     tokens = [token for failure in failures for token in failure["tokens"]]
     return Result(ended.returncode == 0, tokens, ended.stdout + ended.stderr)
@@ -99,7 +123,9 @@ def check(name: str) -> bool:
     service, fault = BUGS.get(name, (subject, ""))
     bug = subject if fault else ""
     if language == "python":
-        result = explore_command(service, bug, fault or RELAY_FAULTS.get(service, "all"))
+        result = explore_test(service, bug, fault or RELAY_FAULTS.get(service, "all"))
+    elif language == "service":
+        result = explore_service(service, bug, fault or "default")
     else:
         result = explore_in_framework(language, service, bug)
     is_caught = any(token.startswith(f"{fault}@") for token in result.failures)
@@ -115,11 +141,11 @@ def select(argument: str) -> list[str]:
     known = [*SERVICES, *BUGS]
     names = [name for name in known if argument in (name, name.split("/")[0])]
     if not names:
-        sys.exit(f"unknown check {argument!r}; use python, java, go or one of: {', '.join(known)}")
+        sys.exit(f"unknown check {argument!r}; use one of: {', '.join([*GROUPS, *known])}")
     return names
 
 
 if __name__ == "__main__":
-    names = [name for it in sys.argv[1:] or ["python", "java", "go"] for name in select(it)]
+    names = [name for it in sys.argv[1:] or GROUPS for name in select(it)]
     results = [check(name) for name in names]
     sys.exit(0 if all(results) else 1)

@@ -40,6 +40,12 @@ func Topic(name string, partitions, replicationFactor int) Option {
 	return option("topic", fmt.Sprintf("%s:%d:%d", name, partitions, replicationFactor))
 }
 
+// Records loads a file's records into a topic at startup and after each reset. The file has plain lines, or the
+// JSON of klamm consume --json.
+func Records(topic, file string) Option {
+	return option("records", topic+"="+file)
+}
+
 // Config sets a Kafka server property on every node.
 func Config(key, value string) Option {
 	return option("config", key+"="+value)

@@ -100,3 +100,39 @@ func (c *Cluster) AddBroker(broker int) {
 	c.api.Helper()
 	c.Inject(steps.AddBroker(broker))
 }
+
+// BrokersDown crashes every broker. Healing the fault starts them again.
+func (c *Cluster) BrokersDown() *Fault {
+	c.api.Helper()
+	return c.Inject(steps.BrokersDown())[0]
+}
+
+// BrokersUnresponsive holds every request of a client until the fault is healed.
+func (c *Cluster) BrokersUnresponsive() *Fault {
+	c.api.Helper()
+	return c.Inject(steps.BrokersUnresponsive())[0]
+}
+
+// NotEnoughReplicas rejects a topic's writes with acks=all with NOT_ENOUGH_REPLICAS until the fault is healed.
+func (c *Cluster) NotEnoughReplicas(topic string) *Fault {
+	c.api.Helper()
+	return c.Inject(steps.NotEnoughReplicas(topic))[0]
+}
+
+// ExpireCredentials closes the clients' connections, and rejects SASL authentication until the fault is healed.
+func (c *Cluster) ExpireCredentials() *Fault {
+	c.api.Helper()
+	return c.Inject(steps.ExpireCredentials())[0]
+}
+
+// RollingRestart restarts each broker gracefully, and waits until all replicas are in sync after each.
+func (c *Cluster) RollingRestart() {
+	c.api.Helper()
+	c.Inject(steps.RollingRestart())
+}
+
+// RecreateTopic deletes a topic, and creates it again with the same replicas and configuration.
+func (c *Cluster) RecreateTopic(topic string) {
+	c.api.Helper()
+	c.Inject(steps.RecreateTopic(topic))
+}

@@ -6,11 +6,12 @@
 //! `_decoded` or `_error`.
 
 use std::borrow::Cow;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use klamm_schema_registry::framing::{KEY_SCHEMA_ID_HEADER, VALUE_SCHEMA_ID_HEADER};
-use klamm_wire::Record;
+use klamm_wire::{BatchBuilder, Record};
 use serde_json::{Map, Value, json};
 
 use crate::schemas::{Encoder, Encoders};
@@ -29,6 +30,30 @@ pub(crate) struct ProducerRecord<'a> {
     /// `None` is a tombstone.
     pub(crate) value: Option<Cow<'a, [u8]>>,
     pub(crate) headers: Vec<Header>,
+}
+
+impl ProducerRecord<'_> {
+    /// Returns the partition that Kafka's producer chooses for the key (`BuiltInPartitioner`).
+    /// Records without a key are distributed round-robin, by their `number`.
+    pub(crate) fn default_partition(&self, number: u64, partitions: usize) -> usize {
+        match &self.key {
+            Some(key) => klamm_wire::partition_for_key(key, partitions),
+            None => usize::try_from(number).unwrap_or(0) % partitions,
+        }
+    }
+
+    /// Adds the record to a batch, with `headers` before its own.
+    pub(crate) fn push_to(&self, batch: &mut BatchBuilder, headers: &[Header]) {
+        let headers = headers.iter().chain(&self.headers);
+        let headers: Vec<_> = headers.map(|(name, value)| (name.as_slice(), value.as_deref())).collect();
+        batch.push(self.timestamp.unwrap_or_else(now), self.key.as_deref(), self.value.as_deref(), &headers);
+    }
+}
+
+/// Returns the time in milliseconds since the Unix epoch.
+pub(crate) fn now() -> i64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
 /// Converts a fetched record to JSON.
@@ -194,8 +219,6 @@ fn base64_bytes(value: Value, name: &str) -> Result<Option<Vec<u8>>, String> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_wire::BatchBuilder;
-
     use super::*;
 
     fn from_json(text: &[u8]) -> Result<ProducerRecord<'static>, String> {

@@ -144,11 +144,16 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
         })
         .collect::<Result<Vec<_>, _>>()?;
     let topic = |spec: TopicSpec| {
+        let is_shared = |config: &&CreatableTopicConfig| !spec.config.contains_key(config.name.as_str());
+        let mut configs = Vec::from_iter(configs.iter().filter(is_shared).cloned());
+        configs.extend(spec.config.into_iter().map(|(name, value)| {
+            CreatableTopicConfig::default().with_name(name.into()).with_value(Some(value.into()))
+        }));
         CreatableTopic::default()
             .with_name(TopicName(StrBytes::from_string(spec.name)))
             .with_num_partitions(spec.partitions)
             .with_replication_factor(spec.replication)
-            .with_configs(configs.clone())
+            .with_configs(configs)
     };
     // Parse all specs first, so that nothing is created if one is invalid.
     let read = specs.iter().map(|spec| crate::serve::topic(spec, brokers).map(topic));

@@ -33,6 +33,9 @@ impl Class {
 
     /// Returns the class of a run that did not pass. `reference` is the run without faults.
     pub(crate) fn of(run: &Run, reference: &Run) -> Self {
+        if let Some(class) = run.result.class {
+            return class;
+        }
         let has = |wanted: fn(&Finding) -> bool| new_findings(run, reference).any(wanted);
         let has_duplicates = has(|finding| finding.breaks == Some(Guarantee::ExactlyOnce));
         let is_behind = is_behind(run, reference, &[Api::Produce, Api::Fetch])

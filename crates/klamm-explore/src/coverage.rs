@@ -27,7 +27,7 @@ pub struct Coverage {
 type Role<'a> = (&'a str, &'static str);
 
 fn role(plan: &Plan) -> Option<Role<'_>> {
-    let point = &plan.0.first().filter(|step| !step.action.inserts())?.point;
+    let point = &plan.0.first().filter(|step| !step.action.inserts() && step.point.api != Api::Start)?.point;
     let role = match point.api {
         Api::Produce | Api::EndTxn | Api::TxnOffsetCommit => "producer",
         Api::Fetch | Api::JoinGroup | Api::OffsetCommit => "consumer",

@@ -69,7 +69,15 @@ impl Test {
 
     pub(crate) fn setup(&self, worker: usize) -> Setup<'_> {
         let limit = derived_limit(&self.reference);
-        Setup { test: self.id.as_deref(), as_configured: self.as_configured, limit, is_alone: false, worker }
+        let startup = self.reference.journal.startup.unwrap_or_default();
+        Setup {
+            test: self.id.as_deref(),
+            as_configured: self.as_configured,
+            limit,
+            startup,
+            is_alone: false,
+            worker,
+        }
     }
 }
 
@@ -83,6 +91,7 @@ pub(crate) const fn first_setup(executor: &Executor<'_>) -> Setup<'static> {
         test: None,
         as_configured: executor.options.as_configured,
         limit: FIRST_LIMIT,
+        startup: Duration::ZERO,
         is_alone: false,
         worker: 0,
     }
@@ -91,6 +100,12 @@ pub(crate) const fn first_setup(executor: &Executor<'_>) -> Setup<'static> {
 /// Runs a test without faults. If it fails on an enlarged cluster, runs it as it is configured.
 fn without_faults(executor: &Executor<'_>, mut setup: Setup<'_>) -> Result<Test, Halt> {
     let (mut reference, mut enlarged_ending) = (executor.run(setup, &Plan::default())?, None);
+    while executor.runner.needs_reference() {
+        reference = executor.run(setup, &Plan::default())?;
+    }
+    if let Some(until_ms) = reference.result.points_until_ms {
+        reference.journal.sightings.retain(|sighting| sighting.at_ms <= until_ms);
+    }
     let has_failed = reference.outcome != Outcome::Passed || reference.result.service_failure.is_some();
     if has_failed && reference.journal.is_enlarged {
         (setup.as_configured, enlarged_ending) = (true, Some(reference.ending));
@@ -113,7 +128,8 @@ fn without_faults(executor: &Executor<'_>, mut setup: Setup<'_>) -> Result<Test,
 
 /// Runs everything once, and then each test with Kafka traffic alone.
 pub(crate) fn discover(executor: &Executor<'_>) -> Result<(Vec<Test>, Vec<Unexplored>), Error> {
-    executor.runner.report(Event::Phase("running the tests without faults"));
+    let subject = if executor.options.selection.is_service_alone() { "service" } else { "tests" };
+    executor.runner.report(Event::Phase(&format!("running the {subject} without faults")));
     let mut whole = without_faults(executor, first_setup(executor)).map_err(|halt| match halt {
         Halt::Cancelled => Error::new(format!(
             "no fault was tested, because {} in the run without faults",

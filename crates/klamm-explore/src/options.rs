@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use klamm_findings::Guarantee;
+use klamm_points::run_dir::DEFAULT_FAULT_DURATION;
 
 use crate::baseline::Baseline;
 use crate::class::Class;
@@ -20,6 +21,8 @@ pub struct Options {
     pub deadline: Option<Instant>,
     /// The time limit of one run, instead of one derived from the test's duration.
     pub timeout: Option<Duration>,
+    /// The duration of a lasting fault.
+    pub fault_duration: Duration,
     /// The shard to explore, from 0, and the number of shards.
     pub shard: (u16, u16),
     /// The guarantee that a run must not break, even if the test passes.
@@ -42,6 +45,7 @@ impl Default for Options {
             jobs: 1,
             deadline: None,
             timeout: None,
+            fault_duration: DEFAULT_FAULT_DURATION,
             shard: (0, 1),
             guarantee: None,
             as_configured: false,

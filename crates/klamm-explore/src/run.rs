@@ -17,6 +17,8 @@ use crate::workspace::Workspace;
 
 /// The maximum length of a failure's message, in characters.
 const MAX_MESSAGE: usize = 300;
+/// The time that a lasting fault adds to a run's limit besides its duration, for a session timeout.
+const SESSION_TIME: Duration = Duration::from_secs(60);
 
 /// How a run ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,6 +106,8 @@ pub(crate) struct Setup<'a> {
     pub(crate) as_configured: bool,
     /// The time limit, unless the options have one.
     pub(crate) limit: Duration,
+    /// The time that the service needs to start.
+    pub(crate) startup: Duration,
     /// Whether no other run may slow this one down.
     pub(crate) is_alone: bool,
     pub(crate) worker: usize,
@@ -186,7 +190,13 @@ impl<'a> Executor<'a> {
         if setup.as_configured {
             fs::write(dir.join(run_dir::AS_CONFIGURED), "")?;
         }
-        let limit = self.options.timeout.unwrap_or(setup.limit);
+        let duration = self.options.fault_duration;
+        fs::write(
+            dir.join(run_dir::DURATIONS),
+            format!("{} {}", duration.as_millis(), setup.startup.as_millis()),
+        )?;
+        let lasting = plan.0.iter().filter(|step| step.action.is_lasting()).map(|_| duration + SESSION_TIME);
+        let limit = self.options.timeout.unwrap_or_else(|| setup.limit + lasting.sum::<Duration>());
         let result =
             self.runner.run(&Job { test: setup.test, dir: &dir, limit, deadline, worker: setup.worker })?;
         let run = self.analyze(&dir, result)?;
@@ -201,7 +211,11 @@ impl<'a> Executor<'a> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let (outcome, ending) = match &mut result.ending {
             Ending::Cancelled => return Err(Halt::Cancelled),
+            Ending::Passed if self.options.selection.is_service_alone() => {
+                (Outcome::Passed, "the service caught up".to_owned())
+            }
             Ending::Passed => (Outcome::Passed, "the test passed".to_owned()),
+            Ending::Failed(clause) if result.class.is_some() => (Outcome::Failed, clause.clone()),
             Ending::Failed(message) => {
                 *message = one_line(message);
                 (Outcome::Failed, format!("the test failed: {message}"))
@@ -236,7 +250,7 @@ impl<'a> Executor<'a> {
         };
         let cluster = self.add_findings(&mut run, dir, (0..journals.len()).filter(is_affected))?;
         run.has_own_cluster = cluster >= run.result.hosted_clusters;
-        let claimed = self.options.guarantee;
+        let claimed = self.options.guarantee.filter(|_| !run.result.has_compared_output);
         let violation =
             run.findings.iter().find(|finding| finding.breaks.is_some() && finding.breaks <= claimed);
         run.breaks_guarantee = violation.is_some();

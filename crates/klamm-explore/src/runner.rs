@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use klamm_points::Api;
 
+use crate::class::Class;
 use crate::discovery::Test;
 use crate::trial::Trial;
 
@@ -78,6 +79,12 @@ pub struct TestResult {
     pub own_requests: Option<Api>,
     /// The number of clusters that the runner started before the test.
     pub hosted_clusters: usize,
+    /// The class of the failure, if klamm is the test and has therefore seen what went wrong.
+    pub class: Option<Class>,
+    /// Whether the output was compared record by record, which outranks the recording's findings.
+    pub has_compared_output: bool,
+    /// The real time in milliseconds since the Unix epoch after which requests are not points.
+    pub points_until_ms: Option<u64>,
 }
 
 /// The progress of an exploration.
@@ -107,6 +114,16 @@ pub trait Runner: Sync {
     /// Returns whether the user has asked for the results so far.
     fn is_interrupted(&self) -> bool {
         false
+    }
+
+    /// Returns whether the runner needs another run without faults to judge the runs with faults.
+    fn needs_reference(&self) -> bool {
+        false
+    }
+
+    /// Returns sentences about what the runner has checked.
+    fn notes(&self) -> Vec<String> {
+        Vec::new()
     }
 
     /// Shows the progress.

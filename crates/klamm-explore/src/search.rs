@@ -23,6 +23,8 @@ pub struct Results {
     /// A clause that states why plans were skipped, if any were.
     pub cancellation: &'static str,
     pub duration: Duration,
+    /// The result of [`Runner::notes`].
+    pub(crate) notes: Vec<String>,
 }
 
 /// A plan that waits for its run.
@@ -77,7 +79,13 @@ pub fn explore(options: &Options, runner: &dyn Runner, workspace: &Workspace) ->
     for (test, knowledge) in tests.iter_mut().zip(knowledge) {
         test.failed_control = knowledge.into_inner().unwrap_or_else(PoisonError::into_inner).failed_control;
     }
-    Ok(Results { tests, unexplored, cancellation: executor.cancellation(), duration: started.elapsed() })
+    Ok(Results {
+        tests,
+        unexplored,
+        cancellation: executor.cancellation(),
+        duration: started.elapsed(),
+        notes: runner.notes(),
+    })
 }
 
 /// Runs everything, or one test, with the faults of a token.
@@ -95,9 +103,13 @@ pub fn replay(
     plan: &Plan,
 ) -> Result<Run, Error> {
     let executor = Executor::new(options, runner, workspace);
-    let setup = Setup { test, ..discovery::first_setup(&executor) };
+    let mut setup = Setup { test, ..discovery::first_setup(&executor) };
+    if runner.needs_reference() {
+        setup.startup =
+            discovery::discover(&executor)?.0.first().map_or(setup.startup, |test| test.setup(0).startup);
+    }
     let run = executor.run(setup, plan).and_then(|run| {
-        if run.outcome == Outcome::Passed || !run.journal.is_enlarged {
+        if run.outcome == Outcome::Passed || !run.journal.is_enlarged || run.result.class.is_some() {
             return Ok(run);
         }
         runner.report(Event::Phase("checking that the test passes on three brokers without faults"));

@@ -1,8 +1,9 @@
 //! Chooses the faults to try for a run's requests, and ranks them.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_points::{Action, ActionSet, Api, Point, RANKING, Sighting, Step, Traits, matches_glob};
+use klamm_points::{Action, ActionSet, Api, Name, Point, RANKING, Sighting, Step, Traits, matches_glob};
 
 /// The user's choice of faults and clients.
 #[derive(Debug, Clone, Default)]
@@ -12,6 +13,8 @@ pub struct Selection {
     pub ignored_clients: Vec<String>,
     /// Whether klamm runs a service. If so, only its requests get faults.
     pub has_service: bool,
+    /// The topics that klamm feeds to a service that has no test.
+    pub inputs: Vec<String>,
     /// Whether to try equivalent points too.
     pub is_exhaustive: bool,
 }
@@ -57,6 +60,11 @@ impl Candidate {
 }
 
 impl Selection {
+    /// Returns whether klamm is the test of the service.
+    pub const fn is_service_alone(&self) -> bool {
+        !self.inputs.is_empty()
+    }
+
     /// Returns whether `--ignore-client` excludes a client.
     pub(crate) fn ignores(&self, client: &str) -> bool {
         self.ignored_clients.iter().any(|pattern| matches_glob(pattern, client))
@@ -89,20 +97,47 @@ impl Selection {
         let is_idle = |Sighting { point, traits, .. }: &Sighting| {
             !traits.has_records && last_fetches.get(&point.stream()) == Some(&point.position)
         };
+        let is_input = |topic: &Name| !self.is_service_alone() || self.inputs.contains(&topic.text);
         let mut candidates = Vec::new();
         for (action, api, limit) in RANKING.into_iter().filter(|entry| self.actions.contains(entry.0)) {
+            if api == Api::Start {
+                let topics = consumed.iter().filter(|topic| is_input(topic)).map(|topic| &*topic.text);
+                let topics = if action.changes_topic() { topics.collect() } else { vec![""] };
+                candidates.extend(topics.into_iter().filter(|_| self.has_service).map(|topic| Candidate {
+                    step: Step { action, point: Point::start(topic) },
+                    is_own: false,
+                    runs: 1,
+                    round: 0,
+                    traits: Traits::default(),
+                }));
+                continue;
+            }
+            // klamm feeds the same records in every run, so the middle point is typical.
+            let limit = if self.is_service_alone() { 1 } else { limit };
             let applies = |sighting: &&Sighting| match action {
                 _ if sighting.point.api != api => false,
                 _ if action.inserts() => consumed.contains(&sighting.point.topic),
                 _ if !self.includes(sighting) || is_idle(sighting) => false,
-                Action::Failover | Action::MoveCoordinator | Action::BrokerOutage => {
-                    sighting.traits.is_replicated
+                _ if action.needs_service() && !self.has_service => false,
+                Action::Failover
+                | Action::MoveCoordinator
+                | Action::BrokerOutage
+                | Action::RollingRestart => sighting.traits.is_replicated,
+                Action::Rebalance | Action::SecondInstance | Action::CrashKeepMember => {
+                    sighting.traits.is_member
                 }
-                Action::Rebalance => sighting.traits.is_member,
-                _ => !action.needs_service() || self.has_service,
+                Action::NotEnoughReplicas => sighting.traits.has_acks_all,
+                Action::ExpireCredentials => sighting.traits.uses_sasl,
+                _ => !action.changes_topic() || is_input(&sighting.point.topic),
             };
             let is_own = |sighting: &Sighting| is_own(sighting) && !action.inserts();
-            for ((_, is_own), class) in classes(sightings.iter().filter(applies), is_own) {
+            let mut classes = Vec::from_iter(classes(sightings.iter().filter(applies), is_own));
+            if affects_everything(action) && !self.is_exhaustive {
+                classes.retain(|((_, is_own), _)| !is_own);
+                classes.sort_by_key(|(_, class)| Reverse(class.len()));
+                classes.truncate(1);
+            }
+            for ((_, is_own), class) in classes {
                 // All clients of a crashed broker race to recover, so the result varies between
                 // runs. The first point also gets the runs for which the class has no points.
                 let is_race = (action, api) == (Action::Failover, Api::Produce) && !consumed.is_empty();
@@ -135,6 +170,13 @@ impl Selection {
         });
         candidates
     }
+}
+
+/// Returns whether a fault affects all clients and topics, whichever request it starts at.
+const fn affects_everything(action: Action) -> bool {
+    action.is_lasting()
+        && !action.changes_topic()
+        && !matches!(action, Action::NotEnoughReplicas | Action::CrashWhileWritesFail)
 }
 
 /// Groups equivalent points, in the order of their requests. A request counts once per class.

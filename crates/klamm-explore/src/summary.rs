@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_findings::{Finding, FindingKind};
-use klamm_points::{Action, Api, Plan};
+use klamm_findings::{Finding, FindingKind, Guarantee};
+use klamm_points::Plan;
 
 use crate::baseline;
 use crate::class::{self, Class};
@@ -13,8 +13,8 @@ use crate::coverage::Coverage;
 use crate::discovery::{Test, Unexplored};
 use crate::options::Options;
 use crate::search::Results;
-use crate::text::{self, count};
 use crate::trial::{Blame, Trial, Verdict};
+use crate::{notes, text};
 
 /// The language of a test, which determines how it replays a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,13 +135,17 @@ impl<'a> Summary<'a> {
         }
         let mut failures: Vec<_> = failures.into_iter().map(|(_, failure)| failure).collect();
         failures.sort_by(|a, b| (&a.status, a.class).cmp(&(&b.status, b.class)));
+        let mut coverage = Coverage::new(tests, unexplored, results.cancellation);
+        if options.selection.is_service_alone() {
+            (coverage.tests, coverage.reached) = (0, 0);
+        }
         Self {
             tests,
-            coverage: Coverage::new(tests, unexplored, results.cancellation),
+            coverage,
             failures,
             warnings: warnings(tests),
             stale: Vec::new(),
-            notes: notes(options, tests, results.cancellation),
+            notes: [results.notes.clone(), notes::notes(options, tests, results.cancellation)].concat(),
             duration: results.duration,
         }
     }
@@ -188,6 +192,9 @@ impl<'a> Failure<'a> {
                     _ if diagnosis.blame != Blame::Application => Status::OfTest,
                     Some(entry) => Status::Accepted(entry.reason.clone()),
                     None if options.allowed.contains(&class) => Status::Accepted(format!("--allow {class}")),
+                    None if is_permitted(options, class) => Status::Accepted(
+                        "Kafka permits duplicates; --guarantee exactly-once rejects them.".to_owned(),
+                    ),
                     None => Status::New,
                 };
                 (status, class)
@@ -226,6 +233,13 @@ impl<'a> Failure<'a> {
         }
         (self.status.clone(), self.class, test_index, kind, places)
     }
+}
+
+/// Returns whether a class of failures is only listed, although no option accepts it.
+pub fn is_permitted(options: &Options, class: Class) -> bool {
+    class == Class::Duplicate
+        && options.selection.is_service_alone()
+        && options.guarantee != Some(Guarantee::ExactlyOnce)
 }
 
 fn warnings(tests: &[Test]) -> Vec<Warning<'_>> {
@@ -273,72 +287,4 @@ fn stale_entries(options: &Options, results: &Results) -> Vec<String> {
         is_complete && !tried.any(is_needed)
     });
     stale.map(|entry| format!("{} {}", entry.class, entry.key)).collect()
-}
-
-fn notes(options: &Options, tests: &[Test], cancellation: &str) -> Vec<String> {
-    let mut notes = Vec::new();
-    let place = |test: &Test| test.name().map(|name| format!(" in {name}")).unwrap_or_default();
-    let among = |others: usize| {
-        if others == 0 { String::new() } else { format!(" (and in {})", count(others, "other test")) }
-    };
-    if tests.iter().any(|test| test.reference.journal.is_enlarged) {
-        notes.push("The cluster had three brokers and three replicas, as in production; --as-configured turns that off.".to_owned());
-    }
-    let mut fallbacks = tests.iter().filter_map(|test| Some((test, test.enlarged_ending.as_ref()?)));
-    if let Some((test, ending)) = fallbacks.next() {
-        let (place, others) = (place(test), among(fallbacks.count()));
-        notes.push(format!("The cluster was left as configured{place}{others}, because with three brokers and three replicas {ending}"));
-    }
-    let used = tests.iter().flat_map(|test| &test.reference.journal.sightings);
-    let single = used.filter(|seen| {
-        options.selection.includes(seen)
-            && matches!(seen.point.api, Api::Produce | Api::Fetch)
-            && !seen.traits.is_replicated
-    });
-    let topics = Vec::from_iter(single.map(|seen| seen.point.topic.text.clone()).collect::<BTreeSet<_>>());
-    if !topics.is_empty() && options.selection.actions.contains(Action::Failover) {
-        notes.push(format!(
-            "Failover was not explored for topics with one replica: {}.",
-            text::shorten(topics).join(", ")
-        ));
-    }
-    let mut inferred = tests.iter().filter(|test| !test.own_clients.descriptions.is_empty());
-    if let Some(test) = inferred.next() {
-        let clients = text::shorten(test.own_clients.descriptions.iter().cloned().collect()).join("; ");
-        let (place, others) = (place(test), among(inferred.count()));
-        notes.push(format!("Taken for the test's own clients{place}{others}: {clients}. Any --ignore-client replaces this inference."));
-    }
-    for test in tests.iter().filter(|test| test.members.len() > 1) {
-        let scope = test.id.as_deref().unwrap_or("the whole command");
-        notes.push(format!(
-            "{} ran together as {scope}, because one does not work alone.",
-            count(test.members.len(), "test")
-        ));
-    }
-    let mut idle = tests.iter().filter(|test| test.trials.is_empty() && test.skipped.is_empty());
-    if let Some(test) = idle.next().filter(|_| options.shard.1 == 1) {
-        notes.push(format!(
-            "No selected fault applies to the requests{}{}.",
-            place(test),
-            among(idle.count())
-        ));
-    }
-    let equivalent = tests.iter().map(|test| test.equivalent).sum();
-    if equivalent > 0 {
-        let faults = count(equivalent, "fault");
-        notes.push(format!(
-            "Left out: {faults} that had no effect in a cheaper test; --each-test tries them."
-        ));
-    }
-    let skipped = tests.iter().map(|test| test.skipped.len()).sum();
-    if skipped > 0 {
-        notes.push(format!("Not tried: {}, because {cancellation}.", count(skipped, "fault")));
-    }
-    let mut runs = tests
-        .iter()
-        .flat_map(|test| [&test.reference].into_iter().chain(test.trials.iter().map(|trial| &trial.run)));
-    if let Some(reason) = runs.find_map(|run| run.incomplete.as_ref()) {
-        notes.push(format!("Findings may be missing: {reason}"));
-    }
-    notes
 }

@@ -8,7 +8,8 @@ use klamm_points::{Api, Entry, Plan, Point, Sighting, Tracker, run_dir};
 
 use crate::{Ending, Error, Job, Options, Runner, Summary, TestCase, TestResult, Workspace, explore, text};
 
-/// What a test does in one run: the topics that it writes to, and its failure.
+/// What a test does in one run: the topics that it writes to or, with a leading `<`, reads from,
+/// and its failure.
 type Behavior = (Vec<String>, Option<&'static str>);
 
 /// A run, as a model test sees it.
@@ -46,8 +47,11 @@ impl<F: Fn(&Context<'_>) -> Behavior + Sync> Runner for Model<F> {
             runs.push((test.to_owned(), token.clone()));
             let (topics, failure) = (self.behave)(&Context { test, scope, token: &token, repetition });
             for (request, topic) in (0..).zip(topics) {
-                let point = Point::new(Api::Produce, "shop", 0).in_partition(&topic, 0);
+                let (api, name) =
+                    topic.strip_prefix('<').map_or((Api::Produce, &*topic), |name| (Api::Fetch, name));
+                let point = Point::new(api, "shop", 0).in_partition(name, 0);
                 let mut sighting = Sighting { at_ms, ..Sighting::new(point, request) };
+                sighting.traits.is_replicated = name == "replicated";
                 tracker.number(&mut sighting.point);
                 let (seen, due) = (tracker.observe(&sighting), tracker.due(&sighting));
                 let entries = seen.into_iter().chain(due.map(|action| tracker.fired(action, &sighting)));
@@ -174,6 +178,30 @@ fn single_failure_is_flaky_and_not_a_pass() {
         run(Options::default(), |run| only_a(run, run.token.starts_with("lose") && run.repetition == 0));
     assert!(result.1.starts_with("FLAKY"), "{}", result.1);
     assert_result(result, 0, &["It failed in 1 of 6 runs."]);
+}
+
+#[test]
+fn rare_hang_is_found_if_the_runs_of_a_failover_show_a_race() {
+    let explore = |is_race: bool| {
+        let mut options = Options::default();
+        options.selection.actions = "failover".parse().unwrap();
+        run(options, move |run| {
+            let mut requests = ["replicated", "<t", "<u"].map(str::to_owned).to_vec();
+            if is_race && run.repetition % 2 == 1 {
+                requests.pop();
+            }
+            match run.test {
+                "a" if run.token.starts_with("fail") && [7, 16].contains(&run.repetition) => {
+                    // The test gives up before it has written to `out`.
+                    (requests, Some("not consumed"))
+                }
+                "a" => ([requests, writes("out")].concat(), None),
+                _ => (Vec::new(), None),
+            }
+        })
+    };
+    assert_result(explore(true), 1, &["Stuck (", "It failed in 2 of 17 runs, and in 0 of 17"]);
+    assert_result(explore(false), 0, &["PASSED"]);
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use klamm_findings::Finding;
-use klamm_points::Step;
 
 use crate::class::{self, Class};
 use crate::discovery::Test;
@@ -37,12 +36,14 @@ pub fn headline(summary: &Summary<'_>) -> String {
         0 => String::new(),
         trials => format!(", not counting {} listed apart", count(trials, "failure")),
     };
+    let tests = match coverage.tests {
+        0 => String::new(),
+        tests => format!(", in {} of {tests} tests with Kafka traffic", coverage.reached),
+    };
     format!(
-        "{verdict}{apart} ({} of {} planned faults fired, in {} of {} tests with Kafka traffic; {:.1} s)",
+        "{verdict}{apart} ({} of {} planned faults fired{tests}; {:.1} s)",
         coverage.fired,
         coverage.planned,
-        coverage.reached,
-        coverage.tests,
         summary.duration.as_secs_f64()
     )
 }
@@ -158,7 +159,12 @@ fn qualification(Trial { verdict, failed_of: (failed, runs), controls, .. }: &Tr
                 "The test also fails if the cluster only pauses for {:.1} s, so its wait is too short.",
                 pause.as_secs_f64()
             ),
-            Blame::Application if failed == runs => return None,
+            Blame::ShorterThanFault => {
+                "The test did not wait until five seconds after the fault's end; see --fault-duration."
+                    .to_owned()
+            }
+            // A failure that the recording proves is not compared with runs without the fault.
+            Blame::Application if failed == runs || *controls == 0 => return None,
             Blame::Application => {
                 format!("It failed in {failed} of {runs} runs, and in 0 of {controls} without the fault.")
             }
@@ -186,7 +192,7 @@ pub(crate) fn explain_trial(test: &Test, trial: &Trial, class: Class) -> Vec<Str
 
 /// Returns sentences that lead from a run's faults through these findings to its ending.
 pub fn explain(run: &Run, findings: &[&Finding]) -> Vec<String> {
-    let mut lines: Vec<_> = run.journal.fired.iter().map(Step::describe).collect();
+    let mut lines = run.journal.describe_faults();
     lines.extend(findings.iter().take(MAX_FINDINGS).map(|finding| format!("{}.", finding.message)));
     lines.extend(run.result.service_failure.iter().map(|failure| format!("The service {failure}")));
     lines.push(format!("Then {}", run.ending));

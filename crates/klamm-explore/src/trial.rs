@@ -1,5 +1,6 @@
 //! Tries one plan in one test: confirms a failure, shrinks it, and determines whose it is.
 
+use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -12,6 +13,10 @@ use crate::runner::Event;
 
 /// The number of runs with the fault that decide about a failure that does not always repeat.
 const MAX_RUNS: usize = 6;
+/// The number of runs after which a single hang counts as flaky. Hangs usually need a race.
+const MAX_RUNS_FOR_HANG: usize = 15;
+/// The number of runs that must pass if the clients recover in a different order in some of them.
+const RUNS_FOR_RACE: usize = 10;
 
 /// The conclusion about a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,6 +47,8 @@ pub enum Blame {
     OwnClient,
     /// The test also fails if the cluster only pauses for this time.
     ShortWait(Duration),
+    /// The test gave up before a client could have recovered from a lasting fault.
+    ShorterThanFault,
 }
 
 /// A plan and its result.
@@ -89,15 +96,20 @@ pub(crate) struct Judge<'a> {
 }
 
 impl Judge<'_> {
-    /// Runs the test with a plan until it has passed `runs` times, or as often as the verdict on a
-    /// failure needs.
-    pub(crate) fn try_plan(&self, planned: &Plan, is_own: bool, runs: usize) -> Result<Trial, Halt> {
+    /// Runs the test with a plan until it has passed `runs` times, or more often if those runs show
+    /// a race. A failure gets as many runs as its verdict needs.
+    pub(crate) fn try_plan(&self, planned: &Plan, is_own: bool, mut runs: usize) -> Result<Trial, Halt> {
         let (mut plan, setup) = (planned.clone(), self.test.setup(self.worker));
         let mut run = self.run(setup, &mut plan)?;
         let mut fired = usize::from(run.has_fired(&plan));
         while run.outcome == Outcome::Passed && (1..runs).contains(&fired) {
             match self.run(setup, &mut plan) {
-                Ok(next) if next.has_fired(&plan) => (run, fired) = (next, fired + 1),
+                Ok(next) if next.has_fired(&plan) => {
+                    if recovery(&next) != recovery(&run) {
+                        runs = RUNS_FOR_RACE;
+                    }
+                    (run, fired) = (next, fired + 1);
+                }
                 Ok(_) | Err(Halt::Cancelled) => break,
                 Err(error) => return Err(error),
             }
@@ -138,8 +150,12 @@ impl Judge<'_> {
     fn confirm(&self, trial: &mut Trial) -> Result<(), Halt> {
         let reference = &self.test.reference;
         let diagnosis = self.diagnose(trial);
-        if trial.run.breaks_guarantee || class::has_lost_records(&trial.run, reference) {
-            // The recording is proof, whether or not another run repeats it.
+        let is_proven = match trial.run.result.class {
+            Some(class) => class != Class::Stuck,
+            None => trial.run.breaks_guarantee || class::has_lost_records(&trial.run, reference),
+        };
+        if is_proven {
+            // The recording or the output is proof, whether or not another run repeats it.
             trial.verdict = Verdict::Failed(diagnosis);
             return self.shrink(trial, self.test.setup(self.worker));
         }
@@ -152,17 +168,19 @@ impl Judge<'_> {
             return Ok(());
         }
         let setup = self.test.setup(self.worker);
-        for repetition in 1..MAX_RUNS {
+        let max_runs = if diagnosis.class == Class::Stuck { MAX_RUNS_FOR_HANG } else { MAX_RUNS };
+        for repetition in 1..max_runs {
             self.executor.runner.report(Event::Confirming(self.test, trial));
             // A busy machine can look like a hang, so the run that could decide gets all of it.
-            let is_alone = diagnosis.class == Class::Stuck && repetition == 1;
+            let is_alone =
+                diagnosis.class == Class::Stuck && repetition == 1 && trial.run.result.class.is_none();
             let limit = if is_alone { setup.limit * 2 } else { setup.limit };
             let run = self.run(Setup { is_alone, limit, ..setup }, &mut trial.plan)?;
             trial.failed_of.1 += usize::from(run.has_fired(&trial.plan));
             if run.is_broken_by(&trial.plan) {
                 (trial.run, trial.failed_of.0) = (run, trial.failed_of.0 + 1);
             }
-            if trial.failed_of == (2, 2) {
+            if trial.failed_of == (2, 2) || (trial.failed_of.0 > 1 && repetition + 1 >= MAX_RUNS) {
                 break;
             }
         }
@@ -216,12 +234,20 @@ impl Judge<'_> {
     /// Replaces the last fault with a pause as long as the test waited after it, up to a normal
     /// recovery. If the test fails then too, it gives no client the time to recover.
     fn check_wait(&self, trial: &Trial, class: Class, setup: Setup<'_>) -> Result<Blame, Halt> {
-        let may_be_wait = |run: &Run| run.outcome == Outcome::Failed && !class::reports_error(run);
+        let may_be_wait = |run: &Run| {
+            run.outcome == Outcome::Failed && run.result.class.is_none() && !class::reports_error(run)
+        };
         let mut plan = trial.plan.clone();
         let Some(last) = plan.0.last_mut() else { return Ok(Blame::Application) };
         if !matches!(class, Class::Stuck | Class::Error) || !may_be_wait(&trial.run) || last.action.inserts()
         {
             return Ok(Blame::Application);
+        }
+        if last.action.is_lasting() {
+            let journal = &trial.run.journal;
+            let length = journal.lengths.last().filter(|_| !journal.has_active_fault());
+            let has_waited = length.is_some_and(|length| trial.run.since_fault >= *length + NORMAL_RECOVERY);
+            return Ok(if has_waited { Blame::Application } else { Blame::ShorterThanFault });
         }
         let pause = trial.run.since_fault.min(NORMAL_RECOVERY);
         last.action = Action::Delay { millis: u32::try_from(pause.as_millis()).unwrap_or(u32::MAX) };
@@ -248,6 +274,13 @@ impl Judge<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns the kinds of requests that followed the last fault, in the order of their first use.
+fn recovery(run: &Run) -> Vec<(Api, [Option<u32>; 3])> {
+    let kind = |seen: &Sighting| (seen.point.api, seen.point.names().map(|name| name.order));
+    let mut known = BTreeSet::new();
+    run.journal.since_fault().iter().map(kind).filter(|kind| known.insert(*kind)).collect()
 }
 
 /// Returns whether a run has a client, a group or a topic with this text. `kind` is an index into

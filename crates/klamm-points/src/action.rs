@@ -49,12 +49,38 @@ pub enum Action {
     BrokerOutage,
     /// The broker rejects the records because its disk has failed. Clients should retry.
     StorageError,
+    /// All brokers crash, and start again later.
+    BrokersDown,
+    /// The brokers accept connections, but hold all requests.
+    BrokersUnresponsive,
+    /// Writes with `acks=all` to the topic fail with `NOT_ENOUGH_REPLICAS`.
+    NotEnoughReplicas,
+    /// The brokers are restarted gracefully, one at a time.
+    RollingRestart,
+    /// The clients' connections are closed, and their SASL authentication fails.
+    ExpireCredentials,
+    /// A second process of the service starts, and later shuts down gracefully.
+    SecondInstance,
+    /// The service's writes fail, and then it is killed.
+    CrashWhileWritesFail,
+    /// The service is killed, and its group members remain until their sessions time out.
+    CrashKeepMember,
+    /// The service's processes are stopped for longer than its session timeout.
+    Suspend,
+    /// The topic is created only after the service has started.
+    LateTopic,
+    /// The topic gains a partition.
+    AddPartitions,
+    /// The topic is deleted and created again.
+    RecreateTopic,
+    /// One command of the user injects a fault, and another heals it.
+    Custom,
     /// The cluster handles no request of any client for this time. This is not explored: it shows
     /// whether a test waits long enough for a recovery.
     Delay { millis: u32 },
 }
 
-const NAMES: [(Action, &str); 19] = [
+const NAMES: [(Action, &str); 32] = [
     (Action::LoseResponse, "lose-response"),
     (Action::RetriableError, "retriable-error"),
     (Action::Failover, "failover"),
@@ -74,6 +100,19 @@ const NAMES: [(Action, &str); 19] = [
     (Action::RegistrySlow, "registry-slow"),
     (Action::BrokerOutage, "broker-outage"),
     (Action::StorageError, "storage-error"),
+    (Action::BrokersDown, "brokers-down"),
+    (Action::BrokersUnresponsive, "brokers-unresponsive"),
+    (Action::NotEnoughReplicas, "not-enough-replicas"),
+    (Action::RollingRestart, "rolling-restart"),
+    (Action::ExpireCredentials, "expire-credentials"),
+    (Action::SecondInstance, "second-instance"),
+    (Action::CrashWhileWritesFail, "crash-while-writes-fail"),
+    (Action::CrashKeepMember, "crash-keep-member"),
+    (Action::Suspend, "suspend"),
+    (Action::LateTopic, "late-topic"),
+    (Action::AddPartitions, "add-partitions"),
+    (Action::RecreateTopic, "recreate-topic"),
+    (Action::Custom, "custom"),
 ];
 
 /// The recipes that inject the same fault as an action, by the names that tests call them by.
@@ -93,7 +132,28 @@ const RECIPES: [(&str, Action); 11] = [
 
 /// Every supported combination, with the most promising first. The number is how many equivalent
 /// points are tried: 1 where client libraries usually hide the fault from the application.
-pub const RANKING: [(Action, Api, usize); 46] = [
+///
+/// The lasting faults come first, so that the short ones run while they wait.
+pub const RANKING: [(Action, Api, usize); 65] = [
+    (Action::Custom, Api::Fetch, 1),
+    (Action::Custom, Api::Produce, 1),
+    (Action::CrashWhileWritesFail, Api::Produce, 1),
+    (Action::BrokersDown, Api::Produce, 1),
+    (Action::NotEnoughReplicas, Api::Produce, 1),
+    (Action::Suspend, Api::Fetch, 1),
+    (Action::CrashKeepMember, Api::Fetch, 1),
+    (Action::BrokersDown, Api::Fetch, 1),
+    (Action::BrokersDown, Api::Start, 1),
+    (Action::BrokersUnresponsive, Api::Produce, 1),
+    (Action::BrokersUnresponsive, Api::Fetch, 1),
+    (Action::SecondInstance, Api::Fetch, 1),
+    (Action::ExpireCredentials, Api::Fetch, 1),
+    (Action::ExpireCredentials, Api::Produce, 1),
+    (Action::LateTopic, Api::Start, 1),
+    (Action::RollingRestart, Api::Fetch, 1),
+    (Action::RollingRestart, Api::Produce, 1),
+    (Action::RecreateTopic, Api::Fetch, 1),
+    (Action::AddPartitions, Api::Fetch, 1),
     (Action::Rebalance, Api::OffsetCommit, 3),
     (Action::LoseResponse, Api::Produce, 3),
     (Action::CrashAfter, Api::OffsetCommit, 3),
@@ -159,9 +219,41 @@ impl Action {
         millis.map_or_else(|| text.parse(), |millis| Ok(Self::Delay { millis }))
     }
 
-    /// Returns whether the action stops the service.
+    /// Returns whether the action starts or stops a process of the service.
     pub const fn needs_service(self) -> bool {
-        matches!(self, Self::CrashBefore | Self::CrashAfter | Self::Restart)
+        matches!(
+            self,
+            Self::CrashBefore
+                | Self::CrashAfter
+                | Self::Restart
+                | Self::SecondInstance
+                | Self::CrashWhileWritesFail
+                | Self::CrashKeepMember
+                | Self::Suspend
+        )
+    }
+
+    /// Returns whether the fault lasts for a while. The journal then also has its end.
+    pub const fn is_lasting(self) -> bool {
+        self.changes_topic()
+            || matches!(
+                self,
+                Self::BrokersDown
+                    | Self::BrokersUnresponsive
+                    | Self::NotEnoughReplicas
+                    | Self::RollingRestart
+                    | Self::ExpireCredentials
+                    | Self::SecondInstance
+                    | Self::CrashWhileWritesFail
+                    | Self::CrashKeepMember
+                    | Self::Suspend
+                    | Self::Custom
+            )
+    }
+
+    /// Returns whether the fault creates or changes a topic, which clients learn from metadata.
+    pub const fn changes_topic(self) -> bool {
+        matches!(self, Self::LateTopic | Self::AddPartitions | Self::RecreateTopic)
     }
 
     /// Returns whether the action writes to the log. It then affects the topic's consumers instead
@@ -170,9 +262,11 @@ impl Action {
         matches!(self, Self::Tombstone | Self::UndecodableRecord | Self::OffsetGap)
     }
 
-    /// Returns whether the fault occurs on a well-run cluster with valid data.
+    /// Returns whether the fault is short, and occurs on a well-run cluster with valid data.
     const fn is_default(self) -> bool {
-        !self.inserts() && !matches!(self, Self::NonRetriableError | Self::BrokerOutage | Self::StorageError)
+        !self.inserts()
+            && !self.is_lasting()
+            && !matches!(self, Self::NonRetriableError | Self::BrokerOutage | Self::StorageError)
     }
 }
 
@@ -201,42 +295,57 @@ impl FromStr for Action {
 
 /// The actions that an exploration may use.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ActionSet(BTreeSet<Action>);
+pub struct ActionSet {
+    actions: BTreeSet<Action>,
+    /// Whether it includes the set `default` or `all`.
+    has_defaults: bool,
+}
 
 impl ActionSet {
     /// Returns whether the set contains an action.
     pub fn contains(&self, action: Action) -> bool {
-        self.0.contains(&action)
+        self.actions.contains(&action)
     }
 
     /// Removes an action.
     pub fn remove(&mut self, action: Action) {
-        self.0.remove(&action);
+        self.actions.remove(&action);
     }
+
+    /// Adds the actions that satisfy a condition to the sets `default` and `all`.
+    pub fn extend_defaults(&mut self, condition: fn(Action) -> bool) {
+        self.actions.extend(actions(condition).filter(|_| self.has_defaults));
+    }
+}
+
+fn actions(condition: fn(Action) -> bool) -> impl Iterator<Item = Action> {
+    NAMES.into_iter().map(|(action, _)| action).filter(move |action| condition(*action))
 }
 
 impl Default for ActionSet {
     fn default() -> Self {
-        Self(NAMES.iter().map(|(action, _)| *action).filter(|action| action.is_default()).collect())
+        Self { actions: actions(Action::is_default).collect(), has_defaults: true }
     }
 }
 
-/// Parses a comma-separated list of `default`, `all` and names of actions.
+/// Parses a comma-separated list of `default`, `all`, `lasting` and names of actions.
 impl FromStr for ActionSet {
     type Err = ParseError;
 
     fn from_str(text: &str) -> Result<Self, ParseError> {
-        let mut actions = BTreeSet::new();
+        let mut set = Self { actions: BTreeSet::new(), has_defaults: false };
         for name in text.split(',').map(str::trim) {
+            set.has_defaults |= matches!(name, "default" | "all");
             match name {
-                "default" => actions.extend(Self::default().0),
-                "all" => actions.extend(NAMES.map(|(action, _)| action)),
-                _ => actions.extend([name
-                    .parse::<Action>()
-                    .map_err(|error| ParseError(format!("{error}, or the sets default and all")))?]),
+                "default" => set.actions.extend(actions(Action::is_default)),
+                "all" => set.actions.extend(actions(|action| !action.is_lasting())),
+                "lasting" => set.actions.extend(actions(Action::is_lasting)),
+                _ => set.actions.extend([name.parse::<Action>().map_err(|error| {
+                    ParseError(format!("{error}, or the sets default, all and lasting"))
+                })?]),
             }
         }
-        Ok(Self(actions))
+        Ok(set)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::time::Duration;
 
 use crate::names::{escape, unescape};
 use crate::plan::{ParseError, Step};
@@ -28,10 +29,12 @@ pub struct Traits {
     pub is_compacted: bool,
     /// The committing group reads every topic of another group, and further ones.
     pub reads_more: bool,
+    /// Clients authenticate with SASL.
+    pub uses_sasl: bool,
 }
 
 impl Traits {
-    const fn flags(&mut self) -> [&mut bool; 9] {
+    const fn flags(&mut self) -> [&mut bool; 10] {
         [
             &mut self.from_service,
             &mut self.is_replicated,
@@ -42,6 +45,7 @@ impl Traits {
             &mut self.follows_read,
             &mut self.is_compacted,
             &mut self.reads_more,
+            &mut self.uses_sasl,
         ]
     }
 
@@ -93,6 +97,12 @@ pub enum Entry {
     Active(u64),
     /// The plan's next step fired, at this point and this real time.
     Fired(Step, u64),
+    /// The lasting fault that fired last has ended, at this real time.
+    Ended(u64),
+    /// The service first connected this many milliseconds after the cluster had started.
+    Connected(u64),
+    /// A consumer has joined a group with this session timeout, in milliseconds.
+    Session(u64),
     /// The plan's next step could not be injected, for this reason.
     Rejected(String),
     /// The cluster has more brokers or replicas than the test asked for.
@@ -108,6 +118,9 @@ impl fmt::Display for Entry {
                 write!(f, "seen {point} {last} {} {request} {connection} {at_ms}", traits.to_bits())
             }
             Self::Fired(step, at_ms) => write!(f, "fired {step} {at_ms}"),
+            Self::Ended(at_ms) => write!(f, "ended {at_ms}"),
+            Self::Connected(after_ms) => write!(f, "connected {after_ms}"),
+            Self::Session(timeout_ms) => write!(f, "session {timeout_ms}"),
             Self::Rejected(reason) => write!(f, "rejected {}", escape(reason)),
             Self::Active(at_ms) => write!(f, "active {at_ms}"),
             Self::Enlarged => f.write_str("enlarged"),
@@ -128,6 +141,9 @@ impl Entry {
                 at_ms: at_ms.parse().ok()?,
             }),
             ["fired", step, at_ms] => Self::Fired(step.parse().ok()?, at_ms.parse().ok()?),
+            ["ended", at_ms] => Self::Ended(at_ms.parse().ok()?),
+            ["connected", after_ms] => Self::Connected(after_ms.parse().ok()?),
+            ["session", timeout_ms] => Self::Session(timeout_ms.parse().ok()?),
             ["rejected", reason] => Self::Rejected(unescape(reason)?),
             ["active", at_ms] => Self::Active(at_ms.parse().ok()?),
             ["enlarged"] => Self::Enlarged,
@@ -147,13 +163,19 @@ pub struct Journal {
     pub fired: Vec<Step>,
     /// The real time at which the last step fired, in milliseconds since the Unix epoch.
     pub fired_at_ms: u64,
+    /// For each step that has fired and ended, the time for which it lasted.
+    pub lengths: Vec<Duration>,
+    /// The time that the service needed to connect, if it has.
+    pub startup: Option<Duration>,
+    /// The longest session timeout of a consumer.
+    pub session_timeout: Duration,
     /// The reason that the next step could not be injected.
     pub rejection: Option<String>,
     /// Whether the cluster has more brokers or replicas than the test asked for.
     pub is_enlarged: bool,
     /// The bug in klamm that stopped the cluster.
     pub death: Option<String>,
-    /// The number of sightings before the last step fired.
+    /// The number of sightings before the last step fired or, if it lasted, ended.
     earlier: usize,
 }
 
@@ -163,9 +185,16 @@ impl Journal {
         match entry {
             Entry::Seen(sighting) => self.sightings.push(sighting),
             Entry::Fired(step, at_ms) => {
+                self.lengths.extend((!step.action.is_lasting()).then_some(Duration::ZERO));
                 self.fired.push(step);
                 (self.fired_at_ms, self.earlier, self.rejection) = (at_ms, self.sightings.len(), None);
             }
+            Entry::Ended(at_ms) => {
+                self.lengths.push(Duration::from_millis(at_ms.saturating_sub(self.fired_at_ms)));
+                self.earlier = self.sightings.len();
+            }
+            Entry::Connected(after_ms) => self.startup = Some(Duration::from_millis(after_ms)),
+            Entry::Session(timeout_ms) => self.session_timeout = Duration::from_millis(timeout_ms),
             Entry::Rejected(reason) => self.rejection = Some(reason),
             Entry::Active(at_ms) => self.activity.push(at_ms),
             Entry::Enlarged => self.is_enlarged = true,
@@ -173,7 +202,18 @@ impl Journal {
         }
     }
 
-    /// Returns the sightings since the last step fired, at which a further step could be injected.
+    /// Returns whether a lasting fault has fired and not ended.
+    pub const fn has_active_fault(&self) -> bool {
+        self.lengths.len() < self.fired.len()
+    }
+
+    /// Returns a sentence for each fault that has fired.
+    pub fn describe_faults(&self) -> Vec<String> {
+        let steps = self.fired.iter().enumerate();
+        steps.map(|(index, step)| step.describe(self.lengths.get(index).copied())).collect()
+    }
+
+    /// Returns the sightings since the last step ended, at which a further step could be injected.
     pub fn since_fault(&self) -> &[Sighting] {
         &self.sightings[self.earlier..]
     }
@@ -191,6 +231,9 @@ impl Journal {
                 merged.rejection = merged.rejection.or_else(|| journal.rejection.clone());
             }
         }
+        merged.startup = journals.iter().find_map(|journal| journal.startup);
+        merged.session_timeout =
+            journals.iter().map(|journal| journal.session_timeout).max().unwrap_or_default();
         merged.is_enlarged = journals.iter().any(|journal| journal.is_enlarged);
         merged.death = journals.iter().find_map(|journal| journal.death.clone());
         merged

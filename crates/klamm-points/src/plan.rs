@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::time::Duration;
 
 use crate::action::Action;
 use crate::point::{Api, Point};
@@ -25,9 +26,16 @@ impl Step {
         Self { action: self.action, point: self.point.class() }
     }
 
-    /// Returns a sentence that describes the fault after it has fired.
-    pub fn describe(&self) -> String {
-        let request = self.point.describe();
+    /// Returns whether only `klamm explore --service` can inject the fault.
+    pub fn needs_service(&self) -> bool {
+        self.action.needs_service() || self.point.api == Api::Start
+    }
+
+    /// Returns a sentence that describes the fault after it has fired. `length` is the time for
+    /// which it lasted, or `None` if it has not ended.
+    pub fn describe(&self, length: Option<Duration>) -> String {
+        let (request, topic) = (self.point.describe(), &self.point.topic.text);
+        let length = length.map(|length| format!(" for {:.0} s", length.as_secs_f64())).unwrap_or_default();
         let mut sentence = match (self.action, self.point.api) {
             (Action::LoseResponse, _) => format!("{request} was handled, but its response was lost"),
             (Action::RetriableError, _) => format!("{request} was rejected with a retriable error"),
@@ -60,6 +68,37 @@ impl Step {
                 format!("the broker that received {request} crashed and stayed down")
             }
             (Action::StorageError, _) => format!("{request} was rejected with KAFKA_STORAGE_ERROR"),
+            (Action::BrokersDown, _) => format!("all brokers were down{length}, from {request}"),
+            (Action::BrokersUnresponsive, _) => {
+                format!("the brokers did not respond{length}, from {request}")
+            }
+            (Action::NotEnoughReplicas, _) => {
+                format!("writes to {topic} failed with NOT_ENOUGH_REPLICAS{length}, from {request}")
+            }
+            (Action::RollingRestart, _) => {
+                format!("the brokers were restarted one at a time, from {request}")
+            }
+            (Action::ExpireCredentials, _) => format!("authentication failed{length}, from {request}"),
+            (Action::SecondInstance, _) => {
+                format!("a second instance ran{length} and then shut down, from {request}")
+            }
+            (Action::CrashWhileWritesFail, _) => {
+                format!(
+                    "the service was killed after its writes to {topic} had failed{length}, from {request}"
+                )
+            }
+            (Action::CrashKeepMember, _) => {
+                format!(
+                    "the service was killed at {request}, and restarted while its old member was registered"
+                )
+            }
+            (Action::Suspend, _) => format!("the service was suspended{length}, from {request}"),
+            (Action::LateTopic, _) => format!("the topic {topic} did not exist{length}, from {request}"),
+            (Action::AddPartitions, _) => format!("the topic {topic} gained a partition at {request}"),
+            (Action::RecreateTopic, _) => {
+                format!("the topic {topic} was deleted and created again, after {request}")
+            }
+            (Action::Custom, _) => format!("the fault of --inject lasted{length}, from {request}"),
             (Action::Delay { millis }, _) => format!("all requests waited for {millis} ms from {request}"),
         };
         sentence[..1].make_ascii_uppercase();
@@ -127,6 +166,8 @@ mod tests {
                 action: Action::RegistryDown,
                 point: Point::new(Api::RegisterSchema, "", 1).in_subject(":.a:b/c"),
             },
+            Step { action: Action::BrokersDown, point: Point::start("") },
+            Step { action: Action::LateTopic, point: Point::start("in") },
             Step { action: Action::Delay { millis: 5 }, point: Point::new(Api::FetchSchema, "a", 2) },
         ]);
         let token = plan.to_string();

@@ -24,6 +24,8 @@ pub enum Api {
     LookUpSchema,
     /// A request to the Schema Registry for the schema with an id or a GUID.
     FetchSchema,
+    /// No request, but the moment before the service starts. Its point may have a topic.
+    Start,
 }
 
 impl Api {
@@ -87,6 +89,11 @@ impl Point {
     pub fn new(api: Api, client: &str, position: i64) -> Self {
         let (group, topic) = Default::default();
         Self { api, client: Name::new(client), group, topic, partition: 0, position }
+    }
+
+    /// Creates the point of [`Api::Start`]. `topic` may be empty.
+    pub fn start(topic: &str) -> Self {
+        Self::new(Api::Start, "", 0).in_subject(topic)
     }
 
     /// Sets the group.
@@ -159,6 +166,7 @@ impl Point {
             Api::RegisterSchema => format!("{http_request} to register a schema under {topic}"),
             Api::LookUpSchema => format!("{http_request} to look up a version of {topic}"),
             Api::FetchSchema => format!("{http_request} to fetch a schema by its id"),
+            Api::Start => "the start of the service".to_owned(),
         }
     }
 
@@ -166,6 +174,10 @@ impl Point {
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let mut fields = text.split(':');
         let name = fields.next()?;
+        if name == "Start" {
+            let topic = Name::parse(fields.next().unwrap_or_default())?;
+            return fields.next().is_none().then(|| Self::start(&topic.text));
+        }
         let api = Api::ALL.into_iter().find(|api| format!("{api:?}") == name)?;
         let mut point = Self { client: Name::parse(fields.next()?)?, ..Self::new(api, "", 0) };
         if api.has_group() {
@@ -186,9 +198,13 @@ impl Point {
     }
 }
 
-/// Formats the point as `API:CLIENT[:GROUP][:TOPIC:PARTITION][:SUBJECT]:POSITION`.
+/// Formats the point as `API:CLIENT[:GROUP][:TOPIC:PARTITION][:SUBJECT]:POSITION`, or
+/// `Start[:TOPIC]`.
 impl fmt::Display for Point {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.api == Api::Start {
+            return write!(f, "Start{}{}", if self.topic.text.is_empty() { "" } else { ":" }, self.topic);
+        }
         write!(f, "{:?}:{}", self.api, self.client)?;
         if self.api.has_group() {
             write!(f, ":{}", self.group)?;

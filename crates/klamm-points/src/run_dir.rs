@@ -2,6 +2,8 @@
 //!
 //! Files work for clusters in any process, including those that a test starts and kills itself.
 
+use std::time::Duration;
+
 /// The environment variable with the directory's path. Every cluster that starts with it is
 /// explored.
 pub const VARIABLE: &str = "KLAMM_EXPLORE_DIR";
@@ -17,6 +19,15 @@ pub const PORTS: &str = "ports";
 pub const SERVICE_STARTS: &str = "service-starts";
 /// The listener that only the service connects to.
 pub const SERVICE_LISTENER: &str = "SERVICE";
+/// A file whose existence makes every connection the service's, except those of [`TEST_LISTENER`].
+pub const SERVICE_ON_MAIN_LISTENER: &str = "service-on-main-listener";
+/// The listener that only the test connects to, if the service uses the main one.
+pub const TEST_LISTENER: &str = "TEST";
+/// The file with the duration of a lasting fault and the time that the service needs to start, in
+/// milliseconds and separated by a space.
+pub const DURATIONS: &str = "durations";
+/// The duration of a lasting fault, unless a run has another.
+pub const DEFAULT_FAULT_DURATION: Duration = Duration::from_secs(15);
 
 /// Returns the file name of a cluster's [`Journal`](crate::Journal). Clusters are numbered from 0.
 pub fn journal(cluster: usize) -> String {

@@ -74,6 +74,11 @@ impl Tracker {
         Plan(self.pending.iter().cloned().collect())
     }
 
+    /// Returns the step that is armed.
+    pub fn next(&self) -> Option<&Step> {
+        self.pending.front()
+    }
+
     /// Notes a request's client, and the topics that it creates or looks up. A test does that in
     /// program order, whereas its clients then race to send their first records.
     pub fn mention(&mut self, client: &str, topics: &[&str]) {
@@ -139,6 +144,12 @@ impl Tracker {
         // A retry of an earlier request is a new point for a further fault.
         self.streams.clear();
         Entry::Fired(Step { action, point: sighting.point.clone() }, sighting.at_ms)
+    }
+
+    /// Returns the journal entry for the end of a lasting fault.
+    pub fn ended(&mut self, at_ms: u64) -> Entry {
+        self.streams.clear();
+        Entry::Ended(at_ms)
     }
 }
 

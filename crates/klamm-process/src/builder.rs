@@ -208,6 +208,12 @@ impl Builder {
         self.with_path_flag("schemas", directory.into())
     }
 
+    /// Loads a file's records into a topic at startup and after each reset. The file has plain
+    /// lines, or the JSON of `klamm consume --json`.
+    pub fn records(self, topic: &str, file: impl Into<PathBuf>) -> Self {
+        self.with_path_flag(&format!("records={topic}"), file.into())
+    }
+
     /// Records the run to a file, which `klamm replay` can replay.
     pub fn record(self, path: impl Into<PathBuf>) -> Self {
         self.with_path_flag("record", path.into())

@@ -157,6 +157,64 @@ impl Cluster {
     pub fn add_broker(&self, id: i32) -> Result<(), Error> {
         self.faults().inject(Line::new("add-broker").arg(&id).text()).map(drop)
     }
+
+    /// Crashes every broker. Healing the fault starts them again.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the fault cannot apply.
+    #[track_caller]
+    pub fn brokers_down(&self) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject(Line::new("brokers-down").text())
+    }
+
+    /// Holds every request of a client until the fault is healed.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the fault cannot apply.
+    #[track_caller]
+    pub fn brokers_unresponsive(&self) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject(Line::new("brokers-unresponsive").text())
+    }
+
+    /// Rejects a topic's writes with `acks=all` with `NOT_ENOUGH_REPLICAS` until it is healed.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the fault cannot apply.
+    #[track_caller]
+    pub fn not_enough_replicas(&self, topic: &str) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject(Line::new("not-enough-replicas").arg(&quoted(topic)).text())
+    }
+
+    /// Closes the clients' connections, and rejects SASL authentication until the fault is healed.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the fault cannot apply.
+    #[track_caller]
+    pub fn expire_credentials(&self) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject(Line::new("expire-credentials").text())
+    }
+
+    /// Restarts each broker gracefully, and waits until all replicas are in sync after each.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the fault cannot apply.
+    pub fn rolling_restart(&self) -> Result<(), Error> {
+        self.faults().inject(Line::new("rolling-restart").text()).map(drop)
+    }
+
+    /// Deletes a topic, and creates it again with the same replicas and configuration.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the fault cannot apply.
+    pub fn recreate_topic(&self, topic: &str) -> Result<(), Error> {
+        self.faults().inject(Line::new("recreate-topic").arg(&quoted(topic)).text()).map(drop)
+    }
 }
 
 /// Adds the arguments of a step that inserts a record.

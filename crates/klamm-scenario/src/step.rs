@@ -56,6 +56,10 @@ pub(crate) enum Step {
     Stop(Vec<NodeId>),
     /// Crashes a partition's leader, has it fenced, and waits for the new leader.
     FailOver(TopicPartition),
+    /// Restarts each broker gracefully, once all replicas are in sync.
+    RollingRestart,
+    /// Deletes a topic, and creates it again.
+    RecreateTopic(String),
     /// Moves a group's coordinator to another broker.
     MoveGroupCoordinator(String),
     /// Moves a transactional id's coordinator to another broker.

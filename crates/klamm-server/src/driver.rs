@@ -19,10 +19,11 @@ use klamm_world::fault::NodeFault;
 use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
-use tokio::sync::{Notify, broadcast, watch};
+use tokio::sync::{Notify, broadcast, mpsc, watch};
 
 use crate::clock::Clock;
 use crate::explore::Explorer;
+use crate::explore::lasting::Lasting;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
 use crate::net::listener::ListenerState;
@@ -81,6 +82,8 @@ pub(crate) struct State {
     pub(crate) disk_errors: Arc<DiskErrors>,
     /// Injects the faults of an exploration. `None` unless the cluster is explored.
     pub(crate) explorer: Option<Box<Explorer>>,
+    /// The channel to the task that ends an exploration's lasting faults.
+    pub(crate) lasting_faults: Option<mpsc::UnboundedSender<Lasting>>,
     /// The open connections, each with its node.
     connections: FxHashMap<ConnectionId, (NodeId, Arc<Outbox>)>,
     /// The number of times that a fault has reset each node's client connections.
@@ -129,6 +132,7 @@ impl Driver {
             failures: SortedMap::new(),
             disk_errors: Arc::default(),
             explorer: None,
+            lasting_faults: None,
             connections: FxHashMap::default(),
             resets: SortedMap::new(),
             listening: Vec::new(),

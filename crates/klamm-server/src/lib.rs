@@ -51,5 +51,6 @@ pub use runtime::block_on;
 pub use schema_registry::HostedRegistry;
 pub use schema_registry::report_schemas;
 pub use server::fail_over::FailOverError;
+pub use server::records::{InitialRecords, RecordBatch};
 pub use server::restore::RestoreError;
 pub use server::{NodeError, Server};

@@ -5,11 +5,14 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_common::config::{suggest_key, topic_key};
-use klamm_metadata::PartitionRegistration;
+use klamm_metadata::{ConfigResource, PartitionRegistration};
+use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;
-use klamm_wire::messages::{CreateTopicsRequest, DeleteTopicsRequest, ResponseKind, TopicName};
+use klamm_wire::messages::{
+    CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, ResponseKind, TopicName,
+};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::{NodeRole, NodeState, World};
 use tokio::time::timeout;
@@ -23,6 +26,9 @@ const CREATE_VERSION: i16 = 7;
 
 /// The DeleteTopics version to use.
 const DELETE_VERSION: i16 = 6;
+
+/// The CreatePartitions version to use.
+const CREATE_PARTITIONS_VERSION: i16 = 3;
 
 /// Creates topics through the admin API, and waits until every broker has them and each partition
 /// has a leader. A topic that already exists in the data directory is left unchanged.
@@ -96,6 +102,41 @@ pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration
     };
     let timed_out = |_| Err(failed(format!("the topic still exists after {deadline:?}")));
     timeout(deadline, unless_cluster_stops(driver, topic, gone)).await.unwrap_or_else(timed_out)
+}
+
+/// Adds a partition to a topic, and waits until it has a leader.
+pub(crate) async fn add_partition(
+    driver: &Arc<Driver>,
+    topic: &str,
+    deadline: Duration,
+) -> Result<(), StartError> {
+    let added = async {
+        let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
+        let index =
+            driver.inspect("topics", |state| describe(&state.world, topic)).map_or(0, |spec| spec.partitions);
+        let name = TopicName(StrBytes::from(topic.to_owned()));
+        let change =
+            CreatePartitionsTopic::default().with_name(name).with_count(index + 1).with_assignments(None);
+        let request = CreatePartitionsRequest::default().with_topics(vec![change]).with_timeout_ms(30_000);
+        let request = Request::CreatePartitions(request);
+        send_request(driver, broker, ApiKey::CreatePartitions, CREATE_PARTITIONS_VERSION, request).await;
+        let is_ready = |world: &World| world.partition(topic, index).is_some() && world.is_topic_ready(topic);
+        driver.wait_for("topics", |state| is_ready(&state.world).then_some(())).await;
+    };
+    timeout(deadline, added).await.map_err(|_| StartError::Topic {
+        topic: topic.to_owned(),
+        message: format!("it has no new partition after {deadline:?}"),
+    })
+}
+
+/// Returns the specification of an existing topic.
+pub(crate) fn describe(world: &World, name: &str) -> Option<TopicSpec> {
+    let metadata = world.metadata()?;
+    let partitions = metadata.topics.by_name(name)?.iter().count();
+    let replicas = world.partition(name, 0)?.replicas.len();
+    let spec = TopicSpec::new(name, partitions.try_into().ok()?, replicas.try_into().ok()?);
+    let configs = metadata.configs.get(&ConfigResource::topic(name.to_owned())).into_iter().flatten();
+    Some(configs.fold(spec, |spec, (key, value)| spec.config(&**key, &**value)))
 }
 
 /// Awaits `request`, or fails if the cluster stops first.

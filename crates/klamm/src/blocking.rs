@@ -120,6 +120,24 @@ impl Cluster {
         block_on(self.inner.create_topic_spec(topic))
     }
 
+    /// Restarts each broker gracefully, and waits until all replicas are in sync after each.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::rolling_restart`].
+    pub fn rolling_restart(&self) -> Result<(), Error> {
+        block_on(self.inner.rolling_restart())
+    }
+
+    /// Deletes a topic, and creates it again with the same layout and configuration.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::recreate_topic`].
+    pub fn recreate_topic(&self, topic: &str) -> Result<(), Error> {
+        block_on(self.inner.recreate_topic(topic))
+    }
+
     /// Changes a user's SCRAM password.
     ///
     /// # Errors

@@ -1,5 +1,7 @@
 //! Common failures, each injected with one call.
 
+use std::time::Duration;
+
 use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 use klamm_world::FaultSpec;
@@ -8,6 +10,8 @@ use crate::cluster::{BrokerId, Cluster};
 use crate::error::Error;
 use crate::fault::FaultHandle;
 use crate::{str_bytes, topic_partition};
+
+const MAINTENANCE_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Cluster {
     /// Handles the next Produce request for a topic, then closes the connection instead of
@@ -160,5 +164,63 @@ impl Cluster {
     /// more than one listener.
     pub fn add_broker(&self, id: i32) -> Result<(), Error> {
         self.faults().inject_spec(FaultSpec::add_broker(NodeId(id), None)).map(drop)
+    }
+
+    /// Crashes every broker. Healing the fault starts them again.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Fault`] if no broker is running.
+    #[track_caller]
+    pub fn brokers_down(&self) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject_spec(FaultSpec::BrokersDown)
+    }
+
+    /// Holds every request of a client until the fault is healed.
+    ///
+    /// # Errors
+    ///
+    /// See [`Faults::inject_spec`](crate::Faults::inject_spec).
+    #[track_caller]
+    pub fn brokers_unresponsive(&self) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject_spec(FaultSpec::brokers_unresponsive())
+    }
+
+    /// Rejects a topic's writes with `acks=all` with `NOT_ENOUGH_REPLICAS` until it is healed.
+    ///
+    /// # Errors
+    ///
+    /// See [`Faults::inject_spec`](crate::Faults::inject_spec).
+    #[track_caller]
+    pub fn not_enough_replicas(&self, topic: &str) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject_spec(FaultSpec::not_enough_replicas(str_bytes(topic)))
+    }
+
+    /// Closes the clients' connections, and rejects SASL authentication until the fault is healed.
+    ///
+    /// # Errors
+    ///
+    /// See [`Faults::inject_spec`](crate::Faults::inject_spec).
+    #[track_caller]
+    pub fn expire_credentials(&self) -> Result<FaultHandle<'_>, Error> {
+        self.faults().inject_spec(FaultSpec::ExpireCredentials)
+    }
+
+    /// Restarts each broker gracefully, and waits until all replicas are in sync after each.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Start`] if a broker is not back after a minute of real time.
+    pub async fn rolling_restart(&self) -> Result<(), Error> {
+        Ok(self.server().rolling_restart(MAINTENANCE_TIMEOUT).await?)
+    }
+
+    /// Deletes a topic, and creates it again with the same layout and configuration.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Start`] if the topic does not exist, or is not ready after a minute.
+    pub async fn recreate_topic(&self, topic: &str) -> Result<(), Error> {
+        Ok(self.server().recreate_topic(topic, MAINTENANCE_TIMEOUT).await?)
     }
 }

@@ -3,6 +3,8 @@ package shop
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -33,6 +35,20 @@ func TestIdempotentProducerSurvivesALostAckAndReportsARejection(t *testing.T) {
 	if err := client.ProduceSync(t.Context(), kgo.StringRecord("pie")).FirstErr(); !errors.Is(err, kerr.InvalidRecord) {
 		t.Error(err)
 	}
+	if records := cluster.Records("orders", 0); len(records) != 2 {
+		t.Error(records)
+	}
+}
+
+func TestWriteFollowsTheInitialRecordsAfterAnOutage(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "orders")
+	if err := os.WriteFile(file, []byte("tea\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cluster := klamm.Start(t, klamm.Records("orders", file))
+	cluster.BrokersDown().Heal()
+	order(t, connectWithDefaults(t, cluster), "cake")
 	if records := cluster.Records("orders", 0); len(records) != 2 {
 		t.Error(records)
 	}

@@ -2364,6 +2364,146 @@ func (l *AddBrokerStep) Rack(value string) *AddBrokerStep {
 	return l
 }
 
+// BrokersDown: Crashes every broker. Healing the fault starts them again.
+func BrokersDown() *BrokersDownStep {
+	return &BrokersDownStep{line.New("brokers-down")}
+}
+
+// BrokersDownStep is the line that [BrokersDown] returns.
+type BrokersDownStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *BrokersDownStep) Step() *line.Line {
+	return l.line
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *BrokersDownStep) As(value string) *BrokersDownStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// BrokersUnresponsive: Holds every request of a client until the fault is healed. The brokers still accept connections, and keep
+// replicating.
+func BrokersUnresponsive() *BrokersUnresponsiveStep {
+	return &BrokersUnresponsiveStep{line.New("brokers-unresponsive")}
+}
+
+// BrokersUnresponsiveStep is the line that [BrokersUnresponsive] returns.
+type BrokersUnresponsiveStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *BrokersUnresponsiveStep) Step() *line.Line {
+	return l.line
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *BrokersUnresponsiveStep) As(value string) *BrokersUnresponsiveStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *BrokersUnresponsiveStep) MayNotFire(value bool) *BrokersUnresponsiveStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// NotEnoughReplicas: Rejects the Produce requests with acks=all for a topic with NOT_ENOUGH_REPLICAS until the fault is healed,
+// as a leader does whose ISR is smaller than min.insync.replicas.
+//
+//   - topic: a name
+func NotEnoughReplicas(topic string) *NotEnoughReplicasStep {
+	return &NotEnoughReplicasStep{line.New("not-enough-replicas", topic)}
+}
+
+// NotEnoughReplicasStep is the line that [NotEnoughReplicas] returns.
+type NotEnoughReplicasStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *NotEnoughReplicasStep) Step() *line.Line {
+	return l.line
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *NotEnoughReplicasStep) As(value string) *NotEnoughReplicasStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *NotEnoughReplicasStep) MayNotFire(value bool) *NotEnoughReplicasStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// ExpireCredentials: Closes the clients' connections, and rejects their SASL authentication with SASL_AUTHENTICATION_FAILED until
+// the fault is healed. It fires at each authentication.
+func ExpireCredentials() *ExpireCredentialsStep {
+	return &ExpireCredentialsStep{line.New("expire-credentials")}
+}
+
+// ExpireCredentialsStep is the line that [ExpireCredentials] returns.
+type ExpireCredentialsStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *ExpireCredentialsStep) Step() *line.Line {
+	return l.line
+}
+
+// As: a name for the fault, for use with heal and fired.
+func (l *ExpireCredentialsStep) As(value string) *ExpireCredentialsStep {
+	l.line.Props["as"] = value
+	return l
+}
+
+// MayNotFire: do not fail the scenario if the fault never fires (default: false).
+func (l *ExpireCredentialsStep) MayNotFire(value bool) *ExpireCredentialsStep {
+	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// RollingRestart: Restarts each broker gracefully, and waits until all replicas are in sync before the next.
+func RollingRestart() *RollingRestartStep {
+	return &RollingRestartStep{line.New("rolling-restart")}
+}
+
+// RollingRestartStep is the line that [RollingRestart] returns.
+type RollingRestartStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RollingRestartStep) Step() *line.Line {
+	return l.line
+}
+
+// RecreateTopic: Deletes a topic, and creates it again with the same replicas and configuration. It has a new topic id, no
+// records and no committed offsets.
+//
+//   - topic: a name
+func RecreateTopic(topic string) *RecreateTopicStep {
+	return &RecreateTopicStep{line.New("recreate-topic", topic)}
+}
+
+// RecreateTopicStep is the line that [RecreateTopic] returns.
+type RecreateTopicStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RecreateTopicStep) Step() *line.Line {
+	return l.line
+}
+
 // Start: Starts nodes that are down, with the data left on their disks.
 //
 //   - node: a node id

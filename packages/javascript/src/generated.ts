@@ -609,6 +609,36 @@ export interface StepsAddBroker {
   rack?: string;
 }
 
+/** The options of `brokers-down`. */
+export interface StepsBrokersDown {
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+}
+
+/** The options of `brokers-unresponsive`. */
+export interface StepsBrokersUnresponsive {
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `not-enough-replicas`. */
+export interface StepsNotEnoughReplicas {
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `expire-credentials`. */
+export interface StepsExpireCredentials {
+  /** A name for the fault, for use with `heal` and `fired`. */
+  as?: string;
+  /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
 /** The options of `power-loss`. */
 export interface StepsPowerLoss {
   /**
@@ -1435,6 +1465,50 @@ export abstract class Steps<T> {
    */
   addBroker(broker: number, options?: StepsAddBroker): T {
     return this.line("add-broker", [broker, options]);
+  }
+
+  /** Crashes every broker. Healing the fault starts them again. */
+  brokersDown(options?: StepsBrokersDown): T {
+    return this.line("brokers-down", [options]);
+  }
+
+  /**
+   * Holds every request of a client until the fault is healed. The brokers still accept
+   * connections, and keep replicating.
+   */
+  brokersUnresponsive(options?: StepsBrokersUnresponsive): T {
+    return this.line("brokers-unresponsive", [options]);
+  }
+
+  /**
+   * Rejects the Produce requests with acks=all for a topic with NOT_ENOUGH_REPLICAS until the
+   * fault is healed, as a leader does whose ISR is smaller than min.insync.replicas.
+   */
+  notEnoughReplicas(topic: string, options?: StepsNotEnoughReplicas): T {
+    return this.line("not-enough-replicas", [topic, options]);
+  }
+
+  /**
+   * Closes the clients' connections, and rejects their SASL authentication with
+   * SASL_AUTHENTICATION_FAILED until the fault is healed. It fires at each authentication.
+   */
+  expireCredentials(options?: StepsExpireCredentials): T {
+    return this.line("expire-credentials", [options]);
+  }
+
+  /**
+   * Restarts each broker gracefully, and waits until all replicas are in sync before the next.
+   */
+  rollingRestart(): T {
+    return this.line("rolling-restart", []);
+  }
+
+  /**
+   * Deletes a topic, and creates it again with the same replicas and configuration. It has a new
+   * topic id, no records and no committed offsets.
+   */
+  recreateTopic(topic: string): T {
+    return this.line("recreate-topic", [topic]);
   }
 
   /**

@@ -100,8 +100,38 @@ export abstract class Recipes {
     await this.#inject("add-broker", broker, { rack });
   }
 
-  async #inject(keyword: string, subject: Scalar, options: Record<string, Scalar | undefined> = {}): Promise<Fault> {
-    const [fault] = await this.faults.inject(Line.of(keyword, [subject, options]));
+  /** Crashes every broker. Healing the fault starts them again. */
+  brokersDown(): Promise<Fault> {
+    return this.#inject("brokers-down");
+  }
+
+  /** Holds every request of a client until the fault is healed. */
+  brokersUnresponsive(): Promise<Fault> {
+    return this.#inject("brokers-unresponsive");
+  }
+
+  /** Rejects a topic's writes with acks=all with NOT_ENOUGH_REPLICAS until the fault is healed. */
+  notEnoughReplicas(topic: string): Promise<Fault> {
+    return this.#inject("not-enough-replicas", topic);
+  }
+
+  /** Closes the clients' connections, and rejects SASL authentication until the fault is healed. */
+  expireCredentials(): Promise<Fault> {
+    return this.#inject("expire-credentials");
+  }
+
+  /** Restarts each broker gracefully, and waits until all replicas are in sync after each. */
+  async rollingRestart(): Promise<void> {
+    await this.#inject("rolling-restart");
+  }
+
+  /** Deletes a topic, and creates it again with the same replicas and configuration. */
+  async recreateTopic(topic: string): Promise<void> {
+    await this.#inject("recreate-topic", topic);
+  }
+
+  async #inject(keyword: string, subject?: Scalar, options: Record<string, Scalar | undefined> = {}): Promise<Fault> {
+    const [fault] = await this.faults.inject(Line.of(keyword, subject === undefined ? [] : [subject, options]));
     return fault as Fault;
   }
 }

@@ -10,6 +10,8 @@ export interface Settings {
   controllers?: number;
   /** Topics to create: `"orders"`, `"orders:6"` (partitions) or `"orders:6:3"` (replicas). */
   topics?: string[];
+  /** For each topic, a file with the records to load at the start and after a reset. */
+  records?: Record<string, string>;
   /** Kafka server properties, set on every node. */
   config?: Record<string, Scalar>;
   /** The Kafka version to emulate, such as `"3.6"`. */
@@ -75,7 +77,7 @@ export type RunSettings = Settings & { [EXPLORE_DIR]?: string };
 /** Converts settings to command-line arguments. */
 export function settingsOf(settings: Settings): string[] {
   const { topics = [], config = {}, legacyBehavior = [], era = [], users = {}, racks, ...rest } = settings;
-  const { listeners = [], args = [], publishedPorts = false, schemaRegistry = false, ...others } = rest;
+  const { listeners = [], args = [], publishedPorts = false, schemaRegistry = false, records = {}, ...others } = rest;
   const hasPort = publishedPorts || args.some((arg) => arg.split("=")[0] === "--port");
   const port = others.port ?? (hasPort ? undefined : 0);
   const kebab = (name: string) => name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
@@ -83,6 +85,7 @@ export function settingsOf(settings: Settings): string[] {
   return [
     ...given.filter(([, value]) => value !== undefined).map(([name, value]) => `--${kebab(name)}=${value}`),
     ...topics.map((topic) => `--topic=${topic}`),
+    ...Object.entries(records).map(([topic, file]) => `--records=${topic}=${file}`),
     ...[...era, ...legacyBehavior].map((rule) => `--legacy-behavior=${rule}`),
     ...Object.entries(users).map(([name, password]) => `--user=${name}:${password}`),
     ...Object.entries(config).map(([key, value]) => `--config=${key}=${value}`),

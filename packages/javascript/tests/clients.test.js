@@ -1,6 +1,9 @@
 // Tests with real Kafka clients.
 
 import assert from "node:assert/strict";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { start } from "./clients.js";
 
@@ -25,6 +28,18 @@ test("a lost acknowledgement does not duplicate the record", async (t) => {
   await send("orders", "a");
   assert.equal(await lost.fired, 1);
   assert.deepEqual(await values(cluster), ["a"]);
+});
+
+test("initial records survive an outage", async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), "klamm-"));
+  t.after(() => rm(directory, { recursive: true }));
+  await writeFile(join(directory, "orders"), "a\nb\n");
+  const { cluster } = await start(t, { records: { orders: join(directory, "orders") } });
+  const outage = await cluster.brokersDown();
+  await assert.rejects(cluster.brokersDown(), /no broker is running/);
+  await outage.heal();
+  await cluster.step.settle();
+  assert.deepEqual(await values(cluster), ["a", "b"]);
 });
 
 test("a consumer receives its last record again", async (t) => {

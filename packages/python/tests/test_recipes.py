@@ -124,6 +124,25 @@ def test_producer_finds_new_addresses(klamm, clients):
         assert clients.send(producer, "orders", str(broker)) is None
 
 
+def test_record_sent_during_an_outage_arrives_after_it(klamm):
+    producer = producer_of(klamm, **{"enable.idempotence": True})
+    outage = klamm.brokers_down()
+    producer.produce("orders", "a")
+    assert producer.flush(0.2) == 1
+    outage.heal()
+    assert producer.flush(30) == 0
+    assert values(klamm) == ["a"]
+
+
+def test_initial_records_return_after_a_reset(tmp_path):
+    (tmp_path / "orders.txt").write_text("a\nb\n")
+    with Cluster(records={"orders": tmp_path / "orders.txt"}) as cluster:
+        cluster.recreate_topic("orders")
+        assert values(cluster) == []
+        cluster.reset()
+        assert values(cluster) == ["a", "b"]
+
+
 def test_recipe_that_cannot_apply_raises(klamm):
     with pytest.raises(RefusedError, match="unknown group billing; there are no groups"):
         klamm.redeliver("billing")

@@ -30,6 +30,20 @@ fn exploration_catches_a_go_bug() {
     }
 }
 
+#[test]
+fn service_without_a_test_loses_records() {
+    if !toolchain::skip("examples/python", &["python3"]) {
+        check("service", &["service/misses-new-partitions"]);
+    }
+}
+
+#[test]
+fn all_service_bugs_are_caught_and_all_fixes_pass() {
+    if !toolchain::skip("examples/python", &["python3"]) {
+        check("services", &["service"]);
+    }
+}
+
 /// The build includes Error Prone and every lint of javac.
 #[test]
 fn exploration_catches_a_java_bug() {

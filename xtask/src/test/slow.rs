@@ -62,8 +62,13 @@ const SLOW_TESTS: &[&str] = &[
     "explore::vitest_tests",
     // These build and explore the example services, which takes minutes.
     "examples::all_java_and_go_bugs",
+    "examples::all_service_bugs",
     "examples::exploration_catches_a_java_bug",
 ];
+
+/// The variable that makes the client programs send a tenth of their 20,000 records for each codec.
+/// The slow tests run the programs with all of them.
+pub(super) const FEWER_RECORDS: (&str, &str) = ("KLAMM_CLIENT_PER_CODEC", "2000");
 
 pub(super) fn is_slow(test: &str) -> bool {
     SLOW_TESTS.iter().any(|filter| test.contains(filter))

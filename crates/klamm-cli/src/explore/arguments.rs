@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use klamm_explore::{Baseline, Class, Language, Options, Selection};
 use klamm_findings::Guarantee;
+use klamm_points::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_points::{Action, ActionSet, Plan};
 
 use super::framework::Framework;
@@ -14,8 +15,10 @@ use crate::platform::ProcessTree;
 use crate::sim::Shard;
 use crate::{duration, run, serve};
 
-/// The maximum default for `--jobs`.
-const MAX_DEFAULT_JOBS: usize = 8;
+/// The maximum number of CPUs that the default for `--jobs` uses.
+const MAX_CPUS: usize = 8;
+/// The default number of simultaneous runs for each CPU if klamm is the test. Those mostly wait.
+const SERVICE_JOBS_PER_CPU: usize = 8;
 /// The options that do not apply to `--replay`, and whether each takes a value.
 pub(super) const SEARCH_OPTIONS: [(&str, bool); 11] = [
     ("allow", true),
@@ -31,7 +34,8 @@ pub(super) const SEARCH_OPTIONS: [(&str, bool); 11] = [
     ("json", false),
 ];
 
-/// Rerun passing tests once for each fault that could affect them, and report those that break them
+/// Rerun passing tests, or a service with sample records, once for each fault that could affect
+/// them, and report those that break them
 #[derive(clap::Args)]
 #[group(skip)]
 #[command(
@@ -45,15 +49,33 @@ pub(super) const SEARCH_OPTIONS: [(&str, bool); 11] = [
 }))]
 pub(crate) struct Arguments {
     /// Start the application with this shell command in each run, so that klamm can also kill and
-    /// restart it. Only its requests get faults
+    /// restart it. Only its requests get faults. Without a test command, klamm feeds it the
+    /// --records and compares its output with that of runs without faults
     #[arg(long, value_name = "COMMAND")]
     pub(super) service: Option<String>,
+    /// Without a test command: also compare the lines that this shell command prints, such as the
+    /// rows of a database query
+    #[arg(long, value_name = "COMMAND", requires = "service", conflicts_with = "command")]
+    pub(super) observe: Option<String>,
+    /// Run this shell command before each run, for example to empty a database
+    #[arg(long, value_name = "COMMAND", conflicts_with = "runner")]
+    pub(super) setup: Option<String>,
+    /// Inject the fault named custom with this shell command, which may stop a database
+    #[arg(long, value_name = "COMMAND", requires = "heal", conflicts_with = "runner")]
+    pub(super) inject: Option<String>,
+    /// End the fault of --inject with this shell command
+    #[arg(long, value_name = "COMMAND", requires = "inject")]
+    pub(super) heal: Option<String>,
+    /// Duration of a lasting fault, such as an outage [default: 15s]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_up_to_a_day)]
+    fault_duration: Option<Duration>,
     /// Inject no faults into the clients whose client.id matches, such as 'test-*'; can be repeated
     /// [default: the test's own clients are inferred]
     #[arg(long, value_name = "GLOB")]
     ignore_client: Vec<String>,
     /// Faults to inject, separated by commas: default (those of a well-run cluster), all (also
-    /// broker outages, rare errors and unexpected records), or names such as rebalance
+    /// broker outages, rare errors and unexpected records), lasting (outages, restarts and second
+    /// instances; part of default without a test command), or names such as rebalance
     #[arg(long, value_name = "LIST", default_value = "default")]
     faults: ActionSet,
     /// Fail runs whose findings break this guarantee: at-least-once or exactly-once
@@ -78,8 +100,8 @@ pub(crate) struct Arguments {
     /// Try every point, instead of up to three that are equivalent
     #[arg(long)]
     exhaustive: bool,
-    /// Number of simultaneous runs [default: the number of CPUs up to 8, or 1 with fixed ports,
-    /// Maven or Gradle]
+    /// Number of simultaneous runs [default: the number of CPUs up to 8, eight times that
+    /// without a test command, or 1 with fixed ports, --observe, --setup, --inject, Maven or Gradle]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
     /// End with the results so far after this time, such as 60s
@@ -87,7 +109,7 @@ pub(crate) struct Arguments {
     budget: Option<Duration>,
     /// Time limit of one run [default: 10m, then 30s plus five times the test's duration]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_up_to_a_day)]
-    timeout: Option<Duration>,
+    pub(super) timeout: Option<Duration>,
     /// Explore only part I of N, such as 2/4
     #[arg(long, value_name = "I/N")]
     shard: Option<Shard>,
@@ -116,7 +138,7 @@ pub(crate) struct Arguments {
     #[arg(long, hide = true)]
     pub(super) guard: Option<PathBuf>,
     /// The test command, and its arguments
-    #[arg(last = true, required_unless_present_any = ["runner", "guard"], value_name = "COMMAND")]
+    #[arg(last = true, required_unless_present_any = ["runner", "guard", "service"], value_name = "COMMAND")]
     pub(super) command: Vec<OsString>,
     #[command(flatten, next_help_heading = "Cluster options")]
     pub(super) cluster: serve::Arguments,
@@ -133,28 +155,55 @@ fn language(name: &str) -> Result<Language, String> {
     })
 }
 
+/// Returns the number of CPUs to keep busy.
+pub(super) fn cpus() -> usize {
+    std::thread::available_parallelism().map_or(1, NonZero::get).min(MAX_CPUS)
+}
+
 impl Arguments {
+    /// Returns whether klamm is the test of the service.
+    pub(super) const fn is_service_alone(&self) -> bool {
+        self.service.is_some() && self.command.is_empty()
+    }
+
+    pub(super) fn fault_duration(&self) -> Duration {
+        self.fault_duration.unwrap_or(DEFAULT_FAULT_DURATION)
+    }
+
     /// Returns the settings of an exploration that starts now.
     pub(super) fn options(&self) -> anyhow::Result<Options> {
         let mut actions = self.faults.clone();
-        if !ProcessTree::TERMINATES_GRACEFULLY {
-            actions.remove(Action::Restart);
+        actions.extend_defaults(if self.is_service_alone() {
+            Action::is_lasting
+        } else {
+            |action| action == Action::Custom
+        });
+        if self.inject.is_none() {
+            actions.remove(Action::Custom);
         }
-        let cpus = std::thread::available_parallelism().map_or(1, NonZero::get);
-        let is_exclusive =
-            self.cluster.is_exclusive() || Framework::of(&self.command).shares_build_directory();
-        let default_jobs = if is_exclusive { 1 } else { cpus.min(MAX_DEFAULT_JOBS) };
+        if !ProcessTree::HAS_SIGNALS {
+            [Action::Restart, Action::Suspend].into_iter().for_each(|action| actions.remove(action));
+        }
+        // The user's commands probably act on a database that all runs share.
+        let is_exclusive = [&self.observe, &self.setup, &self.inject].iter().any(|command| command.is_some())
+            || self.cluster.is_exclusive()
+            || Framework::of(&self.command).shares_build_directory();
+        let jobs_per_cpu = if self.is_service_alone() { SERVICE_JOBS_PER_CPU } else { 1 };
+        let default_jobs = if is_exclusive { 1 } else { cpus() * jobs_per_cpu };
+        let inputs = self.cluster.records.iter().filter(|_| self.is_service_alone());
         Ok(Options {
             selection: Selection {
                 actions,
                 ignored_clients: self.ignore_client.clone(),
                 has_service: self.service.is_some(),
+                inputs: inputs.map(|records| records.topic.clone()).collect(),
                 is_exhaustive: self.exhaustive,
             },
             depth: self.depth.into(),
             jobs: self.jobs.map_or(default_jobs, NonZero::get),
             deadline: self.budget.map(|budget| Instant::now() + budget),
             timeout: self.timeout,
+            fault_duration: self.fault_duration(),
             shard: self.shard.map_or((0, 1), Shard::position),
             guarantee: self.guarantee,
             as_configured: self.as_configured,
@@ -167,6 +216,7 @@ impl Arguments {
     /// Returns what is explored, for the overview.
     pub(super) fn title(&self) -> String {
         let words = self.command.iter().map(|word| word.to_string_lossy());
-        self.name.clone().unwrap_or_else(|| Vec::from_iter(words).join(" "))
+        let service = self.service.as_ref().filter(|_| self.is_service_alone());
+        self.name.as_ref().or(service).cloned().unwrap_or_else(|| Vec::from_iter(words).join(" "))
     }
 }

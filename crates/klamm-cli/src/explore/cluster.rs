@@ -3,16 +3,18 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::process::{Child, ChildStdout, Command, ExitCode, Stdio};
 
 use anyhow::{Context as _, bail};
 use klamm_points::run_dir;
 
+use super::workload::Feeder;
 use super::{Arguments, excerpt};
 use crate::run::Environment;
-use crate::serve::{Banner, Cluster, Defaults};
+use crate::serve::records::RecordsFile;
+use crate::serve::{Banner, Cluster, Defaults, Owner};
 use crate::{output, platform};
 
 /// The environment variables for a command. Those without a value must be removed.
@@ -21,6 +23,7 @@ pub(super) type Variables = BTreeMap<String, Option<String>>;
 /// A running cluster process. Dropping it finishes the recording and stops the process.
 pub(super) struct ClusterProcess {
     child: Child,
+    stdout: BufReader<ChildStdout>,
     pub(super) for_test: Variables,
     pub(super) for_service: Variables,
     /// The brokers' ports.
@@ -54,6 +57,27 @@ impl ClusterProcess {
         )
     }
 
+    /// Sends a line to the process, and returns the line with which it responds.
+    pub(super) fn request(&mut self, line: &str) -> anyhow::Result<String> {
+        let mut response = String::new();
+        let is_sent = self
+            .child
+            .stdin
+            .as_mut()
+            .is_some_and(|stdin| stdin.write_all(format!("{line}\n").as_bytes()).is_ok());
+        if !is_sent || self.stdout.read_line(&mut response)? == 0 {
+            self.stop();
+            self.check()?;
+        }
+        Ok(response)
+    }
+
+    /// Finishes the recording, and waits until the process has exited.
+    pub(super) fn stop(&mut self) {
+        // `wait` closes stdin first, which makes the process exit.
+        let _ = self.child.wait();
+    }
+
     /// Runs this program again with the same arguments and `--host-cluster`.
     fn spawn(dir: &Path) -> anyhow::Result<Self> {
         let log = dir.join("cluster.log");
@@ -65,13 +89,14 @@ impl ClusterProcess {
         let stdout = child.stdout.take().context("the cluster has no stdout")?;
         let mut cluster = Self {
             child,
+            stdout: BufReader::new(stdout),
             for_test: Variables::new(),
             for_service: Variables::new(),
             ports: Vec::new(),
             log: log.clone(),
         };
         let mut line = String::new();
-        if BufReader::new(stdout).read_line(&mut line)? == 0 {
+        if cluster.stdout.read_line(&mut line)? == 0 {
             drop(cluster);
             let log = fs::read_to_string(log)?;
             let last = log.lines().next_back().unwrap_or("the cluster exited without a message");
@@ -84,56 +109,66 @@ impl ClusterProcess {
 
 impl Drop for ClusterProcess {
     fn drop(&mut self) {
-        // `wait` closes stdin first, which makes the process exit.
-        let _ = self.child.wait();
+        self.stop();
     }
 }
 
 /// Runs the cluster process: prints the variables of the test and of the service and the brokers'
 /// ports, and serves until stdin is closed.
-pub(super) fn host(Arguments { mut cluster, service, export, .. }: Arguments) -> anyhow::Result<ExitCode> {
-    cluster.exit_with_stdin = true;
-    if service.is_some() {
-        cluster.add_service_listener()?;
-    }
+pub(super) fn host(arguments: Arguments) -> anyhow::Result<ExitCode> {
+    let is_service_alone = arguments.is_service_alone();
+    let Arguments { mut cluster, service, export, .. } = arguments;
+    let dir = PathBuf::from(std::env::var_os(run_dir::VARIABLE).unwrap_or_default());
+    let is_on_main = dir.join(run_dir::SERVICE_ON_MAIN_LISTENER).exists();
+    let listener = if is_on_main { run_dir::TEST_LISTENER } else { run_dir::SERVICE_LISTENER };
+    let listener = (service.is_some() && !is_service_alone).then_some(listener);
+    listener.map(|name| cluster.add_listener(name)).transpose()?;
+    (cluster.exit_with_stdin, cluster.feeds_records) = (!is_service_alone, is_service_alone);
+    let files = cluster.records.iter().filter(|_| is_service_alone).map(RecordsFile::read);
+    let files = files.collect::<Result<Vec<_>, _>>()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();
     let defaults = Defaults { port: 0, keep_recording: false };
     let started = Cluster::start(&runtime, cluster, defaults, |banner, _| {
-        let for_test = Environment::new(banner, &export)?.to_strings();
-        let for_service = if service.is_some() { for_service(banner, &for_test)? } else { Variables::new() };
+        let feeder = is_service_alone.then(|| Feeder::new(banner.server, &files)).transpose()?;
+        let main = Environment::new(banner, &export)?.to_strings();
+        let other = listener.map_or_else(|| Ok(main.clone()), |name| for_listener(banner, name, &main))?;
+        let (for_test, for_service) = if is_on_main { (other, main) } else { (main, other) };
         let ports = Vec::from_iter(banner.server.brokers().iter().map(|broker| broker.port));
-        output::line(&serde_json::to_string(&(for_test, for_service, ports))?)
+        output::line(&serde_json::to_string(&(for_test, for_service, ports))?).map(|()| feeder)
     })?;
-    if let Some((mut cluster, ())) = started {
-        runtime.block_on(cluster.shutdown.recv());
+    match started {
+        Some((Cluster { owner: Owner::Process(ref server), .. }, Some(feeder))) => feeder.serve(server)?,
+        Some((_, Some(_))) => bail!("--http needs a test command; remove it"),
+        Some((mut cluster, None)) => runtime.block_on(cluster.shutdown.recv()),
+        None => {}
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the test's variables, with the addresses and client files of the service's listeners.
-fn for_service(banner: &Banner<'_>, for_test: &Variables) -> anyhow::Result<Variables> {
+/// Returns the variables of the main listener, with the addresses and client files of another.
+fn for_listener(banner: &Banner<'_>, name: &str, main: &Variables) -> anyhow::Result<Variables> {
     let server = banner.server;
-    let listener = server.listeners().iter().find(|listener| listener.name == run_dir::SERVICE_LISTENER);
-    let listener = listener.context("the cluster has no listener for the service")?;
-    let (name, protocol) = (&listener.name, server.protocol());
+    let listener = server.listeners().iter().find(|listener| listener.name == name);
+    let listener = listener.with_context(|| format!("the cluster has no listener {name}"))?;
+    let protocol = server.protocol();
     if listener.protocol != protocol {
         bail!(
-            "--service connects to listener {name}, which uses {} instead of {protocol}; add \
+            "--service needs the listener {name}, which uses {} instead of {protocol}; add \
              {name}:{protocol} to listener.security.protocol.map",
             listener.protocol
         );
     }
     let addresses = listener.bootstrap_servers();
-    let mut variables = for_test.clone();
+    let mut variables = main.clone();
     let registry = server.schema_registry().and_then(|it| Some((it.url(), it.service_url()?)));
-    for (of_test, of_service) in [(&*server.bootstrap_servers(), &*addresses)].into_iter().chain(registry) {
-        for value in variables.values_mut().flatten().filter(|value| *value == of_test) {
-            of_service.clone_into(value);
+    for (of_main, of_other) in [(&*server.bootstrap_servers(), &*addresses)].into_iter().chain(registry) {
+        for value in variables.values_mut().flatten().filter(|value| *value == of_main) {
+            of_other.clone_into(value);
         }
     }
     if let Some(secured) = banner.secured {
-        let own = secured.in_subdirectory("service").context("cannot write the service's client files")?;
+        let own = secured.in_subdirectory(&name.to_lowercase()).context("cannot write client files")?;
         own.write(&addresses)?;
         for value in variables.values_mut().flatten() {
             if let Ok(file) = Path::new(value).strip_prefix(secured.directory()) {

@@ -6,7 +6,6 @@ use klamm_explore::{
     Blame, Failure, Outcome, Status, Summary, Test, Trial, Unexplored, Verdict, Warning, text,
 };
 use klamm_findings::Finding;
-use klamm_points::Step;
 use serde_json::{Value, json};
 
 pub(super) fn render(summary: &Summary<'_>) -> Value {
@@ -66,11 +65,11 @@ fn trial((test, trial): (&Test, &Trial)) -> Value {
         "caused_by": trial.diagnosis().map(|diagnosis| match diagnosis.blame {
             Blame::Application => "application",
             Blame::OwnClient => "own-client",
-            Blame::ShortWait(_) => "short-wait",
+            Blame::ShortWait(_) | Blame::ShorterThanFault => "short-wait",
         }),
         "failed_runs": failed_of.0,
         "fired_runs": failed_of.1,
-        "faults": Vec::from_iter(run.journal.fired.iter().map(Step::describe)),
+        "faults": run.journal.describe_faults(),
         "ending": run.ending,
         "findings": Vec::from_iter(run.findings.iter().map(finding)),
         "seconds": run.result.duration.as_secs_f64(),

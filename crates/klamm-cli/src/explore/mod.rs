@@ -1,14 +1,15 @@
 //! `klamm explore`: reruns passing tests once for each fault that could affect them.
 //!
-//! `klamm-explore` has the loop. This module gives it a runner, which is a command (`command.rs`)
-//! or a test framework at the other end of a pipe (`protocol.rs`), and prints the results.
+//! `klamm-explore` has the loop. This module gives it a runner, and prints the results. The runner
+//! is a test command (`command.rs`), a test framework at the other end of a pipe (`protocol.rs`),
+//! or klamm itself as the test of a service (`workload/`).
 
 use std::io::Write as _;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use klamm_explore::{Options, Outcome, Results, Runner as _, Summary, Workspace, text};
-use klamm_points::Plan;
+use klamm_explore::{Options, Outcome, Results, Runner, Summary, Workspace, text};
+use klamm_points::{Action, Plan};
 use serde_json::{Value, json};
 
 use crate::errors::{self, UsageError};
@@ -17,6 +18,7 @@ use crate::output::{self, sanitize};
 mod arguments;
 mod cluster;
 mod command;
+mod deployment;
 mod excerpt;
 mod files;
 mod framework;
@@ -29,13 +31,16 @@ mod progress;
 mod protocol;
 mod reproduce;
 mod service;
+mod workload;
 
 pub(crate) use arguments::Arguments;
 use command::CommandRunner;
+use deployment::Context;
 use files::Reports;
 use guard::Guard;
 use progress::note;
 use protocol::PipeRunner;
+use workload::WorkloadRunner;
 
 /// The exit code if the tests could not be explored.
 const NOT_EXPLORED: u8 = 2;
@@ -63,12 +68,17 @@ fn explore_command(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let options = arguments.options()?;
     let workspace = Workspace::new()?;
     let guard = Guard::start(workspace.path())?;
-    let runner = CommandRunner::new(arguments, &options, workspace.path(), &guard)?;
+    let context = Context::new(arguments, &options, workspace.path(), &guard)?;
+    let runner: Box<dyn Runner> = if arguments.is_service_alone() {
+        Box::new(WorkloadRunner::new(&context)?)
+    } else {
+        Box::new(CommandRunner::new(&context, options.jobs)?)
+    };
     let exit_code = match &arguments.replay {
-        Some(plan) => replay(arguments, &options, &runner, &workspace, plan),
+        Some(plan) => replay(arguments, &options, &*runner, &workspace, plan),
         None => {
-            klamm_explore::explore(&options, &runner, &workspace).map_err(Into::into).and_then(|results| {
-                runner.progress.finish();
+            klamm_explore::explore(&options, &*runner, &workspace).map_err(Into::into).and_then(|results| {
+                context.progress.finish();
                 let (exit_code, summary) = conclude(arguments, &options, &results)?;
                 let printed = match summary["text"].as_str() {
                     Some(text) if !arguments.cluster.json => text.to_owned(),
@@ -80,7 +90,7 @@ fn explore_command(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             })
         }
     };
-    runner.progress.finish();
+    context.progress.finish();
     Ok(ExitCode::from(if runner.is_interrupted() { INTERRUPTED } else { exit_code? }))
 }
 
@@ -129,13 +139,17 @@ fn conclude(arguments: &Arguments, options: &Options, results: &Results) -> anyh
 fn replay(
     arguments: &Arguments,
     options: &Options,
-    runner: &CommandRunner<'_>,
+    runner: &dyn Runner,
     workspace: &Workspace,
     plan: &Plan,
 ) -> anyhow::Result<u8> {
-    if let Some(step) = plan.0.iter().find(|step| step.action.needs_service() && arguments.service.is_none())
-    {
+    if let Some(step) = plan.0.iter().find(|step| step.needs_service() && arguments.service.is_none()) {
         return Err(UsageError(format!("the fault {} needs --service COMMAND", step.action.name())).into());
+    }
+    if plan.0.iter().any(|step| step.action == Action::Custom) && arguments.inject.is_none() {
+        return Err(
+            UsageError("the fault custom needs --inject COMMAND and --heal COMMAND".to_owned()).into()
+        );
     }
     let run = klamm_explore::replay(options, runner, workspace, arguments.test.as_deref(), plan)?;
     if let Some(step) = plan.0.get(run.journal.fired.len()) {
@@ -150,7 +164,8 @@ fn replay(
     let files =
         Reports::new(arguments, options).write("replay", arguments.test.as_deref(), plan, &lines, &run);
     lines.extend(text::files(&files));
-    let has_passed = run.outcome == Outcome::Passed;
+    let has_passed = run.outcome == Outcome::Passed
+        || run.result.class.is_some_and(|class| klamm_explore::is_permitted(options, class));
     lines.insert(0, format!("{} under {plan}", if has_passed { "PASSED" } else { "FAILED" }));
     let _ = output::line(&join(&lines));
     Ok(u8::from(!has_passed))

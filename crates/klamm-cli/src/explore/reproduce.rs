@@ -27,8 +27,8 @@ pub(super) fn command(
             None => words.push(quote(&word)),
         }
     }
-    words.push("--".to_owned());
-    words.extend(arguments.map(|word| quote(&word)));
+    let command = Vec::from_iter(arguments.map(|word| quote(&word)));
+    words.extend((!command.is_empty()).then(|| "--".to_owned()).into_iter().chain(command));
     words.join(" ")
 }
 

@@ -1,4 +1,4 @@
-//! The application of `--service`, which is killed by faults and restarted as by a supervisor.
+//! The application of `--service`, which is stopped by faults and restarted as by a supervisor.
 
 use std::fs;
 use std::path::Path;
@@ -6,37 +6,48 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use klamm_points::{Action, Step, run_dir};
+use klamm_points::{Action, run_dir};
 
 use super::guard::{Guard, Guarded};
 use crate::run::Exit;
 
 /// Time that the service has for a graceful shutdown.
 const GRACE_PERIOD: Duration = Duration::from_secs(10);
-/// Time before a service that has failed by itself is started again.
+/// Time before a service that has exited by itself is started again.
 const RESTART_BACKOFF: Duration = Duration::from_millis(250);
+/// The maximum of that time, which doubles with every second exit.
+const MAX_RESTART_BACKOFF: Duration = Duration::from_secs(4);
 
 enum State<'a> {
     Running(Guarded<'a>),
-    /// The service is shutting down, and is killed at this time.
+    /// The process is shutting down, and is killed at this time.
     Stopping(Guarded<'a>, Instant),
-    /// The service starts at this time.
+    /// The process starts at this time.
     Starting(Instant),
-    /// The service has exited successfully.
-    Finished,
+    Stopped,
+}
+
+/// One instance of the service. Dropping it kills its processes.
+struct Instance<'a> {
+    command: Command,
+    state: State<'a>,
+    /// Whether it is started again when it has stopped.
+    is_wanted: bool,
+    /// How it ended each time that it failed by itself.
+    exits: Vec<Exit>,
 }
 
 /// The service of one run. Dropping it kills its processes.
 pub(super) struct Service<'a> {
-    command: Command,
     dir: &'a Path,
     guard: &'a Guard,
-    state: State<'a>,
+    first: Instance<'a>,
+    second: Instance<'a>,
+    /// Whether exit code 0 means that the service has done its work.
+    may_finish: bool,
     starts: u32,
-    /// The number of fired steps that have been carried out.
-    steps_done: usize,
-    /// How the service ended each time that it failed by itself.
-    pub(super) exits: Vec<Exit>,
+    /// Whether the cluster must not learn of the next start, at which it would evict the old members.
+    keeps_members: bool,
 }
 
 impl<'a> Service<'a> {
@@ -45,47 +56,117 @@ impl<'a> Service<'a> {
         fs::write(dir.join(run_dir::SERVICE_STARTS), "0")
     }
 
-    pub(super) fn start(command: Command, dir: &'a Path, guard: &'a Guard) -> anyhow::Result<Self> {
-        let state = State::Starting(Instant::now());
-        let mut service = Self { command, dir, guard, state, starts: 0, steps_done: 0, exits: Vec::new() };
-        service.poll(&[]).map(|()| service)
+    /// Starts the first instance. `commands` are those of both instances.
+    pub(super) fn start(
+        commands: [Command; 2],
+        may_finish: bool,
+        dir: &'a Path,
+        guard: &'a Guard,
+    ) -> anyhow::Result<Self> {
+        let [first, second] = commands.map(|command| Instance {
+            command,
+            state: State::Stopped,
+            is_wanted: false,
+            exits: Vec::new(),
+        });
+        let mut service = Self { dir, guard, first, second, may_finish, starts: 0, keeps_members: false };
+        service.first.restart();
+        service.poll().map(|()| service)
     }
 
-    /// Carries out the steps that have fired since the last call, and restarts a stopped service.
-    pub(super) fn poll(&mut self, fired: &[Step]) -> anyhow::Result<()> {
-        let now = Instant::now();
-        let action = fired.get(self.steps_done).map(|step| step.action);
-        self.steps_done += usize::from(action.is_some());
-        self.state = match (std::mem::replace(&mut self.state, State::Finished), action) {
-            (_, Some(Action::CrashBefore | Action::CrashAfter)) => State::Starting(now),
-            (State::Running(tree), Some(Action::Restart)) => {
-                tree.terminate();
-                State::Stopping(tree, now + GRACE_PERIOD)
+    /// Carries out the service's part of a fault that has fired.
+    pub(super) fn begin(&mut self, action: Action) {
+        self.keeps_members |= action == Action::CrashKeepMember;
+        match action {
+            Action::CrashBefore | Action::CrashAfter | Action::CrashKeepMember => self.first.restart(),
+            Action::Restart => self.first.terminate(),
+            Action::Suspend => self.first.set_suspended(true),
+            Action::SecondInstance => self.second.restart(),
+            _ => {}
+        }
+    }
+
+    /// Carries out the service's part of the end of a lasting fault.
+    pub(super) fn end(&mut self, action: Action) {
+        match action {
+            Action::CrashWhileWritesFail => self.first.restart(),
+            Action::Suspend => self.first.set_suspended(false),
+            Action::SecondInstance => {
+                self.second.is_wanted = false;
+                self.second.terminate();
             }
-            (State::Running(mut tree), _) => match tree.exit()? {
-                None => State::Running(tree),
-                Some(Exit::Code(0)) if tree.is_empty()? => State::Finished,
+            _ => {}
+        }
+    }
+
+    /// Notices exits, and starts the instances that are due.
+    pub(super) fn poll(&mut self) -> anyhow::Result<()> {
+        if self.first.is_due(self.may_finish)? {
+            self.starts += u32::from(!std::mem::take(&mut self.keeps_members));
+            fs::write(self.dir.join(run_dir::SERVICE_STARTS), self.starts.to_string())?;
+            self.first.spawn(self.guard)?;
+        }
+        if self.second.is_due(self.may_finish)? {
+            self.second.spawn(self.guard)?;
+        }
+        Ok(())
+    }
+
+    /// Returns how each of the two instances ended whenever it failed by itself.
+    pub(super) fn exits(&self) -> [&[Exit]; 2] {
+        [&self.first.exits, &self.second.exits]
+    }
+}
+
+impl<'a> Instance<'a> {
+    /// Kills the processes, if there are any, and schedules a start.
+    fn restart(&mut self) {
+        (self.state, self.is_wanted) = (State::Starting(Instant::now()), true);
+    }
+
+    fn terminate(&mut self) {
+        self.state = match std::mem::replace(&mut self.state, State::Stopped) {
+            State::Running(tree) => {
+                tree.terminate();
+                State::Stopping(tree, Instant::now() + GRACE_PERIOD)
+            }
+            state => state,
+        };
+    }
+
+    fn set_suspended(&self, is_suspended: bool) {
+        if let State::Running(tree) = &self.state {
+            tree.set_suspended(is_suspended);
+        }
+    }
+
+    fn spawn(&mut self, guard: &'a Guard) -> anyhow::Result<()> {
+        self.state = State::Running(guard.spawn(&mut self.command).context("cannot start the service")?);
+        Ok(())
+    }
+
+    /// Updates the state, and returns whether the instance must be started now.
+    fn is_due(&mut self, may_finish: bool) -> anyhow::Result<bool> {
+        let now = Instant::now();
+        match &mut self.state {
+            State::Running(tree) => match tree.exit()? {
+                None => {}
                 // The command has left the service running in the background.
-                Some(Exit::Code(0)) => State::Running(tree),
+                Some(Exit::Code(0)) if !tree.is_empty()? => {}
+                Some(Exit::Code(0)) if may_finish => self.state = State::Stopped,
                 Some(exit) => {
+                    let backoff = RESTART_BACKOFF * (1 << (self.exits.len() / 2).min(8));
                     self.exits.push(exit);
-                    State::Starting(now + RESTART_BACKOFF)
+                    self.state = State::Starting(now + backoff.min(MAX_RESTART_BACKOFF));
                 }
             },
-            (State::Stopping(mut tree, deadline), _) => {
-                if now < deadline && !tree.is_empty()? {
-                    State::Stopping(tree, deadline)
-                } else {
-                    State::Starting(now)
+            State::Stopping(tree, deadline) => {
+                if now >= *deadline || tree.is_empty()? {
+                    self.state = State::Starting(now);
                 }
             }
-            (State::Starting(at), _) if now >= at => {
-                self.starts += 1;
-                fs::write(self.dir.join(run_dir::SERVICE_STARTS), self.starts.to_string())?;
-                State::Running(self.guard.spawn(&mut self.command).context("cannot start the service")?)
-            }
-            (state, _) => state,
-        };
-        Ok(())
+            State::Starting(_) | State::Stopped => {}
+        }
+        Ok(self.is_wanted && matches!(self.state, State::Starting(at) if now >= at))
     }
 }

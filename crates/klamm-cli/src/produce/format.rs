@@ -26,7 +26,7 @@ impl Format {
     /// # Errors
     ///
     /// Returns a human-readable message if the line is invalid.
-    pub(super) fn parse<'a>(
+    pub(crate) fn parse<'a>(
         &self,
         line: &'a [u8],
         encoders: &Encoders,

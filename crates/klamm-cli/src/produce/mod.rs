@@ -1,7 +1,7 @@
 //! `klamm produce`: sends each line of standard input as a record.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use bytes::Bytes;
@@ -23,7 +23,7 @@ use crate::schemas::{Encoders, SubjectOptions};
 mod format;
 
 /// Batches are sent when they reach this size, or when the input pauses.
-const BATCH_BYTES: usize = 256 * 1024;
+pub(crate) const BATCH_BYTES: usize = 256 * 1024;
 /// How long to wait for a producer id before producing without idempotence.
 const PRODUCER_ID_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -201,11 +201,10 @@ impl Producer {
                      --partition to send all records to one partition"
                 ));
             }
-            None => self.partition_of(record.key.as_deref()),
+            None => {
+                self.topic.partitions[record.default_partition(self.count, self.topic.partitions.len())].index
+            }
         };
-        let headers = self.headers.iter().chain(&record.headers);
-        let headers: Vec<_> = headers.map(|(name, value)| (name.as_slice(), value.as_deref())).collect();
-        let timestamp = record.timestamp.unwrap_or_else(now);
         let sequence = self.sequences.entry(partition).or_default();
         let batch = self.batches.entry(partition).or_insert_with(|| {
             let batch = BatchBuilder::new().compression(self.codec, None);
@@ -214,21 +213,10 @@ impl Producer {
                 None => batch,
             }
         });
-        batch.push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
+        record.push_to(batch, &self.headers);
         *sequence = sequence.checked_add(1).unwrap_or(0);
         self.count += 1;
         Ok(())
-    }
-
-    /// Returns the partition that Kafka's producer chooses for a key (`BuiltInPartitioner`).
-    /// Records without a key are distributed round-robin.
-    fn partition_of(&self, key: Option<&[u8]>) -> i32 {
-        let partitions = self.topic.partitions.len();
-        let slot = match key {
-            Some(key) => klamm_wire::partition_for_key(key, partitions),
-            None => usize::try_from(self.count).unwrap_or(0) % partitions,
-        };
-        self.topic.partitions[slot].index
     }
 
     fn flush(&mut self) -> anyhow::Result<()> {
@@ -291,10 +279,4 @@ fn init_producer_id(cluster: &mut Cluster) -> Option<(i64, i16)> {
         },
     );
     response.ok().map(|response| (response.producer_id.0, response.producer_epoch))
-}
-
-/// Returns the time in milliseconds since the Unix epoch.
-fn now() -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }

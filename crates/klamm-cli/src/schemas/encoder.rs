@@ -1,10 +1,11 @@
 //! Encodes the JSON that `klamm produce` reads with the schema of a subject.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
-use klamm_schema_registry::framing;
 use klamm_schema_registry::schema::Schema;
+use klamm_schema_registry::{Registry, framing};
 use serde_json::Value;
 
 use super::loader::{LoadError, Loader};
@@ -44,6 +45,20 @@ pub(crate) struct Encoders {
     pub(crate) value: Option<Encoder>,
 }
 
+impl Encoders {
+    /// Returns encoders for the latest versions of the subjects `TOPIC-key` and `TOPIC-value`, where
+    /// those exist.
+    pub(crate) fn of_topic(registry: &Registry, topic: &str) -> Result<Self, String> {
+        let load = |role| {
+            let subject = format!("{topic}-{role}");
+            let Ok(version) = registry.by_subject(&subject, None) else { return Ok(None) };
+            let schema = registry.schema(&version).map_err(|error| format!("subject {subject}: {error}"))?;
+            Ok::<_, String>(Some(Encoder { role, subject, id: version.id, schema, message: None }))
+        };
+        Ok(Self { key: load("key")?, value: load("value")? })
+    }
+}
+
 impl SubjectOptions {
     /// Fetches the schemas of the subjects.
     pub(crate) fn load(
@@ -69,9 +84,13 @@ impl SubjectOptions {
         let mut load = |role, subject: &Option<String>, version, message: &Option<String>| {
             let Some(subject) = subject else { return Ok(None) };
             match loader.by_subject(subject, version) {
-                Ok((id, schema)) => {
-                    Ok(Some(Encoder { role, subject: subject.clone(), id, schema, message: message.clone() }))
-                }
+                Ok((id, schema)) => Ok(Some(Encoder {
+                    role,
+                    subject: subject.clone(),
+                    id,
+                    schema: schema.into(),
+                    message: message.clone(),
+                })),
                 Err(LoadError::Schema(reason)) => {
                     Err(UsageError(format!("--{role}-subject {subject}: {reason}")).into())
                 }
@@ -90,7 +109,7 @@ pub(crate) struct Encoder {
     role: &'static str,
     subject: String,
     id: u32,
-    schema: Schema,
+    schema: Arc<Schema>,
     message: Option<String>,
 }
 

@@ -9,6 +9,7 @@ use klamm_server::{
 
 use super::clients::ClientConfigs;
 use super::compose::ContainerConfig;
+use super::records::{self, RecordsFile, RecordsOption};
 use super::schema_registry::{self, SchemaRegistryOptions};
 use super::topic;
 use crate::errors::UsageError;
@@ -64,9 +65,17 @@ pub(crate) struct Arguments {
     /// directory, or a temporary directory that is deleted on exit]
     #[arg(long, value_name = "DIR", requires = "secure")]
     pub(super) secure_dir: Option<PathBuf>,
-    /// Create a topic: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION; can be repeated
+    /// Create a topic: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION, optionally followed by
+    /// :KEY=VALUE,… for its configuration; can be repeated
     #[arg(long, value_name = "SPEC")]
     pub(super) topic: Vec<String>,
+    /// Load a file's records into a topic, at the start and after a reset: plain lines, or the JSON
+    /// of `klamm consume --json` or `kcat -J`; can be repeated
+    #[arg(long, value_name = "TOPIC=FILE")]
+    pub(crate) records: Vec<RecordsOption>,
+    /// Whether the caller writes the records, so that only their topics are created.
+    #[arg(skip)]
+    pub(crate) feeds_records: bool,
     #[command(flatten)]
     pub(super) schema_registry: SchemaRegistryOptions,
     /// Kafka `server.properties` file to load; other options override it
@@ -208,6 +217,15 @@ impl Arguments {
                 Vec::from_iter(notes.map(|notes| format!("server properties: {notes}")))
             }
         };
+        for RecordsOption { topic: name, .. } in &self.records {
+            if !settings.topics.iter().any(|topic| topic.name == *name) {
+                settings.topics.push(topic(name, settings.brokers)?);
+            }
+        }
+        if !self.records.is_empty() && !self.feeds_records {
+            let files = self.records.iter().map(RecordsFile::read).collect::<Result<_, _>>()?;
+            settings.records = Some(records::initial(files));
+        }
         // `--user` implies SASL if no listener is configured for it.
         let implies_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| implies_sasl.then_some(SecurityProtocol::SaslPlaintext));

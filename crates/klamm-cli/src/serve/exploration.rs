@@ -1,6 +1,5 @@
 //! The options of `klamm serve` as `klamm explore` uses them, for many clusters.
 
-use klamm_points::run_dir::SERVICE_LISTENER;
 use klamm_server::SecurityProtocol;
 
 use super::Arguments;
@@ -21,6 +20,12 @@ impl Arguments {
             ("--scenario-port", self.control.is_some()),
             ("--exit-with-stdin", self.exit_with_stdin),
         ];
+        if let Some(records) = self.records.iter().find(|it| it.path.exists() && !it.path.is_file()) {
+            let path = records.path.display();
+            return Err(UsageError(format!(
+                "--records: {path} must be a regular file, because each run reads it"
+            )));
+        }
         given.iter().find(|(_, is_given)| *is_given).map_or(Ok(()), |(option, _)| {
             Err(UsageError(format!(
                 "{option} cannot be used with klamm explore, which starts and records a new cluster for \
@@ -51,10 +56,10 @@ impl Arguments {
         self.exit_with_parent
     }
 
-    /// Adds the listener that distinguishes the service's connections from the test's. It gets the
+    /// Adds a listener that distinguishes the service's connections from the test's. It gets the
     /// protocol of `--secure` or `--user`, unless server properties configure the listeners.
-    pub(crate) fn add_service_listener(&mut self) -> Result<(), UsageError> {
-        self.listener.push(format!("{SERVICE_LISTENER}=127.0.0.1:0").parse().map_err(UsageError)?);
+    pub(crate) fn add_listener(&mut self, name: &str) -> Result<(), UsageError> {
+        self.listener.push(format!("{name}=127.0.0.1:0").parse().map_err(UsageError)?);
         let has_properties = self.properties.is_some() || self.compose.is_some() || self.from_env;
         if has_properties || self.config.iter().any(|pair| pair.contains("listener")) {
             return Ok(());
@@ -62,7 +67,7 @@ impl Arguments {
         self.secure =
             self.secure.or_else(|| (!self.user.is_empty()).then_some(SecurityProtocol::SaslPlaintext));
         if let Some(protocol) = self.secure {
-            let map = format!("PLAINTEXT:PLAINTEXT,{protocol}:{protocol},{SERVICE_LISTENER}:{protocol}");
+            let map = format!("PLAINTEXT:PLAINTEXT,{protocol}:{protocol},{name}:{protocol}");
             self.config.push(format!("listener.security.protocol.map={map}"));
         }
         Ok(())

@@ -25,6 +25,7 @@ mod compose;
 pub(crate) mod container;
 mod container_listeners;
 mod exploration;
+pub(crate) mod records;
 mod schema_registry;
 mod shutdown;
 mod size;

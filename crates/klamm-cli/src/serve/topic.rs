@@ -1,16 +1,22 @@
 //! Parses topic specifications on the command line.
 
+use std::collections::BTreeMap;
+
 use klamm_server::TopicSpec;
 
 use crate::errors::UsageError;
 
-/// Parses `NAME[:PARTITIONS[:REPLICATION]]`. The replication factor defaults to 3, or to the number
-/// of brokers if that is lower.
+/// Parses `NAME[:PARTITIONS[:REPLICATION]][:KEY=VALUE,…]`. The replication factor defaults to 3, or
+/// to the number of brokers if that is lower.
 pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
     let invalid = |reason: &str| {
-        UsageError(format!("invalid topic {spec:?}: {reason}; expected NAME[:PARTITIONS[:REPLICATION]]"))
+        UsageError(format!(
+            "invalid topic {spec:?}: {reason}; expected NAME[:PARTITIONS[:REPLICATION]][:KEY=VALUE,…]"
+        ))
     };
-    let mut parts = spec.split(':');
+    let config_start = spec.find('=').and_then(|equals| spec[..equals].rfind(':'));
+    let (layout, config) = config_start.map_or((spec, ""), |colon| (&spec[..colon], &spec[colon + 1..]));
+    let mut parts = layout.split(':');
     let name = parts.next().unwrap_or_default();
     if let Some(reason) = name_error(name) {
         return Err(invalid(reason));
@@ -37,7 +43,20 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
     if parts.next().is_some() {
         return Err(invalid("too many colons"));
     }
-    Ok(TopicSpec::new(name, partitions, replication))
+    Ok(TopicSpec { config: configuration(config), ..TopicSpec::new(name, partitions, replication) })
+}
+
+/// Parses `KEY=VALUE,…`. A part without `=` continues a list, as in `cleanup.policy=compact,delete`.
+fn configuration(text: &str) -> BTreeMap<String, String> {
+    let mut pairs: Vec<(String, String)> = Vec::new();
+    for part in text.split(',') {
+        match (part.split_once('='), pairs.last_mut()) {
+            (Some((key, value)), _) => pairs.push((key.trim().to_owned(), value.trim().to_owned())),
+            (None, Some((_, value))) => value.extend([",", part.trim()]),
+            (None, None) => {}
+        }
+    }
+    pairs.into_iter().collect()
 }
 
 /// Returns the reason that Kafka would reject a topic name (`Topic.validate`), if any.
@@ -63,6 +82,10 @@ mod tests {
         assert_eq!(topic("orders", 3).unwrap(), TopicSpec::new("orders", -1, 3));
         assert_eq!(topic("orders:6", 1).unwrap(), TopicSpec::new("orders", 6, 1));
         assert_eq!(topic("orders:6:2", 3).unwrap(), TopicSpec::new("orders", 6, 2));
+        assert_eq!(
+            topic("a:2:cleanup.policy=compact,delete,retention.ms=5", 3).unwrap(),
+            TopicSpec::new("a", 2, 3).config("cleanup.policy", "compact,delete").config("retention.ms", "5")
+        );
         for (spec, reason) in [
             ("", "the name is empty"),
             ("a b", "the name may contain only ASCII letters"),

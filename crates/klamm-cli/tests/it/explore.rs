@@ -128,6 +128,80 @@ fn service_is_killed_at_its_request_and_started_again() {
 }
 
 #[test]
+fn service_with_a_fixed_address_is_explored() {
+    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let service = format!(
+        r#"{CLIENTS} KLAMM_BOOTSTRAP_SERVERS=127.0.0.1:{port}; produce --acks 1; touch "$KLAMM_RUN_DIR/done"; sleep 1000"#
+    );
+    let script = r#"until [ -e "$KLAMM_RUN_DIR/done" ]; do sleep 0.01; done; check"#;
+    let port = port.to_string();
+    let options =
+        ["--json", "--brokers", "1", "--port", &port, "--faults", "lose-response", "--service", &service];
+    assert_eq!(explore_in(&options, script).verdicts(), ["lose-response@Produce failed"]);
+}
+
+#[test]
+fn lasting_fault_of_a_test_ends_after_its_duration() {
+    let faults = "brokers-unresponsive,not-enough-replicas,expire-credentials";
+    let explored = explore(&["--json", "--faults", faults, "--fault-duration", "700ms"], "produce");
+    assert_eq!(
+        explored.verdicts(),
+        ["not-enough-replicas@Produce passed", "brokers-unresponsive@Produce passed"]
+    );
+    let runs = explored.json()["runs"].clone();
+    assert!(runs.as_array().unwrap().iter().all(|run| run["seconds"].as_f64() >= Some(0.7)), "{runs}");
+    explored.assert(0, "Outages lasted 0.7 s, which does not exceed the request timeout");
+}
+
+#[test]
+fn expired_credentials_reach_the_client() {
+    let script = r#"echo a | "$KLAMM" produce --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" t --command-config "$KLAMM_CLIENT_PROPERTIES""#;
+    explore(&["--user", "a:b", "--faults", "expire-credentials"], script).assert(1, "Authentication failed");
+}
+
+#[test]
+fn custom_fault_is_healed_even_if_the_test_ends_first() {
+    let options = ["--faults", "custom", "--inject", "echo inject >> log", "--heal", "echo heal >> log"];
+    let script = r#"produce; [ ! -s "$KLAMM_EXPLORE_DIR/plan" ] || until [ -e log ]; do sleep 0.01; done"#;
+    let explored = explore(&options, script);
+    explored.assert(0, "PASSED under 1 fault");
+    assert_eq!(fs::read_to_string(explored.dir.path().join("log")).unwrap(), "inject\nheal\n");
+}
+
+#[test]
+fn service_that_cannot_be_fed_exits_with_2_and_the_reason() {
+    let dir = tempfile::tempdir().unwrap();
+    for (name, text) in
+        [("3", "1\n2\n3\n"), ("2", "1\n2\n"), ("bad.jsonl", "1\n\n{\n3\n"), ("501", &"1\n".repeat(501))]
+    {
+        fs::write(dir.path().join(name), text).unwrap();
+    }
+    let reads_other = r#""$KLAMM" consume --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" other"#;
+    for (file, service, expected) in [
+        ("3", "echo no config; exit 3", "it exited with code 3: no config"),
+        ("3", "true", "it exited with code 0"),
+        ("3", "sleep 1000", "the service did not connect"),
+        ("3", reads_other, "the service did not read in-0 from offset 0"),
+        ("2", "true", "--records has 2 records"),
+        ("501", "true", "the limit without a test command is 500"),
+        ("bad.jsonl", "true", "bad.jsonl line 3: invalid JSON"),
+    ] {
+        let mut command = Command::new(KLAMM);
+        command.current_dir(dir.path()).env("KLAMM", KLAMM).args([
+            "explore",
+            "--timeout",
+            "3s",
+            "--topic",
+            "other",
+        ]);
+        let output =
+            command.args(["--records", &format!("in={file}"), "--service", service]).output().unwrap();
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.code() == Some(2) && stderr.contains(expected), "{expected}: {stderr}");
+    }
+}
+
+#[test]
 fn failure_that_does_not_repeat_is_flaky() {
     // Only the second run fails.
     let script = "produce; echo >>runs; echo run $(wc -l <runs); [ $(wc -l <runs) -ne 2 ]";

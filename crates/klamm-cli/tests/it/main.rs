@@ -11,6 +11,7 @@ mod explore;
 mod flags;
 mod help;
 #[cfg(unix)]
+mod initial_records;
 mod kafka_tools;
 mod killed;
 mod listeners;

@@ -68,7 +68,7 @@ fn exploration(hosted: &HostedCluster, query: ExplorationQuery) -> Result<Explor
         step.to_string()
     };
     Ok(Exploration {
-        fired: journal.fired.iter().map(Step::describe).collect(),
+        fired: journal.describe_faults(),
         pending: pending.0.iter().map(Step::to_string).collect(),
         tokens: selection.steps(journal.since_fault()).into_iter().map(token).collect(),
     })
@@ -107,7 +107,7 @@ pub(super) fn routes() -> Vec<Route> {
             Some("token"),
             |hosted, _, FaultToken { token }| {
                 let plan = parse(&token)?;
-                let descriptions: Vec<String> = plan.0.iter().map(Step::describe).collect();
+                let descriptions: Vec<String> = plan.0.iter().map(|step| step.describe(None)).collect();
                 hosted
                     .running_server()?
                     .replay_fault(plan)

@@ -9,6 +9,7 @@ mod faults;
 mod groups;
 mod hanging;
 mod load;
+mod maintenance;
 mod member;
 mod member_requests;
 mod observe;
@@ -446,6 +447,18 @@ impl<T: Backend> Runner<T> {
             }
             Step::FailOver(partition) => {
                 let failures = self.fail_over(partition);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::RollingRestart => {
+                let failures = self.rolling_restart();
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::RecreateTopic(topic) => {
+                let failures = self.recreate_topic(topic);
                 if !failures.is_empty() {
                     return failures;
                 }

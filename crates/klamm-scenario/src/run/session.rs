@@ -109,6 +109,8 @@ impl<T: Backend> Session<T> {
                     | Step::Link { .. }
                     | Step::Stop(_)
                     | Step::FailOver(_)
+                    | Step::RollingRestart
+                    | Step::RecreateTopic(_)
                     | Step::MoveGroupCoordinator(_)
                     | Step::MoveTransactionCoordinator(_)
                     | Step::Note(_)

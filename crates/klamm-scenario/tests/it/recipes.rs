@@ -154,3 +154,41 @@ fn healed_recipe_does_not_fire() {
         "{TOPIC}lose-unreplicated-records t-0 may-not-fire=#true\nheal\nproduce p a\nexpect {{ partition leader=1; }}"
     ));
 }
+
+#[test]
+fn brokers_come_back_with_their_records_when_the_outage_is_healed() {
+    assert_passes(&format!(
+        "{TOPIC}produce p a\nbrokers-down as=outage\nexpect {{ broker 1 2 3 up=#false; }}\nadvance 1s\n\
+         heal outage\nsettle within=5s\nproduce p b\nexpect {{ log 1 2 3 a b; }}"
+    ));
+}
+
+#[test]
+fn unresponsive_brokers_handle_the_request_after_the_heal() {
+    assert_passes(&format!(
+        "{TOPIC}produce p a\nbrokers-unresponsive\nsend p b\nadvance 5s\nexpect {{ log 1 a; }}\nheal\n\
+         await p b\nexpect {{ log 1 a b; }}"
+    ));
+}
+
+#[test]
+fn too_few_replicas_reject_only_acks_all() {
+    assert_passes(&format!(
+        "{TOPIC}producer q acks=1\nnot-enough-replicas t\nproduce p a error=NOT_ENOUGH_REPLICAS\nproduce q b\n\
+         heal\nproduce p c\nexpect {{ log 1 b c; }}"
+    ));
+}
+
+#[test]
+fn rolling_restart_moves_the_leader_and_keeps_the_records() {
+    assert_passes(&format!(
+        "{TOPIC}produce p a\nrolling-restart\nexpect {{ partition leader-epoch=2 isr=\"1,2,3\"; log 1 2 3 a; }}"
+    ));
+}
+
+#[test]
+fn recreated_topic_is_empty() {
+    assert_passes(&format!(
+        "{TOPIC}produce p a\nrecreate-topic t\nproducer q\nproduce q b\nexpect {{ log 1 2 3 b; }}"
+    ));
+}

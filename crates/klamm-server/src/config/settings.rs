@@ -17,6 +17,7 @@ use crate::config::schema_registry::SchemaRegistrySettings;
 use crate::net::endpoint::BrokerEndpoint;
 use crate::recording::mirror::MirrorMessage;
 use crate::server::Server;
+use crate::server::records::InitialRecords;
 
 /// The settings for starting a [`Server`].
 #[derive(Debug, Clone)]
@@ -56,6 +57,8 @@ pub struct ServerSettings {
     pub listeners: Vec<ListenerSpec>,
     /// Topics to create during startup.
     pub topics: Vec<TopicSpec>,
+    /// Records to append once the topics exist.
+    pub records: Option<InitialRecords>,
     /// The Schema Registry to serve, if any. It requires the `schema-registry` feature.
     pub schema_registry: Option<SchemaRegistrySettings>,
     /// Server properties, the same for every node.
@@ -124,6 +127,7 @@ impl Default for ServerSettings {
             generated_ca: None,
             listeners: Vec::new(),
             topics: Vec::new(),
+            records: None,
             schema_registry: None,
             config: SortedMap::new(),
             kafka_version: None,

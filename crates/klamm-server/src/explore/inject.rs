@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
-use klamm_points::Action;
+use klamm_points::{Action, Sighting};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{ApiKey, BatchIter, ErrorCode, Request, StrBytes};
 use klamm_world::fault::{ClusterFault, NodeFault, RequestAction, RequestMatch};
-use klamm_world::{ClientRequest, Command, Fault, FaultError, FaultSpec, Input, World};
+use klamm_world::{ClientRequest, Command, Fault, FaultError, FaultId, FaultSpec, Input, World};
 
 use super::sightings::Target;
 use crate::driver::State;
@@ -23,6 +23,27 @@ const MAX_DECOMPRESSED: usize = 1 << 20;
 /// The in-sync replicas that a partition needs to stay writable with `min.insync.replicas=2`
 /// while one of them is down.
 const OUTAGE_MIN_ISR: usize = 3;
+
+/// Starts a lasting fault at a point. Returns the world's fault that must be healed to end it.
+pub(super) fn begin(
+    state: &mut State,
+    action: Action,
+    sighting: &Sighting,
+) -> Result<Option<FaultId>, FaultError> {
+    let topic = sighting.point.topic.text.clone();
+    let fault = match action {
+        Action::BrokersDown => FaultSpec::BrokersDown,
+        Action::BrokersUnresponsive => FaultSpec::brokers_unresponsive(),
+        Action::ExpireCredentials => FaultSpec::ExpireCredentials,
+        Action::CrashWhileWritesFail if !sighting.traits.has_acks_all => {
+            let writes = RequestMatch::api(ApiKey::Produce).from_clients().topic(topic);
+            writes.then(RequestAction::Error(ErrorCode::NotLeaderOrFollower)).into()
+        }
+        Action::NotEnoughReplicas | Action::CrashWhileWritesFail => FaultSpec::not_enough_replicas(topic),
+        _ => return Ok(None),
+    };
+    state.inject(fault).map(Some)
+}
 
 /// Injects `action`, just before the world handles `request`. Returns the broker that it crashes,
 /// if that must be started again.

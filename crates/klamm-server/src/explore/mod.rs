@@ -5,6 +5,7 @@
 
 mod enlarge;
 mod inject;
+pub(crate) mod lasting;
 mod run_dir;
 #[cfg(feature = "schema-registry")]
 mod schema_registry;
@@ -12,16 +13,27 @@ mod service;
 mod sightings;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use klamm_common::{ConnectionId, NodeId, Timestamp};
-use klamm_points::{Action, Entry, Journal, Plan, Tracker};
+use klamm_points::run_dir::DEFAULT_FAULT_DURATION;
+use klamm_points::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
+use klamm_wire::Request;
 use klamm_world::{ClientRequest, Command, FaultError};
 
+use self::lasting::Lasting;
 pub(crate) use self::run_dir::RunDir;
 use self::service::Service;
 use self::sightings::{Clients, Target};
-use crate::driver::State;
+use crate::config::settings::StartError;
+use crate::driver::{Driver, State};
+use crate::topics;
+
+/// The default of `group.consumer.session.timeout.ms`, which the members of KIP-848 do not send.
+const CONSUMER_SESSION_TIMEOUT: Duration = Duration::from_secs(45);
+/// The time by which a suspension exceeds the session timeout.
+const PAST_SESSION: Duration = Duration::from_secs(3);
 
 /// The source of a plan. The plans are independent, so a test that replays a fault can be explored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,7 +73,8 @@ impl Progress {
             if let Some(entry) = self.tracker.observe(&sighting) {
                 self.log(entry);
             }
-            let Some(action) = self.tracker.due(&sighting) else { continue };
+            let due = self.tracker.due(&sighting).filter(|_| !self.journal.has_active_fault());
+            let Some(action) = due else { continue };
             match inject(action, target) {
                 Ok(crashed) => {
                     let entry = self.tracker.fired(action, &sighting);
@@ -72,6 +85,29 @@ impl Progress {
             }
         }
         None
+    }
+
+    /// Returns the time for which a lasting fault is to last.
+    fn duration(&self, action: Action, api: Api) -> Duration {
+        let default = (DEFAULT_FAULT_DURATION, Duration::ZERO);
+        let (duration, startup) = self.dir.as_ref().map_or(default, |dir| (dir.fault_duration, dir.startup));
+        match action {
+            Action::Suspend => duration.max(self.journal.session_timeout + PAST_SESSION),
+            _ if action == Action::SecondInstance || api == Api::Start => duration + startup,
+            _ => duration,
+        }
+    }
+
+    /// Notes the session timeout of a consumer that joins a group.
+    fn note_session(&mut self, request: &Request) {
+        let timeout = match request {
+            Request::JoinGroup(join) => Duration::from_millis(join.session_timeout_ms.unsigned_abs().into()),
+            Request::ConsumerGroupHeartbeat(_) => CONSUMER_SESSION_TIMEOUT,
+            _ => return,
+        };
+        if timeout > self.journal.session_timeout {
+            self.log(Entry::Session(millis(timeout)));
+        }
     }
 
     fn log(&mut self, entry: Entry) {
@@ -97,12 +133,61 @@ pub(crate) struct Explorer {
     crashed: Vec<NodeId>,
     /// The end of an [`Action::Delay`], and the connections that already wait for it.
     delay: Option<(Timestamp, BTreeSet<ConnectionId>)>,
+    /// The topic that a fault has deleted or is about to, and that must not be created on demand.
+    missing_topic: Option<String>,
+    /// Whether a client has connected to a listener with SASL.
+    uses_sasl: bool,
+    /// The time at which the cluster became ready.
+    ready_at: Option<Instant>,
 }
 
 /// Returns the real time in milliseconds since the Unix epoch, which test runners also report.
 fn real_time_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+    millis(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Injects the fault that a run's plan has for the start of the service, if it has one. Call this
+/// once the cluster is ready.
+pub(crate) async fn before_service(driver: &Arc<Driver>, deadline: Duration) -> Result<(), StartError> {
+    let missing_topic = driver.with("explore", |state| {
+        let mut explorer = state.explorer.take()?;
+        explorer.ready_at = Some(Instant::now());
+        explorer.fire_at_start(state);
+        state.explorer.insert(explorer).missing_topic.clone()
+    });
+    match missing_topic {
+        Some(topic) => topics::delete(driver, &topic, deadline).await,
+        None => Ok(()),
+    }
+}
+
+/// Starts a lasting fault, and passes it to the task that ends it. Returns the topic that it deletes.
+fn begin(
+    state: &mut State,
+    source: Source,
+    (action, duration): (Action, Duration),
+    sighting: &Sighting,
+) -> Result<Option<String>, FaultError> {
+    let name = &sighting.point.topic.text;
+    let deletes = matches!(action, Action::LateTopic | Action::RecreateTopic);
+    let topic = topics::describe(&state.world, name).filter(|_| deletes);
+    if deletes && topic.is_none() {
+        return Err(FaultError::Senseless(format!(
+            "the topic {name} does not exist; create it with --topic"
+        )));
+    }
+    let fault = inject::begin(state, action, sighting)?;
+    let deleted = topic.as_ref().map(|topic| topic.name.clone());
+    let step = Step { action, point: sighting.point.clone() };
+    // The task is gone only if the cluster has stopped.
+    if let Some(task) = &state.lasting_faults {
+        let _ = task.send(Lasting { source, step, duration, fault, topic });
+    }
+    Ok(deleted)
 }
 
 impl Explorer {
@@ -111,6 +196,22 @@ impl Explorer {
         let tracker = Tracker::new(dir.plan.clone(), dir.has_service());
         let progress = Progress { tracker, journal: Journal::default(), dir: Some(dir) };
         Box::new(Self { plans: BTreeMap::from([(Source::Command, progress)]), ..Self::default() })
+    }
+
+    fn fire_at_start(&mut self, state: &mut State) {
+        let Some(progress) = self.plans.get_mut(&Source::Command) else { return };
+        let first = progress.tracker.next().cloned();
+        let Some(Step { action, point }) = first.filter(|step| step.point.api == Api::Start) else { return };
+        let sighting = Sighting { at_ms: real_time_ms(), ..Sighting::new(point, 0) };
+        let entry =
+            match begin(state, Source::Command, (action, progress.duration(action, Api::Start)), &sighting) {
+                Ok(deleted) => {
+                    self.missing_topic = deleted;
+                    progress.tracker.fired(action, &sighting)
+                }
+                Err(error) => Entry::Rejected(error.to_string()),
+            };
+        progress.log(entry);
     }
 
     fn before_request(&mut self, state: &mut State, request: &mut ClientRequest) {
@@ -123,15 +224,27 @@ impl Explorer {
         {
             progress.log(Entry::Enlarged);
         }
+        if let (Some(missing), Request::Metadata(metadata)) = (&self.missing_topic, &mut request.request) {
+            let mut names = metadata.topics.iter().flatten().filter_map(|topic| topic.name.as_ref());
+            metadata.allow_auto_topic_creation &= !names.any(|name| *name.0 == **missing);
+        }
         let from_service = self.service.observe(request);
-        let targets = self.clients.targets(state, request, self.requests, from_service);
+        let mut targets = self.clients.targets(state, request, self.requests, from_service);
+        targets.iter_mut().for_each(|target| target.sighting.traits.uses_sasl = self.uses_sasl);
         let topics = sightings::mentioned_topics(&request.request);
-        for progress in self.plans.values_mut() {
+        for (source, progress) in &mut self.plans {
             progress.tracker.mention(request.client_id.as_deref().unwrap_or_default(), &topics);
-            let inject = |action, target: &Target| match action {
+            progress.note_session(&request.request);
+            let duration = progress.tracker.next().map(|step| progress.duration(step.action, step.point.api));
+            let inject = |action: Action, target: &Target| match action {
                 Action::Delay { millis } => {
                     self.delay =
                         Some((state.current_time() + Duration::from_millis(millis.into()), BTreeSet::new()));
+                    Ok(None)
+                }
+                _ if action.is_lasting() => {
+                    let fault = (action, duration.unwrap_or_default());
+                    self.missing_topic = begin(state, *source, fault, &target.sighting)?;
                     Ok(None)
                 }
                 _ => inject::inject(state, action, target, request),
@@ -182,13 +295,17 @@ impl State {
     }
 
     /// Reports a new connection to the explorer, if there is one.
-    pub(crate) fn explored_connection(&mut self, connection: ConnectionId, listener: &str) {
+    pub(crate) fn explored_connection(&mut self, connection: ConnectionId, listener: &str, uses_sasl: bool) {
         let Some(mut explorer) = self.explorer.take() else { return };
-        let dir = explorer.plans.get(&Source::Command).and_then(|progress| progress.dir.as_ref());
-        if listener == klamm_points::run_dir::SERVICE_LISTENER
-            && let Some(starts) = dir.and_then(RunDir::service_starts)
+        explorer.uses_sasl |= uses_sasl;
+        if let Some(progress) = explorer.plans.get_mut(&Source::Command)
+            && let Some(dir) = progress.dir.as_ref().filter(|dir| dir.is_service_listener(listener))
+            && let Some(starts) = dir.service_starts()
         {
             explorer.service.connect(self, connection, starts);
+            if progress.journal.startup.is_none() {
+                progress.log(Entry::Connected(explorer.ready_at.map_or(0, |ready| millis(ready.elapsed()))));
+            }
         }
         self.explorer = Some(explorer);
     }

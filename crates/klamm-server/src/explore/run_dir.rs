@@ -3,6 +3,7 @@
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use klamm_points::{Entry, Plan, run_dir};
 
@@ -18,6 +19,10 @@ pub(crate) struct RunDir {
     journal: File,
     pub(super) plan: Plan,
     pub(super) enlargement: Option<Enlargement>,
+    pub(super) fault_duration: Duration,
+    /// The time that the service needs to start.
+    pub(super) startup: Duration,
+    pub(super) has_service_on_main_listener: bool,
 }
 
 impl RunDir {
@@ -51,6 +56,9 @@ impl RunDir {
             "" => Plan::default(),
             token => token.parse().map_err(io::Error::other)?,
         };
+        let durations = fs::read_to_string(path.join(run_dir::DURATIONS)).unwrap_or_default();
+        let mut durations =
+            durations.split(' ').filter_map(|millis| millis.parse().ok()).map(Duration::from_millis);
         let mut cluster = 0;
         loop {
             match File::create_new(path.join(run_dir::journal(cluster))) {
@@ -62,6 +70,9 @@ impl RunDir {
                         journal: journal?,
                         plan,
                         enlargement: None,
+                        fault_duration: durations.next().unwrap_or(run_dir::DEFAULT_FAULT_DURATION),
+                        startup: durations.next().unwrap_or_default(),
+                        has_service_on_main_listener: path.join(run_dir::SERVICE_ON_MAIN_LISTENER).exists(),
                     });
                 }
             }
@@ -77,6 +88,12 @@ impl RunDir {
     /// service.
     pub(super) fn service_starts(&self) -> Option<Vec<u8>> {
         fs::read(self.path.join(run_dir::SERVICE_STARTS)).ok()
+    }
+
+    /// Returns whether the connections to a listener are the service's.
+    pub(super) fn is_service_listener(&self, listener: &str) -> bool {
+        listener == run_dir::SERVICE_LISTENER
+            || (self.has_service_on_main_listener && listener != run_dir::TEST_LISTENER)
     }
 
     pub(super) fn has_service(&self) -> bool {

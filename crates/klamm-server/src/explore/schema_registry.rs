@@ -27,7 +27,8 @@ impl State {
         let point = Point::new(api, &request.user, *number).in_subject(subject);
         let mut sighting =
             Sighting { at_ms: super::real_time_ms(), ..Sighting::new(point, explorer.requests) };
-        sighting.traits.from_service = from_service;
+        let mut dirs = explorer.plans.values().filter_map(|progress| progress.dir.as_ref());
+        sighting.traits.from_service = from_service || dirs.any(|dir| dir.has_service_on_main_listener);
         let targets = [Target { sighting, group: Default::default() }];
         for progress in explorer.plans.values_mut() {
             progress.tracker.mention(&request.user, &[]);

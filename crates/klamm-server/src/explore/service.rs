@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use klamm_common::ConnectionId;
 use klamm_wire::{Request, StrBytes};
 use klamm_world::fault::ClusterFault;
-use klamm_world::{ClientRequest, Fault};
+use klamm_world::{ClientRequest, Fault, FaultId};
 
 use crate::driver::State;
 
@@ -17,6 +17,8 @@ pub(super) struct Service {
     connections: BTreeSet<ConnectionId>,
     /// The group id and member id of each of its consumers.
     members: BTreeSet<(StrBytes, StrBytes)>,
+    /// The fault that ends when the next process connects.
+    pub(super) heal_at_restart: Option<FaultId>,
 }
 
 impl Service {
@@ -25,6 +27,10 @@ impl Service {
     pub(super) fn connect(&mut self, state: &mut State, connection: ConnectionId, starts: Vec<u8>) {
         if starts != self.starts {
             let previous = std::mem::replace(self, Self { starts, ..Self::default() });
+            if let Some(fault) = previous.heal_at_restart {
+                // The test may have healed it.
+                let _ = state.heal(fault);
+            }
             for (group, member) in previous.members {
                 let fault = Fault::from(ClusterFault::ExpireMember { group, member });
                 // The check fails for a member that has left its group.

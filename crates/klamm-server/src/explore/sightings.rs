@@ -209,6 +209,10 @@ impl Found<'_> {
             for partition in &topic.partitions {
                 let Some(status) = self.world.partition(&name, partition.partition) else { continue };
                 let offset = partition.fetch_offset;
+                // The client is about to reset its position, and the new one must count as progress.
+                if status.log_end().is_some_and(|end| offset > end) {
+                    continue;
+                }
                 self.traits.is_replicated = status.replicas.len() > 1;
                 self.traits.has_records = status.high_watermark().is_some_and(|end| end > offset);
                 self.push(

@@ -173,7 +173,7 @@ pub(crate) async fn serve(
     let host = source.host.clone();
     driver.with("connect", |state| {
         state.connect(id, broker, source, sasl, outbox.clone());
-        state.explored_connection(id, &listener);
+        state.explored_connection(id, &listener, may_authenticate);
         // With SASL, the principal comes from SASL and not from the certificate.
         if let Some(name) = certificate.filter(|_| !may_authenticate) {
             state.set_client_certificate(id, listener, name);

@@ -1,6 +1,6 @@
 //! Explores faults for a test framework, and replays them for a regression test.
 
-use klamm_points::{Journal, Plan};
+use klamm_points::{Action, Journal, Plan};
 
 use super::Server;
 use crate::explore::{Progress, Source};
@@ -27,11 +27,11 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// Returns an error if a fault stops the service, which only `klamm explore` can do.
+    /// Returns an error if a fault starts or stops a process, which only `klamm explore` can do.
     pub fn replay_fault(&self, plan: Plan) -> Result<(), klamm_world::FaultError> {
-        if let Some(step) = plan.0.iter().find(|step| step.action.needs_service()) {
+        if let Some(step) = plan.0.iter().find(|step| step.needs_service() || step.action == Action::Custom) {
             return Err(klamm_world::FaultError::Senseless(format!(
-                "the fault {} stops the application; replay it with klamm explore --service",
+                "the fault {} needs klamm to start the application; replay it with klamm explore --service",
                 step.action.name()
             )));
         }

@@ -155,7 +155,7 @@ fn has_offline_log_dir(world: &World, broker: NodeId) -> bool {
 
 /// Returns whether all nodes serve requests with the current metadata, and all their replicas are
 /// in the ISR, except those that a reassignment is adding.
-fn is_in_sync(world: &World) -> bool {
+pub(super) fn is_in_sync(world: &World) -> bool {
     let Some(metadata) = world.metadata().filter(|_| world.is_ready()) else { return false };
     let is_unfenced = |node| metadata.cluster.broker(node).is_some_and(|broker| !broker.fenced);
     let has_full_isr = |partition: &PartitionRegistration| {

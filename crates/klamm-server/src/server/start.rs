@@ -23,7 +23,7 @@ use crate::config::resolve_settings::{
 use crate::config::sasl_config;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::driver::{Driver, State};
-use crate::explore::{Explorer, RunDir};
+use crate::explore::{self, Explorer, RunDir};
 #[cfg(feature = "oauth")]
 use crate::jwks;
 use crate::memory::MemoryMonitor;
@@ -284,6 +284,15 @@ impl Server {
             spawn(&alive, driver.flush_disks());
         }
         spawn(&alive, unless_stopped(driver.clone().run_timers(), server.core.stop.subscribe()));
+        let (fired, lasting_faults) = mpsc::unbounded_channel();
+        driver.with("explore", |state| state.lasting_faults = Some(fired));
+        spawn(
+            &alive,
+            unless_stopped(
+                explore::lasting::run(driver.clone(), lasting_faults),
+                server.core.stop.subscribe(),
+            ),
+        );
         if let Some(monitor) = MemoryMonitor::for_process().filter(|_| !server.core.on_disk) {
             spawn(&alive, unless_stopped(monitor.run(driver.clone()), server.core.stop.subscribe()));
         }
@@ -296,6 +305,10 @@ impl Server {
         drop(alive);
 
         until_ready(&driver, &settings).await?;
+        if let Some(records) = &settings.records {
+            server.load(records, settings.start_timeout).await?;
+        }
+        explore::before_service(&driver, settings.start_timeout).await?;
         Ok(server)
     }
 }

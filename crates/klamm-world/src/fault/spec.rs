@@ -16,7 +16,7 @@ const POISON_PILL: &[u8] = b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff klamm 
 /// after that enum was released.
 ///
 /// A fault with a [`Trigger`] fires once, and a fault of the Schema Registry as often as its filter
-/// allows. The others take effect immediately.
+/// allows. The others take effect immediately, and some of them [last](FaultSpec::is_lasting).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use]
@@ -91,6 +91,16 @@ pub enum FaultSpec {
     },
     /// A fault that affects requests to the Schema Registry.
     SchemaRegistry(SchemaRegistryFault),
+    /// Crashes every broker. Healing the fault starts those that are still down.
+    BrokersDown,
+    /// See [`FaultSpec::not_enough_replicas`].
+    #[non_exhaustive]
+    NotEnoughReplicas {
+        /// The topic.
+        topic: StrBytes,
+    },
+    /// Closes the clients' connections, and rejects their SASL authentication until it is healed.
+    ExpireCredentials,
 }
 
 /// The choice of the request that makes a fault fire, among those that the fault applies to.
@@ -178,6 +188,30 @@ impl FaultSpec {
     /// Starts a new broker with an empty disk. As in Kafka, no existing partition moves to it.
     pub const fn add_broker(id: NodeId, rack: Option<StrBytes>) -> Self {
         Self::AddBroker { node: id, rack, address: None }
+    }
+
+    /// Holds every request of a client until the fault is healed. The brokers still accept
+    /// connections, and keep replicating.
+    pub fn brokers_unresponsive() -> Self {
+        RequestMatch::any().from_clients().then(RequestAction::Hold).into()
+    }
+
+    /// Rejects the Produce requests with `acks=all` for a topic with `NOT_ENOUGH_REPLICAS` until
+    /// the fault is healed, as a leader does whose ISR is smaller than `min.insync.replicas`.
+    pub fn not_enough_replicas(topic: impl Into<StrBytes>) -> Self {
+        Self::NotEnoughReplicas { topic: topic.into() }
+    }
+
+    /// Returns `true` if a fault other than [`FaultSpec::Basic`] stays armed after its injection.
+    pub const fn is_lasting(&self) -> bool {
+        self.trigger().is_some()
+            || matches!(
+                self,
+                Self::SchemaRegistry(_)
+                    | Self::BrokersDown
+                    | Self::NotEnoughReplicas { .. }
+                    | Self::ExpireCredentials
+            )
     }
 
     /// Makes a fault that waits for a request count only requests with this `client.id`. Returns
@@ -289,6 +323,11 @@ impl fmt::Display for FaultSpec {
             Self::RestartAtNewAddress { node, .. } => write!(f, "restart broker {node} at a new address"),
             Self::AddBroker { node, .. } => write!(f, "add broker {node}"),
             Self::SchemaRegistry(fault) => fault.fmt(f),
+            Self::BrokersDown => f.write_str("take all brokers down"),
+            Self::NotEnoughReplicas { topic } => {
+                write!(f, "reject writes to {topic} with NOT_ENOUGH_REPLICAS")
+            }
+            Self::ExpireCredentials => f.write_str("expire the clients' credentials"),
         }
     }
 }

@@ -245,6 +245,9 @@ variants! {
         7 RestartAtNewAddress { node: node, address: address }
         8 AddBroker { node: node, rack: rack, address: address }
         9 SchemaRegistry { 0: fault }
+        10 BrokersDown {}
+        11 NotEnoughReplicas { topic: topic }
+        12 ExpireCredentials {}
     }
     SchemaRegistryAction {
         0 Down {}

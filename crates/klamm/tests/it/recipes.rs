@@ -90,3 +90,25 @@ fn added_broker_hosts_new_topics() {
 fn recipe_that_never_fires_fails_the_test() {
     let _ = builder().start_blocking().unwrap().rebalance_mid_batch("billing").unwrap();
 }
+
+#[test]
+fn lasting_faults_end_and_the_run_replays() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("run");
+    let cluster = builder().record(&path).start_blocking().unwrap();
+    let few = cluster.not_enough_replicas("t").unwrap();
+    assert_eq!(produce(&cluster, "rejected", -1), Err(ErrorCode::NotEnoughReplicas.code()));
+    few.heal();
+    assert_eq!(produce(&cluster, "old", -1), Ok(0));
+    let outage = cluster.brokers_down().unwrap();
+    assert!(cluster.brokers_down().is_err(), "no broker is left to crash");
+    outage.heal();
+    cluster.wait_until(|world| world.is_ready() && world.is_topic_ready("t")).unwrap();
+    cluster.recreate_topic("t").unwrap();
+    assert_eq!(produce(&cluster, "new", -1), Ok(0));
+    let epoch = cluster.partition("t", 0).unwrap().leader_epoch;
+    cluster.rolling_restart().unwrap();
+    assert!(cluster.partition("t", 0).unwrap().leader_epoch > epoch);
+    drop(cluster);
+    assert_eq!(replay_run(&path, Extent::All).unwrap().fidelity, Fidelity::Same);
+}

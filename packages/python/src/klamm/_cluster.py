@@ -77,6 +77,7 @@ class Cluster(Recipes):
         the certificates
     schema_registry: whether to start a Schema Registry; see `schema_registry_url`
     schemas: a directory of `.avsc`, `.proto` and `.json` files to register; starts the registry
+    records: for each topic, a file with the records to load at the start and after a reset
     data_dir: the directory for the logs, in Kafka's layout; in memory by default
     record: the file to write a recording to, for `klamm replay`
     trace_file: the file to write a trace to, for `klamm trace`
@@ -120,6 +121,7 @@ class Cluster(Recipes):
         shared: bool = False,
         schema_registry: bool = False,
         schemas: str | os.PathLike[str] | None = None,
+        records: Mapping[str, str | os.PathLike[str]] | None = None,
     ) -> None:
         lists = {"topics": topics, "legacy_behavior": legacy_behavior, "era": era}
         for name, value in (lists | {"listeners": listeners, "args": args}).items():
@@ -150,6 +152,7 @@ class Cluster(Recipes):
         settings |= {"--compose": compose, "--upstream": upstream}
         given = [f"{name}={value}" for name, value in settings.items() if value is not None]
         given += [f"--topic={topic}" for topic in topics]
+        given += [f"--records={topic}={file}" for topic, file in (records or {}).items()]
         given += [f"--legacy-behavior={switch}" for switch in (*era, *legacy_behavior)]
         given += [f"--user={name}:{password}" for name, password in (users or {}).items()]
         given += [f"--config={key}={_plain(value)}" for key, value in (config or {}).items()]

@@ -1643,6 +1643,110 @@ class Steps(ABC, Generic[T]):
             },
         )
 
+    def brokers_down(
+        self,
+        *,
+        as_: str | None = None,
+    ) -> T:
+        """Crashes every broker. Healing the fault starts them again.
+
+        as_: a name for the fault, for use with `heal` and `fired`
+        """
+        return self._line(
+            "brokers-down",
+            [],
+            {
+                "as": as_,
+            },
+        )
+
+    def brokers_unresponsive(
+        self,
+        *,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Holds every request of a client until the fault is healed. The brokers still accept
+        connections, and keep replicating.
+
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "brokers-unresponsive",
+            [],
+            {
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def not_enough_replicas(
+        self,
+        topic: str,
+        *,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Rejects the Produce requests with acks=all for a topic with NOT_ENOUGH_REPLICAS until
+        the fault is healed, as a leader does whose ISR is smaller than min.insync.replicas.
+
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "not-enough-replicas",
+            [topic],
+            {
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def expire_credentials(
+        self,
+        *,
+        as_: str | None = None,
+        may_not_fire: bool | None = None,
+    ) -> T:
+        """Closes the clients' connections, and rejects their SASL authentication with
+        SASL_AUTHENTICATION_FAILED until the fault is healed. It fires at each authentication.
+
+        as_: a name for the fault, for use with `heal` and `fired`
+        may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        """
+        return self._line(
+            "expire-credentials",
+            [],
+            {
+                "as": as_,
+                "may-not-fire": may_not_fire,
+            },
+        )
+
+    def rolling_restart(self) -> T:
+        """Restarts each broker gracefully, and waits until all replicas are in sync before the
+        next.
+        """
+        return self._line(
+            "rolling-restart",
+            [],
+            {},
+        )
+
+    def recreate_topic(
+        self,
+        topic: str,
+    ) -> T:
+        """Deletes a topic, and creates it again with the same replicas and configuration. It has
+        a new topic id, no records and no committed offsets.
+        """
+        return self._line(
+            "recreate-topic",
+            [topic],
+            {},
+        )
+
     def start(
         self,
         *node: int,

@@ -109,5 +109,29 @@ class Recipes(ABC):
         """
         self._recipe("add-broker", broker, rack=rack)
 
+    def brokers_down(self) -> Fault:
+        """Crashes every broker. Healing the fault starts them again."""
+        return self.faults.inject("brokers-down")[0]
+
+    def brokers_unresponsive(self) -> Fault:
+        """Holds every request of a client until the fault is healed."""
+        return self.faults.inject("brokers-unresponsive")[0]
+
+    def not_enough_replicas(self, topic: str) -> Fault:
+        """Rejects a topic's writes with acks=all with NOT_ENOUGH_REPLICAS, until it is healed."""
+        return self._recipe("not-enough-replicas", topic)
+
+    def expire_credentials(self) -> Fault:
+        """Closes the clients' connections, and rejects SASL authentication until it is healed."""
+        return self.faults.inject("expire-credentials")[0]
+
+    def rolling_restart(self) -> None:
+        """Restarts each broker gracefully, and waits until all replicas are in sync after each."""
+        self.faults.inject("rolling-restart")
+
+    def recreate_topic(self, topic: str) -> None:
+        """Deletes a topic, and creates it again with the same replicas and configuration."""
+        self._recipe("recreate-topic", topic)
+
     def _recipe(self, keyword: str, subject: Scalar, **options: Scalar | None) -> Fault:
         return self.faults.inject(Line.of(keyword, [subject], options))[0]

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use klamm_explore::{Job, TestResult};
 
-use super::command::read_tail;
+use super::deployment::read_tail;
 
 mod go;
 mod gradle;

@@ -14,8 +14,8 @@ pub(crate) struct ProcessTree {
 }
 
 impl ProcessTree {
-    /// Whether [`Self::terminate`] lets the processes shut down gracefully.
-    pub(crate) const TERMINATES_GRACEFULLY: bool = true;
+    /// Whether the processes can be suspended, and [`Self::terminate`] is a graceful shutdown.
+    pub(crate) const HAS_SIGNALS: bool = true;
 
     pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
         system::prepare(command.process_group(0), FileLimit::current()?, None);
@@ -43,6 +43,11 @@ impl ProcessTree {
     /// Sends SIGTERM to all processes.
     pub(crate) fn terminate(&self) {
         self.group.signal(libc::SIGTERM);
+    }
+
+    /// Stops all processes with SIGSTOP, or lets them continue.
+    pub(crate) fn set_suspended(&self, is_suspended: bool) {
+        self.group.signal(if is_suspended { libc::SIGSTOP } else { libc::SIGCONT });
     }
 
     /// Returns whether all processes have exited.

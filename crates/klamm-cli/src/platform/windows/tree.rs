@@ -14,8 +14,8 @@ pub(crate) struct ProcessTree {
 }
 
 impl ProcessTree {
-    /// Whether [`Self::terminate`] lets the processes shut down gracefully.
-    pub(crate) const TERMINATES_GRACEFULLY: bool = false;
+    /// Whether the processes can be suspended, and [`Self::terminate`] is a graceful shutdown.
+    pub(crate) const HAS_SIGNALS: bool = false;
 
     pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
         let job = JobObject::new()?;
@@ -39,6 +39,9 @@ impl ProcessTree {
     pub(crate) fn terminate(&self) {
         self.job.terminate();
     }
+
+    /// Does nothing, because Windows has no documented way to suspend a job.
+    pub(crate) const fn set_suspended(&self, _: bool) {}
 
     /// Returns whether all processes have exited.
     pub(crate) fn is_empty(&mut self) -> io::Result<bool> {

@@ -24,11 +24,8 @@ impl Planner<'_> {
     pub(in crate::plan) fn fault(&mut self, line: &Line) -> Option<Step> {
         let step = self.any_fault(line)?;
         if let Step::Inject(all) = &step {
-            let is_lasting = |spec: &FaultSpec| {
-                spec.trigger().is_some()
-                    || matches!(spec, FaultSpec::SchemaRegistry(_))
-                    || spec.as_basic().is_some_and(validate::is_lasting)
-            };
+            let is_lasting =
+                |spec: &FaultSpec| spec.is_lasting() || spec.as_basic().is_some_and(validate::is_lasting);
             self.names.has_active_faults |= all.iter().any(|inject| is_lasting(&inject.fault));
         }
         Some(step)

@@ -41,6 +41,22 @@ impl Planner<'_> {
             "add-broker" => {
                 FaultSpec::add_broker(self.new_broker(line)?, line.prop_text("rack").map(Into::into))
             }
+            "brokers-down" => FaultSpec::BrokersDown,
+            "brokers-unresponsive" => FaultSpec::brokers_unresponsive(),
+            "not-enough-replicas" => FaultSpec::not_enough_replicas(self.future_topic(line)?),
+            "expire-credentials" => FaultSpec::ExpireCredentials,
+            "rolling-restart" => {
+                self.require_controller(line);
+                self.names.down.retain(|node| self.names.controllers.contains(node));
+                return Some(Step::RollingRestart);
+            }
+            "recreate-topic" => {
+                let topic = line.text(0);
+                if !self.names.topics.contains_key(&topic) {
+                    self.unknown_topic(&topic, line.args.first()?.span);
+                }
+                return Some(Step::RecreateTopic(topic));
+            }
             _ => return None,
         };
         if let Some(client) = line.prop_text("client") {

@@ -126,4 +126,50 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         example: "add-broker 4\nreassign t-0 to=\"4,1,2\"",
         ..DEFAULTS
     },
+    Keyword {
+        name: "brokers-down",
+        props: &[AS],
+        doc: "Crashes every broker. Healing the fault starts them again.",
+        example: "brokers-down\nadvance 15s\nheal\nsettle\nproduce p a",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "brokers-unresponsive",
+        props: &[AS, MAY_NOT_FIRE],
+        doc: "Holds every request of a client until the fault is healed. The brokers still accept \
+             connections, and keep replicating.",
+        example: "brokers-unresponsive\nsend p a\nadvance 1s\nheal\nawait p a",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "not-enough-replicas",
+        args: &[arg("topic", Kind::Name)],
+        props: &[AS, MAY_NOT_FIRE],
+        doc: "Rejects the Produce requests with acks=all for a topic with NOT_ENOUGH_REPLICAS until the \
+             fault is healed, as a leader does whose ISR is smaller than min.insync.replicas.",
+        example: "not-enough-replicas t\nproduce p a error=NOT_ENOUGH_REPLICAS\nheal\nproduce p b",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "expire-credentials",
+        props: &[AS, MAY_NOT_FIRE],
+        doc: "Closes the clients' connections, and rejects their SASL authentication with \
+             SASL_AUTHENTICATION_FAILED until the fault is healed. It fires at each authentication.",
+        example: "expire-credentials may-not-fire=#true\nheal",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "rolling-restart",
+        doc: "Restarts each broker gracefully, and waits until all replicas are in sync before the next.",
+        example: "rolling-restart\nproduce p a",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "recreate-topic",
+        args: &[arg("topic", Kind::Name)],
+        doc: "Deletes a topic, and creates it again with the same replicas and configuration. It has a new \
+             topic id, no records and no committed offsets.",
+        example: "produce p a\nrecreate-topic t",
+        ..DEFAULTS
+    },
 ];

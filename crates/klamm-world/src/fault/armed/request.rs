@@ -25,6 +25,8 @@ pub(crate) struct RequestRule {
 pub(crate) enum ExtraFilter {
     /// No extra condition.
     All,
+    /// Produce requests with `acks=all`.
+    AcksAll,
     /// Fetch requests between brokers.
     ReplicaFetches,
     /// Non-empty Fetch responses between brokers, including those to fetches that are already

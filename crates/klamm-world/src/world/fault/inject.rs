@@ -224,9 +224,13 @@ impl World {
             Some(Fault::Disk { node, .. }) => self.disarm_disk(id, node),
             Some(Fault::Cluster(_)) => self.disarm_request(id),
             Some(Fault::Breakpoint(_)) => self.release_breakpoint(id, out),
+            None if self.faults.registry.spec(id) == Some(&FaultSpec::BrokersDown) => {
+                self.bring_brokers_up(out)
+            }
             None => {
                 self.faults.waiting.remove(&id);
                 self.schema_registry.faults.remove(&id);
+                self.disarm_request(id);
             }
         }
     }

@@ -88,7 +88,7 @@ impl World {
 
     /// Resets all connections between two peers. Messages in transit are dropped, and both sides
     /// are notified.
-    fn reset_connections(&mut self, link: Link, out: &mut Vec<Output>) {
+    pub(super) fn reset_connections(&mut self, link: Link, out: &mut Vec<Output>) {
         // Deliver pending close notifications now, because the world has already removed those
         // connections.
         let mut closed = Vec::new();

@@ -94,6 +94,9 @@ impl World {
         let is_controller = |node: NodeId| self.settings.controllers.contains(&node);
         let passes_extra_filter = match rule.extra_filter {
             ExtraFilter::All => true,
+            ExtraFilter::AcksAll => {
+                matches!(&*incoming.request, Request::Produce(produce) if produce.acks == -1)
+            }
             ExtraFilter::ReplicaFetches => {
                 !is_controller(node) && from.is_some_and(|node| !is_controller(node))
             }

@@ -2,6 +2,7 @@
 
 mod brokers;
 mod groups;
+mod outages;
 mod records;
 mod transactions;
 
@@ -39,6 +40,9 @@ impl World {
             }
             FaultSpec::RestartAtNewAddress { node, .. } => self.check_new_address(*node),
             FaultSpec::AddBroker { node, .. } => self.check_new_broker(spec, *node),
+            FaultSpec::BrokersDown | FaultSpec::NotEnoughReplicas { .. } | FaultSpec::ExpireCredentials => {
+                self.check_outage(spec)
+            }
             FaultSpec::SchemaRegistry(_) if !self.has_schema_registry() => Err(cannot(
                 spec,
                 "the cluster has no Schema Registry; start it with the schema-registry option",
@@ -74,6 +78,9 @@ impl World {
                 self.add_broker(id, *node, rack.clone(), address.clone(), out);
             }
             FaultSpec::SchemaRegistry(_) => drop(self.schema_registry.faults.insert(id, 0)),
+            FaultSpec::BrokersDown => self.take_brokers_down(id, out),
+            FaultSpec::NotEnoughReplicas { topic } => self.reject_writes(id, topic.clone()),
+            FaultSpec::ExpireCredentials => self.expire_credentials(id, out),
             FaultSpec::Basic(_)
             | FaultSpec::LoseUnreplicatedRecords { .. }
             | FaultSpec::RebalanceMidBatch { .. }

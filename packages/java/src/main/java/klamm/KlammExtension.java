@@ -331,6 +331,7 @@ public final class KlammExtension
       if (!test.schemas().isEmpty()) {
         options.schemas(Path.of(test.schemas()));
       }
+      Arrays.stream(test.records()).forEach(entry -> options.args("--records=" + entry));
       if (test.publishedPorts()) {
         options.publishedPorts();
       }

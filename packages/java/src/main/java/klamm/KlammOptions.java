@@ -211,6 +211,17 @@ public final class KlammOptions {
   }
 
   /**
+   * Loads a file's records into a topic at startup and after each reset.
+   *
+   * @param topic the topic
+   * @param file plain lines, or the JSON of {@code klamm consume --json}
+   * @return these options
+   */
+  public KlammOptions records(String topic, Path file) {
+    return add("records", topic + "=" + file);
+  }
+
+  /**
    * Listens on the ports that the compose file or the server properties specify, instead of free
    * ports.
    *

@@ -105,6 +105,13 @@ public @interface KlammTest {
   String schemas() default "";
 
   /**
+   * Files whose records are loaded into topics at startup and after each reset.
+   *
+   * @return entries such as {@code "orders=src/test/resources/orders.jsonl"}
+   */
+  String[] records() default {};
+
+  /**
    * Whether to listen on the ports that the compose file or the server properties specify.
    *
    * @return false for free ports

@@ -27,6 +27,7 @@ final class MethodAnnotation {
     require("compose", method.compose().isEmpty() || method.compose().equals(ofClass.compose()));
     require("schemaRegistry", !method.schemaRegistry() || klamm.hasSchemaRegistry());
     require("schemas", method.schemas().isEmpty() || method.schemas().equals(ofClass.schemas()));
+    require("records", List.of(ofClass.records()).containsAll(List.of(method.records())));
     require("publishedPorts", !method.publishedPorts() || ofClass.publishedPorts());
     require("listeners", List.of(ofClass.listeners()).containsAll(List.of(method.listeners())));
     int firstBrokerId = method.firstBrokerId();

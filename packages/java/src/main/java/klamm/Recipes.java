@@ -198,4 +198,55 @@ public interface Recipes {
   default void addBroker(int broker, String rack) {
     inject(Steps.addBroker(broker).rack(rack));
   }
+
+  /**
+   * Crashes every broker. Healing the fault starts them again.
+   *
+   * @return the fault
+   */
+  default Fault brokersDown() {
+    return inject(Steps.brokersDown()).get(0);
+  }
+
+  /**
+   * Holds every request of a client until the fault is healed.
+   *
+   * @return the fault
+   */
+  default Fault brokersUnresponsive() {
+    return inject(Steps.brokersUnresponsive()).get(0);
+  }
+
+  /**
+   * Rejects a topic's writes with acks=all with NOT_ENOUGH_REPLICAS until the fault is healed.
+   *
+   * @param topic the topic
+   * @return the fault
+   */
+  default Fault notEnoughReplicas(String topic) {
+    return inject(Steps.notEnoughReplicas(topic)).get(0);
+  }
+
+  /**
+   * Closes the clients' connections, and rejects SASL authentication until the fault is healed.
+   *
+   * @return the fault
+   */
+  default Fault expireCredentials() {
+    return inject(Steps.expireCredentials()).get(0);
+  }
+
+  /** Restarts each broker gracefully, and waits until all replicas are in sync after each. */
+  default void rollingRestart() {
+    inject(Steps.rollingRestart());
+  }
+
+  /**
+   * Deletes a topic, and creates it again with the same replicas and configuration.
+   *
+   * @param topic the topic
+   */
+  default void recreateTopic(String topic) {
+    inject(Steps.recreateTopic(topic));
+  }
 }

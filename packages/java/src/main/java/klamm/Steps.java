@@ -853,6 +853,66 @@ public final class Steps {
   }
 
   /**
+   * Crashes every broker. Healing the fault starts them again.
+   *
+   * @return the line
+   */
+  public static BrokersDown brokersDown() {
+    return new BrokersDown();
+  }
+
+  /**
+   * Holds every request of a client until the fault is healed. The brokers still accept connections, and keep
+   * replicating.
+   *
+   * @return the line
+   */
+  public static BrokersUnresponsive brokersUnresponsive() {
+    return new BrokersUnresponsive();
+  }
+
+  /**
+   * Rejects the Produce requests with acks=all for a topic with NOT_ENOUGH_REPLICAS until the fault is healed, as a
+   * leader does whose ISR is smaller than min.insync.replicas.
+   *
+   * @param topic a name
+   * @return the line
+   */
+  public static NotEnoughReplicas notEnoughReplicas(String topic) {
+    return new NotEnoughReplicas(topic);
+  }
+
+  /**
+   * Closes the clients' connections, and rejects their SASL authentication with SASL_AUTHENTICATION_FAILED until the
+   * fault is healed. It fires at each authentication.
+   *
+   * @return the line
+   */
+  public static ExpireCredentials expireCredentials() {
+    return new ExpireCredentials();
+  }
+
+  /**
+   * Restarts each broker gracefully, and waits until all replicas are in sync before the next.
+   *
+   * @return the line
+   */
+  public static Step rollingRestart() {
+    return new Step("rolling-restart");
+  }
+
+  /**
+   * Deletes a topic, and creates it again with the same replicas and configuration. It has a new topic id, no records
+   * and no committed offsets.
+   *
+   * @param topic a name
+   * @return the line
+   */
+  public static Step recreateTopic(String topic) {
+    return new Step("recreate-topic", topic);
+  }
+
+  /**
    * Starts nodes that are down, with the data left on their disks.
    *
    * @param node a node id
@@ -4111,6 +4171,111 @@ public final class Steps {
      */
     public AddBroker rack(String value) {
       put("rack", value);
+      return this;
+    }
+  }
+
+  /** A {@code brokers-down} line, with methods to set its options. */
+  public static final class BrokersDown extends Step {
+    private BrokersDown(Object... args) {
+      super("brokers-down", args);
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public BrokersDown as(String value) {
+      put("as", value);
+      return this;
+    }
+  }
+
+  /** A {@code brokers-unresponsive} line, with methods to set its options. */
+  public static final class BrokersUnresponsive extends Step {
+    private BrokersUnresponsive(Object... args) {
+      super("brokers-unresponsive", args);
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public BrokersUnresponsive as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public BrokersUnresponsive mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code not-enough-replicas} line, with methods to set its options. */
+  public static final class NotEnoughReplicas extends Step {
+    private NotEnoughReplicas(Object... args) {
+      super("not-enough-replicas", args);
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public NotEnoughReplicas as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public NotEnoughReplicas mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code expire-credentials} line, with methods to set its options. */
+  public static final class ExpireCredentials extends Step {
+    private ExpireCredentials(Object... args) {
+      super("expire-credentials", args);
+    }
+
+    /**
+     * A name for the fault, for use with {@code heal} and {@code fired}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public ExpireCredentials as(String value) {
+      put("as", value);
+      return this;
+    }
+
+    /**
+     * Do not fail the scenario if the fault never fires (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public ExpireCredentials mayNotFire(boolean value) {
+      put("may-not-fire", value);
       return this;
     }
   }

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +23,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the common failures, with clients that have their default timeouts. */
 @KlammTest(topics = "orders:1:3")
@@ -35,6 +38,16 @@ class RecipesTest {
       assertInstanceOf(InvalidRecordException.class, rejection.getCause());
     }
     assertEquals(List.of("tea"), values(klamm));
+  }
+
+  @Test
+  void recreatedTopicLosesItsInitialRecords(@TempDir Path directory) throws Exception {
+    Path file = Files.writeString(directory.resolve("orders"), "tea\n");
+    try (Klamm klamm = Klamm.start(options -> options.records("orders", file))) {
+      assertEquals(List.of("tea"), values(klamm));
+      klamm.recreateTopic("orders");
+      assertEquals(List.of(), values(klamm));
+    }
   }
 
   @Test

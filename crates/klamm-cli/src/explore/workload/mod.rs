@@ -1,0 +1,186 @@
+//! klamm as the test of a service: feeds it records, and checks that it catches up.
+//!
+//! The records are fed in three parts: before, during and after the fault. Two runs without faults
+//! define the expected output.
+//!
+//! - `feeder.rs` runs in the cluster's process. It writes the records, and returns a `Status`.
+//! - `session.rs` follows one run. `reference.rs` and `attempt.rs` drive it, without and with faults.
+//! - `output.rs` compares the outputs.
+
+mod attempt;
+mod feeder;
+mod output;
+mod reference;
+mod session;
+mod status;
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::BufReader;
+use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use klamm_explore::{Ending, Error, Event, Job, Runner, TestResult};
+use klamm_points::{Api, Plan, run_dir};
+
+pub(super) use self::feeder::Feeder;
+use self::output::Expected;
+use self::reference::Reference;
+use self::session::{Session, Stop};
+use super::arguments::cpus;
+use super::deployment::Context;
+use crate::errors::UsageError;
+use crate::serve::records::RecordsFile;
+
+/// The number of parts in which the records are fed.
+const PARTS: usize = 3;
+/// The maximum number of records. A journal has only 1,000 positions of a partition.
+const MAX_RECORDS: usize = 500;
+
+/// Runs a service without a test.
+pub(super) struct WorkloadRunner<'a> {
+    context: &'a Context<'a>,
+    first: OnceLock<Reference>,
+    /// What the first two runs have established.
+    norm: OnceLock<(Reference, Expected)>,
+    startups: Startups,
+    /// What limited the checks of some run.
+    remarks: Mutex<BTreeSet<String>>,
+}
+
+/// Limits the number of services that start at the same time. Starting needs much more CPU time
+/// than waiting, and a slow machine would make timeouts expire.
+#[derive(Default)]
+struct Startups {
+    count: Mutex<usize>,
+    finished: Condvar,
+}
+
+/// The permission to start a service.
+struct Startup<'a>(&'a Startups);
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Startups {
+    fn begin(&self) -> Startup<'_> {
+        let (limit, count) = (cpus(), lock(&self.count));
+        *self.finished.wait_while(count, |count| *count >= limit).unwrap_or_else(PoisonError::into_inner) +=
+            1;
+        Startup(self)
+    }
+}
+
+impl Drop for Startup<'_> {
+    fn drop(&mut self) {
+        *lock(&self.0.count) -= 1;
+        self.0.finished.notify_one();
+    }
+}
+
+impl<'a> WorkloadRunner<'a> {
+    pub(super) fn new(context: &'a Context<'a>) -> Result<Self, UsageError> {
+        let files =
+            context.arguments.cluster.records.iter().map(|option| Ok(RecordsFile::read(option)?.lines.len()));
+        let counts = files.collect::<Result<Vec<_>, UsageError>>()?;
+        let (longest, total) = (counts.iter().max(), counts.iter().sum::<usize>());
+        let problem = match longest {
+            None => {
+                "--service needs a test command after --, or records to feed it with --records TOPIC=FILE"
+                    .to_owned()
+            }
+            Some(count @ ..PARTS) => format!(
+                "--records has {count} records, but klamm feeds some before, during and after a fault; use at \
+                 least three for each partition"
+            ),
+            Some(_) if total > MAX_RECORDS => format!(
+                "--records has {total} records, but the limit without a test command is {MAX_RECORDS}; a dozen \
+                 are enough"
+            ),
+            Some(_) if context.arguments.test.is_some() => "--test needs a test command".to_owned(),
+            Some(_) => {
+                let (first, norm, startups, remarks) = Default::default();
+                return Ok(Self { context, first, norm, startups, remarks });
+            }
+        };
+        Err(UsageError(problem))
+    }
+
+    fn execute(&self, job: &Job<'_>) -> anyhow::Result<Result<TestResult, Error>> {
+        fs::write(job.dir.join(run_dir::SERVICE_ON_MAIN_LISTENER), "")?;
+        let plan: Plan = fs::read_to_string(job.dir.join(run_dir::PLAN))?.parse().unwrap_or_default();
+        let startup = self.startups.begin();
+        let mut session = Session::start(self.context, job)?;
+        // A service that starts during an outage cannot connect.
+        let startup = plan.0.first().is_none_or(|step| step.point.api != Api::Start).then_some(startup);
+        let result = match self.norm.get() {
+            Some((reference, expected)) => attempt::run(&mut session, startup, &plan, reference, expected),
+            None => {
+                reference::run(&mut session, startup, self.first.get()).map(|reference| self.learn(reference))
+            }
+        };
+        if let Some(failure) = session.deployment.failure_of(1) {
+            lock(&self.remarks).insert(format!(
+                "The second instance {failure}. If two instances cannot share a port or a file, derive it from \
+                 KLAMM_INSTANCE, which is 1 or 2."
+            ));
+        }
+        let duration = session.elapsed();
+        match result {
+            Ok(result) => session.deployment.finish(TestResult { duration, ..result }).map(Ok),
+            Err(Stop::Cancelled) => Ok(Ok(TestResult { ending: Ending::Cancelled, ..TestResult::default() })),
+            Err(Stop::Broken(error)) => Err(error),
+            Err(Stop::Unusable(problem)) => {
+                let output = session.deployment.finish(TestResult::default())?.output;
+                let analysis = klamm_findings::analyze(BufReader::new(File::open(
+                    job.dir.join(run_dir::recording(0)),
+                )?))?;
+                let message = format!("no fault was tested, because {problem}\n{}", analysis.explanation());
+                Ok(Err(Error { message: message.trim_end().to_owned(), output }))
+            }
+        }
+    }
+
+    /// Keeps the results of a run without faults.
+    fn learn(&self, reference: Reference) -> TestResult {
+        let result =
+            TestResult { points_until_ms: Some(reference.first_part_end_ms), ..TestResult::default() };
+        if let (Err(second), Some(first)) = (self.first.set(reference), self.first.get()) {
+            let expected = Expected::new(&first.output, &second.output, &second.inputs);
+            self.norm.get_or_init(|| (second.merge(first), expected));
+        }
+        result
+    }
+}
+
+impl Runner for WorkloadRunner<'_> {
+    fn run(&self, job: &Job<'_>) -> Result<TestResult, Error> {
+        self.execute(job).map_err(|error| Error::new(format!("{error:#}")))?
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.context.interrupt.is_set()
+    }
+
+    fn needs_reference(&self) -> bool {
+        self.norm.get().is_none()
+    }
+
+    fn notes(&self) -> Vec<String> {
+        let Some((reference, expected)) = self.norm.get() else { return Vec::new() };
+        let mut notes = expected.notes.clone();
+        if expected.is_empty() {
+            let checked = if reference.commits { "and committed" } else { "(it commits no offsets)" };
+            notes.push(format!(
+                "No output was compared, so klamm checked only that the service fetched {checked} every record. \
+                 --observe can show what it has written elsewhere."
+            ));
+        }
+        notes.extend(lock(&self.remarks).iter().cloned());
+        notes
+    }
+
+    fn report(&self, event: Event<'_>) {
+        self.context.progress.report(event);
+    }
+}

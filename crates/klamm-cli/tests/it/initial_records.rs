@@ -1,0 +1,74 @@
+//! Tests of `--records`, and of the configuration in `--topic`.
+#![cfg(unix)]
+
+use std::fs;
+use std::process::Command;
+
+const KLAMM: &str = env!("CARGO_BIN_EXE_klamm");
+const CONSUME: &str =
+    r#"k() { "$KLAMM" "$@" --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS"; }; k consume t -e"#;
+
+/// Runs a script on a cluster, in a directory with these files. Returns its output or klamm's error.
+fn run(files: &[(&str, &[u8])], options: &[&str], script: &str) -> Result<String, String> {
+    let dir = tempfile::tempdir().unwrap();
+    fs::create_dir(dir.path().join("schemas")).unwrap();
+    for (name, bytes) in files {
+        fs::write(dir.path().join(name), bytes).unwrap();
+    }
+    let mut command = Command::new(KLAMM);
+    command.current_dir(dir.path()).env("KLAMM", KLAMM).env("KLAMM_REPORT", "0").arg("run").args(options);
+    let output = command.args(["--", "sh", "-c", script]).output().unwrap();
+    let [stdout, stderr] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    if output.status.success() { Ok(stdout) } else { Err(stderr) }
+}
+
+#[test]
+fn lines_are_values_even_if_they_have_a_field_named_value() {
+    let file = "\u{feff}{\"timestamp\":1,\"value\":2.5}\r\n\r\n[2]\r\n";
+    let output =
+        run(&[("f.jsonl", file.as_bytes())], &["--records", "t=f.jsonl"], &format!("{CONSUME} --raw"));
+    assert_eq!(output.unwrap(), "{\"timestamp\":1,\"value\":2.5}\n[2]\n");
+}
+
+#[test]
+fn dump_keeps_its_keys_partitions_and_tombstones() {
+    let file = br#"{"topic":"x","partition":1,"offset":9,"key":"k","payload":null}"#;
+    let output =
+        run(&[("f", file)], &["--topic", "t:2", "--records", "t=f"], &format!("{CONSUME} --json")).unwrap();
+    let record: serde_json::Value = serde_json::from_str(&output).unwrap();
+    assert_eq!(
+        (&record["partition"], &record["key"], record["value"].is_null()),
+        (&1.into(), &"k".into(), true)
+    );
+    let error = run(&[("f", file)], &["--records", "t=f"], "true").unwrap_err();
+    assert!(error.contains("f line 1: topic t has no partition 1"), "{error}");
+}
+
+#[test]
+fn records_are_encoded_with_the_schema_of_their_topic() {
+    let schema = (
+        "schemas/t-value.avsc",
+        &br#"{"type":"record","name":"R","fields":[{"name":"n","type":"int"}]}"#[..],
+    );
+    let options = ["--schemas", "schemas", "--records", "t=f"];
+    let output = run(&[schema, ("f", br#"{"n": 7}"#)], &options, &format!("{CONSUME} --json")).unwrap();
+    assert!(output.contains(r#""value_decoded":{"n":7}"#), "{output}");
+    let error = run(&[schema, ("f", b"{\"n\": 7}\n{\"n\": \"x\"}")], &options, "true").unwrap_err();
+    assert!(error.contains("f line 2: the value does not match schema 1"), "{error}");
+}
+
+#[test]
+fn topic_configuration_applies_to_the_records() {
+    let file = "a".repeat(200);
+    let error =
+        run(&[("f", file.as_bytes())], &["--topic", "t:max.message.bytes=100", "--records", "t=f"], "true");
+    assert!(error.unwrap_err().contains("f line 1: cannot write to t-0: MESSAGE_TOO_LARGE"));
+}
+
+#[test]
+fn oversized_file_is_rejected() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    file.as_file().set_len(65 << 20).unwrap();
+    let error = run(&[], &["--records", &format!("t={}", file.path().display())], "true").unwrap_err();
+    assert!(error.contains("it exceeds 64 MiB"), "{error}");
+}

@@ -13,7 +13,7 @@ use crate::text::{self, count};
 const TIMEOUTS: [(&str, u64); 3] = [
     ("the request timeout (30 s)", 30),
     ("Java's delivery timeout (2 min)", 120),
-    ("librdkafka's (5 min)", 300),
+    ("librdkafka's delivery timeout (5 min)", 300),
 ];
 
 /// Returns a note that names the timeouts which the lasting faults did not exceed.
@@ -26,14 +26,13 @@ fn unexceeded_timeouts(duration: Duration, tests: &[Test]) -> Option<String> {
         .into_iter()
         .chain(TIMEOUTS)
         .filter(|(_, seconds)| Duration::from_secs(*seconds) >= duration);
-    let names = Vec::from_iter(longer.map(|(name, _)| name));
-    (!names.is_empty()).then(|| {
-        format!(
-            "Outages lasted {} s, which does not exceed {}; --fault-duration 6m does.",
-            duration.as_secs_f64(),
-            names.join(" or ")
-        )
-    })
+    let names = match &Vec::from_iter(longer.map(|(name, _)| name))[..] {
+        [] => return None,
+        [only] => (*only).to_owned(),
+        [others @ .., last] => format!("{} or {last}", others.join(", ")),
+    };
+    let seconds = duration.as_secs_f64();
+    Some(format!("Outages lasted {seconds} s, which does not exceed {names}; see --fault-duration."))
 }
 
 pub(crate) fn notes(options: &Options, tests: &[Test], cancellation: &str) -> Vec<String> {

@@ -28,7 +28,6 @@ const SLOW_TESTS: &[&str] = &[
     // has each client, and each setting with at least one client.
     "all_scenarios_pass_against_a_cluster_with_a_scenario_port",
     "failover::kafka_python_transactions",
-    "history::java_history_has_no_anomalies",
     "java::integrations_work_with_spring_boot_3",
     "kafka_versions::librdkafka_works_with_kafka_4_0",
     "kafka_versions::the_java_client_works",
@@ -42,6 +41,13 @@ const SLOW_TESTS: &[&str] = &[
     "streams::at_least_once",
     "streams::exactly_once_with_streams_protocol",
     "streams::word_count_runs_over_tls",
+    // These keep a real client busy during a minute of mixed faults. The default run has each of
+    // the faults with real clients, in `faults_clients::` and `failover::`.
+    "history::java_history_has_no_anomalies",
+    "history::librdkafka_history_has_no_anomalies",
+    // The default run has the same scenarios in virtual time, and two other seeds of the profile.
+    "all_scenarios_pass_on_real_listeners",
+    "default_profile_has_no_violations",
     // These start a JVM for each of many calls of Kafka's tools. The default run has the common
     // commands, in `clients::kafka_tools` and `admin_tools::tools_work_against_klamm`.
     "acls::acls_created_by_kafka_acls",

@@ -101,7 +101,8 @@ pub(crate) struct Arguments {
     #[arg(long)]
     exhaustive: bool,
     /// Number of simultaneous runs [default: the number of CPUs up to 8, eight times that
-    /// without a test command, or 1 with fixed ports, --observe, --setup, --inject, Maven or Gradle]
+    /// without a test command, or 1 with fixed ports, --observe, --setup, --inject, Maven or
+    /// Gradle]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZero<usize>>,
     /// End with the results so far after this time, such as 60s

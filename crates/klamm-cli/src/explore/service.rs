@@ -46,7 +46,8 @@ pub(super) struct Service<'a> {
     /// Whether exit code 0 means that the service has done its work.
     may_finish: bool,
     starts: u32,
-    /// Whether the cluster must not learn of the next start, at which it would evict the old members.
+    /// Whether the cluster must not learn of the next start, at which it would evict the old
+    /// members.
     keeps_members: bool,
 }
 

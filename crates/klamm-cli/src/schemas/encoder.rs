@@ -46,8 +46,8 @@ pub(crate) struct Encoders {
 }
 
 impl Encoders {
-    /// Returns encoders for the latest versions of the subjects `TOPIC-key` and `TOPIC-value`, where
-    /// those exist.
+    /// Returns encoders for the latest versions of the subjects `TOPIC-key` and `TOPIC-value`,
+    /// where those exist.
     pub(crate) fn of_topic(registry: &Registry, topic: &str) -> Result<Self, String> {
         let load = |role| {
             let subject = format!("{topic}-{role}");

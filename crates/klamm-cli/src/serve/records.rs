@@ -75,7 +75,7 @@ impl RecordsFile {
                     lines.push((input.count(), std::mem::take(&mut line)));
                 }
             }
-            Ok(lines)
+            if lines.is_empty() { Err(io::Error::other("it has no records")) } else { Ok(lines) }
         };
         let lines = read().map_err(|error| {
             UsageError(format!("--records: cannot read {}: {error}", option.path.display()))

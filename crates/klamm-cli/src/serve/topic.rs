@@ -46,7 +46,8 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
     Ok(TopicSpec { config: configuration(config), ..TopicSpec::new(name, partitions, replication) })
 }
 
-/// Parses `KEY=VALUE,…`. A part without `=` continues a list, as in `cleanup.policy=compact,delete`.
+/// Parses `KEY=VALUE,…`. A part without `=` continues a list, as in
+/// `cleanup.policy=compact,delete`.
 fn configuration(text: &str) -> BTreeMap<String, String> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     for part in text.split(',') {

@@ -282,6 +282,17 @@ fn failure_of_the_seeding_producer_is_listed_apart() {
 }
 
 #[test]
+fn consumer_of_the_output_is_the_tests_if_the_input_is_loaded_from_a_file() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, "a\n").unwrap();
+    let relay = r#"mkfifo "$KLAMM_RUN_DIR/in"; "$KLAMM" consume --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" in > "$KLAMM_RUN_DIR/in" &"#;
+    let script = format!(r#"{relay} exec 3< "$KLAMM_RUN_DIR/in"; read -r record <&3; produce; check"#);
+    let records = format!("in={}", file.path().display());
+    explore(&["--records", &records, "--faults", "retriable-error"], &script)
+        .assert(0, "Taken for the test's own");
+}
+
+#[test]
 fn budget_ends_a_run_that_hangs() {
     let script = r#"produce; [ ! -s "$KLAMM_EXPLORE_DIR/plan" ] || sleep 1000"#;
     explore(&["--budget", "3s", "--timeout", "1h"], script).assert(2, "because the budget ended");

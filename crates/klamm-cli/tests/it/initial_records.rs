@@ -8,7 +8,8 @@ const KLAMM: &str = env!("CARGO_BIN_EXE_klamm");
 const CONSUME: &str =
     r#"k() { "$KLAMM" "$@" --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS"; }; k consume t -e"#;
 
-/// Runs a script on a cluster, in a directory with these files. Returns its output or klamm's error.
+/// Runs a script on a cluster, in a directory with these files. Returns its output or klamm's
+/// error.
 fn run(files: &[(&str, &[u8])], options: &[&str], script: &str) -> Result<String, String> {
     let dir = tempfile::tempdir().unwrap();
     fs::create_dir(dir.path().join("schemas")).unwrap();
@@ -66,7 +67,10 @@ fn topic_configuration_applies_to_the_records() {
 }
 
 #[test]
-fn oversized_file_is_rejected() {
+fn empty_or_oversized_file_is_rejected() {
+    assert!(
+        run(&[("f", b"\n")], &["--records", "t=f"], "true").unwrap_err().contains("f: it has no records")
+    );
     let file = tempfile::NamedTempFile::new().unwrap();
     file.as_file().set_len(65 << 20).unwrap();
     let error = run(&[], &["--records", &format!("t={}", file.path().display())], "true").unwrap_err();

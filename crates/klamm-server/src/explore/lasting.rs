@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_points::{Action, Entry, Step};
-use klamm_world::fault::{Link, NetworkFault, Peer};
+use klamm_world::fault::{ClusterFault, Link, NetworkFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
@@ -22,6 +22,9 @@ use crate::topics;
 const OPERATION_TIMEOUT: Duration = Duration::from_secs(120);
 /// The time between the steps of a change to a topic, in which clients can act on the first.
 const PAUSE: Duration = Duration::from_secs(2);
+/// The default of `metadata.max.age.ms`. An exploration with longer faults has the time to wait for
+/// the clients' own refresh.
+const METADATA_MAX_AGE: Duration = Duration::from_mins(5);
 
 /// A lasting fault that has fired.
 #[derive(Debug)]
@@ -40,10 +43,17 @@ pub(crate) async fn run(driver: Arc<Driver>, mut fired: mpsc::UnboundedReceiver<
     while let Some(lasting) = fired.recv().await {
         let result = wait(&driver, &lasting).await;
         driver.with("explore", |state| end(state, &lasting, result));
-        if lasting.step.action == Action::AddPartitions {
+        if lasting.step.action == Action::AddPartitions && lasting.duration < METADATA_MAX_AGE {
             // Records can reach the new partition before consumers know of it.
             sleep(PAUSE).await;
-            driver.with("explore", make_clients_refresh_metadata);
+            driver.with("explore", |state| {
+                make_clients_refresh_metadata(state);
+                // librdkafka checks its subscription only in its periodic refresh, and in a
+                // rebalance.
+                for group in state.world.groups().into_keys() {
+                    let _ = state.inject(Fault::from(ClusterFault::ForceRebalance { group }));
+                }
+            });
         }
     }
 }
@@ -84,7 +94,7 @@ fn end(state: &mut State, lasting: &Lasting, result: Result<(), StartError>) {
         Some(fault) => drop(state.heal(fault)),
         None => {}
     }
-    if explorer.missing_topic.take().is_some() {
+    if explorer.missing_topic.take().is_some() && lasting.duration < METADATA_MAX_AGE {
         make_clients_refresh_metadata(state);
     }
     if let Some(progress) = explorer.plans.get_mut(&lasting.source) {
@@ -98,7 +108,7 @@ fn end(state: &mut State, lasting: &Lasting, result: Result<(), StartError>) {
 }
 
 /// Closes the clients' connections. They would otherwise notice a change to a topic only after
-/// `metadata.max.age.ms`, which is five minutes.
+/// [`METADATA_MAX_AGE`].
 fn make_clients_refresh_metadata(state: &mut State) {
     for broker in Vec::from_iter(state.world.settings().brokers.iter().map(|broker| broker.node)) {
         let _ = state.inject(Fault::from(NetworkFault::Reset { link: Link::between(Peer::Clients, broker) }));

@@ -165,7 +165,8 @@ pub(crate) async fn before_service(driver: &Arc<Driver>, deadline: Duration) -> 
     }
 }
 
-/// Starts a lasting fault, and passes it to the task that ends it. Returns the topic that it deletes.
+/// Starts a lasting fault, and passes it to the task that ends it. Returns the topic that it
+/// deletes.
 fn begin(
     state: &mut State,
     source: Source,

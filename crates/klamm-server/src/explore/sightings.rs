@@ -33,7 +33,7 @@ pub(super) struct Clients {
     transactions: BTreeMap<(StrBytes, bool), i64>,
     /// The topics that each connection has fetched.
     fetched: BTreeSet<(ConnectionId, String)>,
-    /// The topics that clients have written to.
+    /// The topics that are known to have records.
     written: BTreeSet<String>,
     /// For each group that has committed, whether it then read more than another group.
     reads_more: BTreeMap<String, bool>,
@@ -115,7 +115,11 @@ impl Clients {
     fn follow_records(&mut self, state: &State, connection: ConnectionId, sighting: &mut Sighting) {
         let topic = &sighting.point.topic.text;
         match sighting.point.api {
-            Api::Fetch => drop(self.fetched.insert((connection, topic.clone()))),
+            Api::Fetch => {
+                self.fetched.insert((connection, topic.clone()));
+                // No client has written the records of `--records`.
+                self.written.extend(sighting.traits.has_records.then(|| topic.clone()));
+            }
             Api::Produce => {
                 self.fetched.retain(|(reader, _)| state.is_connected(*reader));
                 sighting.traits.follows_read =
@@ -209,7 +213,8 @@ impl Found<'_> {
             for partition in &topic.partitions {
                 let Some(status) = self.world.partition(&name, partition.partition) else { continue };
                 let offset = partition.fetch_offset;
-                // The client is about to reset its position, and the new one must count as progress.
+                // The client is about to reset its position, and the new one must count as
+                // progress.
                 if status.log_end().is_some_and(|end| offset > end) {
                     continue;
                 }

@@ -53,8 +53,8 @@ impl Server {
         Ok(())
     }
 
-    /// Appends a batch with `acks=all`, and returns its offset. It retries as a producer does, which
-    /// writes a duplicate unless the batch has a producer id.
+    /// Appends a batch with `acks=all`, and returns its offset. It retries as a producer does,
+    /// which writes a duplicate unless the batch has a producer id.
     ///
     /// # Errors
     ///

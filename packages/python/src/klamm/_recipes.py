@@ -131,7 +131,7 @@ class Recipes(ABC):
 
     def recreate_topic(self, topic: str) -> None:
         """Deletes a topic, and creates it again with the same replicas and configuration."""
-        self._recipe("recreate-topic", topic)
+        self.faults.inject(Line.of("recreate-topic", [topic], {}))
 
     def _recipe(self, keyword: str, subject: Scalar, **options: Scalar | None) -> Fault:
         return self.faults.inject(Line.of(keyword, [subject], options))[0]

@@ -15,8 +15,8 @@ use super::status::{InputPartition, STEPS};
 const BACKOFF: Duration = Duration::from_secs(12);
 /// The default of `request.timeout.ms`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// The default of `metadata.max.age.ms`, and of the rebalance timeout.
-const FIVE_MINUTES: Duration = Duration::from_mins(5);
+/// The default of `metadata.max.age.ms`.
+const METADATA_MAX_AGE: Duration = Duration::from_mins(5);
 /// The silence after a complete output, in which duplicates may still arrive.
 const LINGER: Duration = Duration::from_secs(1);
 
@@ -72,9 +72,10 @@ fn wait_until_listening(
     loop {
         session.tick()?;
         let (journal, is_active) = (&session.deployment.journal, session.deployment.has_active_fault());
-        let silent = silence.update((is_active, journal.startup));
+        let silent = silence.update((is_active, journal.startup), &session.status);
         startup = startup.filter(|_| journal.fired.is_empty() && session.elapsed() < reference.startup * 2);
-        // A fault at the first Fetch request gets records although other partitions have no reader yet.
+        // A fault at the first Fetch request gets records although other partitions have no reader
+        // yet.
         let has_reader = journal
             .fired
             .last()
@@ -87,7 +88,7 @@ fn wait_until_listening(
         if has_reader || (is_ready && !is_active) {
             return Ok(None);
         }
-        if session.is_overdue() || (!is_active && silent > patience(session, reference)) {
+        if session.is_overdue() || (!is_active && silent > allowed_silence(session, reference)) {
             return Ok(Some(failed(Class::Stuck, stuck(session, "did not start to fetch", silent))));
         }
     }
@@ -112,20 +113,17 @@ fn judge(
         // A service that handles the same records forever makes no progress.
         furthest = session.progress().max(furthest);
         let is_active = session.deployment.has_active_fault();
-        let silent = silence.update((furthest, difference.missing.len(), is_active, session.status.steps));
+        let silent = silence
+            .update((furthest, difference.missing.len(), is_active, session.status.steps), &session.status);
         let (unread, uncommitted) = (session.unread(), uncommitted(session, reference));
         let is_consumed = session.is_fed() && unread.is_none() && uncommitted.is_none();
-        let is_complete = if expected.is_empty() {
-            is_consumed
-        } else {
-            session.is_fed() && unread.is_none() && difference.missing.is_empty()
-        };
+        let is_complete = is_consumed && difference.missing.is_empty();
         // Later records have arrived, so only the backoff of a retry can delay the missing ones.
         let is_overtaken = is_consumed && difference.missing.len() < missing_before;
         let limit = match () {
             () if is_complete => LINGER,
             () if is_overtaken => BACKOFF + last_outage(session) + reference.lag,
-            () => patience(session, reference),
+            () => allowed_silence(session, reference),
         };
         if !session.is_overdue() && (is_active || silent < limit) {
             continue;
@@ -177,11 +175,11 @@ fn last_outage(session: &Session<'_>) -> Duration {
 }
 
 /// Returns the longest silence that the clients' default timeouts explain.
-fn patience(session: &Session<'_>, reference: &Reference) -> Duration {
+fn allowed_silence(session: &Session<'_>, reference: &Reference) -> Duration {
     let journal = &session.deployment.journal;
-    let may_wait_long =
-        session.status.is_rebalancing || journal.fired.iter().any(|step| step.action.changes_topic());
-    let timeout = if may_wait_long { FIVE_MINUTES } else { journal.session_timeout.max(REQUEST_TIMEOUT) };
+    let has_changed_topic = journal.fired.iter().any(|step| step.action.changes_topic());
+    let timeout =
+        if has_changed_topic { METADATA_MAX_AGE } else { journal.session_timeout.max(REQUEST_TIMEOUT) };
     timeout + BACKOFF + last_outage(session) + reference.lag + reference.startup
 }
 

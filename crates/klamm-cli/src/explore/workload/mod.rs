@@ -4,7 +4,8 @@
 //! define the expected output.
 //!
 //! - `feeder.rs` runs in the cluster's process. It writes the records, and returns a `Status`.
-//! - `session.rs` follows one run. `reference.rs` and `attempt.rs` drive it, without and with faults.
+//! - `session.rs` follows one run, which `reference.rs` drives without faults, and `attempt.rs`
+//!   with them.
 //! - `output.rs` compares the outputs.
 
 mod attempt;

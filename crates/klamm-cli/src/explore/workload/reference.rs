@@ -106,7 +106,7 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
         session.tick()?;
         session.observe();
         check_running(session)?;
-        let silent = silence.update((session.progress(), session.output_size()));
+        let silent = silence.update((session.progress(), session.output_size()), &session.status);
         let has_written = session.output_size() > 0 && session.output != earlier_output;
         let limit = if session.is_fed() && is_committed(session) && has_written {
             SHORT_SILENCE

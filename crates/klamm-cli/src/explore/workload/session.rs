@@ -17,6 +17,8 @@ const POLLS_PER_STATUS: usize = 5;
 const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
 /// The time in which a connected service starts to fetch, unless it first waits for records.
 pub(super) const JOIN_TIME: Duration = Duration::from_secs(20);
+/// The default of `max.poll.interval.ms`, for which a rebalance waits for a member.
+const REBALANCE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// The reason that a run ends without a verdict.
 pub(super) enum Stop {
@@ -205,21 +207,49 @@ impl<'a> Session<'a> {
     }
 }
 
-/// The time for which a value has not changed.
+/// The time for which a value has not changed. Time that a group spends in rebalances does not
+/// count, because its members can only wait.
 pub(super) struct Silence<T> {
     value: Option<T>,
-    since: Instant,
+    updated: Instant,
+    silent: Duration,
+    rebalancing: Duration,
 }
 
 impl<T: PartialEq> Silence<T> {
     pub(super) fn new() -> Self {
-        Self { value: None, since: Instant::now() }
+        Self { value: None, updated: Instant::now(), silent: Duration::ZERO, rebalancing: Duration::ZERO }
     }
 
-    pub(super) fn update(&mut self, value: T) -> Duration {
+    pub(super) fn update(&mut self, value: T, status: &Status) -> Duration {
+        let passed = std::mem::replace(&mut self.updated, Instant::now()).elapsed();
+        self.add(value, passed, status.is_rebalancing)
+    }
+
+    fn add(&mut self, value: T, passed: Duration, is_rebalancing: bool) -> Duration {
         if self.value.as_ref() != Some(&value) {
-            (self.value, self.since) = (Some(value), Instant::now());
+            *self = Self { value: Some(value), ..Self::new() };
+        } else if is_rebalancing && self.rebalancing < REBALANCE_TIMEOUT {
+            self.rebalancing += passed;
+        } else {
+            self.silent += passed;
         }
-        self.since.elapsed()
+        self.silent
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rebalance_is_not_silence_until_it_exceeds_its_timeout() {
+        let mut silence = Silence::new();
+        let steps =
+            [(1, 9, false), (1, 43, false), (1, 45, true), (1, 255, true), (1, 7, true), (2, 9, false)];
+        let silent = steps.map(|(value, seconds, is_rebalancing)| {
+            silence.add(value, Duration::from_secs(seconds), is_rebalancing).as_secs()
+        });
+        assert_eq!(silent, [0, 43, 43, 43, 50, 0]);
     }
 }

@@ -31,7 +31,8 @@ impl World {
     pub(in crate::world::fault) fn bring_brokers_up(&mut self, out: &mut Vec<Output>) {
         for broker in self.broker_ids() {
             if !self.is_up(broker) {
-                // Otherwise it could not register until the session of its previous incarnation ends.
+                // Otherwise it could not register until the session of its previous incarnation
+                // ends.
                 self.expire_session(broker, out);
                 self.start(broker, out);
             }

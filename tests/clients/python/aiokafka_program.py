@@ -15,6 +15,7 @@ from aiokafka.helpers import create_ssl_context
 
 from common import (
     PARTITIONS,
+    PER_CODEC,
     REPLICAS,
     RESUMED,
     WAIT_S,
@@ -129,7 +130,7 @@ async def steps(bootstrap, unique, topic, group):
 
     await wait_async("in-sync replicas", in_sync)
     for c, codec in enumerate(CODECS):
-        await produce(bootstrap, topic, records, range(c * 20_000, (c + 1) * 20_000), codec)
+        await produce(bootstrap, topic, records, range(c * PER_CODEC, (c + 1) * PER_CODEC), codec)
 
     loop = asyncio.get_running_loop()
 

@@ -6,6 +6,7 @@ from confluent_kafka import admin as adm
 from common import (
     KEEP,
     PARTITIONS,
+    PER_CODEC,
     REPLICAS,
     RESUMED,
     WAIT_S,
@@ -131,7 +132,7 @@ def program(bootstrap, unique):
     check(all(len(p.replicas) == REPLICAS for p in described.partitions), "replicas")
 
     for c, codec in enumerate(CODECS):
-        produce(bootstrap, topic, records, range(c * 20_000, (c + 1) * 20_000), codec)
+        produce(bootstrap, topic, records, range(c * PER_CODEC, (c + 1) * PER_CODEC), codec)
 
     def stable(_members):
         def four():

@@ -8,6 +8,7 @@ from kafka.structs import OffsetAndMetadata
 
 from common import (
     PARTITIONS,
+    PER_CODEC,
     REPLICAS,
     RESUMED,
     WAIT_S,
@@ -105,7 +106,7 @@ def program(bootstrap, unique):
     check(all(len(p["replica_nodes"]) == REPLICAS for p in described["partitions"]), "replicas {}", described)
 
     for c, codec in enumerate(CODECS):
-        produce(bootstrap, topic, records, range(c * 20_000, (c + 1) * 20_000), codec)
+        produce(bootstrap, topic, records, range(c * PER_CODEC, (c + 1) * PER_CODEC), codec)
 
     def stable(_members):
         def four():

@@ -138,7 +138,7 @@ pub(super) fn host(arguments: Arguments) -> anyhow::Result<ExitCode> {
         output::line(&serde_json::to_string(&(for_test, for_service, ports))?).map(|()| feeder)
     })?;
     match started {
-        Some((Cluster { owner: Owner::Process(ref server), .. }, Some(feeder))) => feeder.serve(server)?,
+        Some((Cluster { owner: Owner::Process(ref server), .. }, Some(feeder))) => feeder.serve(server),
         Some((_, Some(_))) => bail!("--http needs a test command; remove it"),
         Some((mut cluster, None)) => runtime.block_on(cluster.shutdown.recv()),
         None => {}

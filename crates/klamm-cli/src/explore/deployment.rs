@@ -189,9 +189,7 @@ impl<'a> Deployment<'a> {
         let status = loop {
             match child.try_wait()? {
                 Some(status) => break status,
-                None if started.elapsed() > COMMAND_TIMEOUT
-                    || (option != "--heal" && self.context.interrupt.is_set()) =>
-                {
+                None if started.elapsed() > COMMAND_TIMEOUT => {
                     platform::ProcessTree::kill_by_id(child.id());
                     child.kill().and_then(|()| child.wait())?;
                     bail!(

@@ -202,6 +202,17 @@ fn service_that_cannot_be_fed_exits_with_2_and_the_reason() {
 }
 
 #[test]
+fn service_without_a_test_leaves_no_client_files() {
+    let [dir, temporary] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    fs::write(dir.path().join("records"), "1\n2\n3\n").unwrap();
+    let mut command = Command::new(KLAMM);
+    command.current_dir(dir.path()).env("TMPDIR", temporary.path());
+    command.args(["explore", "--user", "a:b", "--records", "in=records", "--service", "false"]);
+    assert_eq!(command.output().unwrap().status.code(), Some(2));
+    assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
+}
+
+#[test]
 fn failure_that_does_not_repeat_is_flaky() {
     // Only the second run fails.
     let script = "produce; echo >>runs; echo run $(wc -l <runs); [ $(wc -l <runs) -ne 2 ]";

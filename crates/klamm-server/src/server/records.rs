@@ -65,6 +65,7 @@ impl Server {
                 match self.produce(batch).await {
                     Some((ErrorCode::None, offset)) => return Ok(offset),
                     Some((error, _)) if !error.is_retriable() => return Err(error),
+                    _ if self.stop_reason().is_some() => return Err(ErrorCode::BrokerNotAvailable),
                     _ => sleep(RETRY_BACKOFF).await,
                 }
             }

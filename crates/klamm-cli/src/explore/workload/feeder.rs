@@ -66,9 +66,8 @@ impl<'a> Feeder<'a> {
         Ok(Self { steps, topics: topics.collect(), fed: Mutex::default() })
     }
 
-    /// Responds to the lines of stdin. At its end, finishes the recording and exits the process,
-    /// because a write may wait for the end of a fault.
-    pub(in crate::explore) fn serve(&self, server: &Server) -> anyhow::Result<()> {
+    /// Responds to the lines of stdin, and stops the cluster at its end.
+    pub(in crate::explore) fn serve(&self, server: &Server) {
         let (targets, wanted) = mpsc::channel();
         std::thread::scope(|scope| {
             scope.spawn(move || {
@@ -84,9 +83,10 @@ impl<'a> Feeder<'a> {
                     break;
                 }
             }
+            // This also ends a write that waits for the end of a fault.
             server.close();
-            std::process::exit(0)
-        })
+            drop(targets);
+        });
     }
 
     /// Writes the records of the steps before `target`.

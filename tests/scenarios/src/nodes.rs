@@ -184,8 +184,8 @@ impl Nodes {
             .context("the node is not listening after its restart")
     }
 
-    /// Returns whether the node has not listened since its last start. A broker opens its ports only
-    /// after the controller has unfenced it (`BrokerServer.startup`).
+    /// Returns whether the node has not listened since its last start. A broker opens its ports
+    /// only after the controller has unfenced it (`BrokerServer.startup`).
     pub(crate) fn is_starting(&mut self, node: NodeId) -> bool {
         let port = self.listens.get(&node).copied().unwrap_or_default();
         if self.starting.contains(&node) && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok() {

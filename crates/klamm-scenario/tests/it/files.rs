@@ -94,9 +94,13 @@ fn repairs_prevent_the_defects_of_their_scenarios() {
         ("GRP-15", "member.session"),
     ] {
         let (name, text) = files.iter().find(|(name, _)| name.starts_with(id)).unwrap();
-        let text = text.replacen("\ntopic ", &format!("\nconfig klamm.repair.{repair}=#true\ntopic "), 1);
-        let reports = run(name, &text, Options::default()).unwrap();
-        assert!(reports.iter().any(|report| !report.passed()), "{id} still shows its defect");
+        let passes_with = |value: bool| {
+            let config = format!("\nconfig klamm.repair.{repair}=#{value}\ntopic ");
+            let reports = run(name, &text.replacen("\ntopic ", &config, 1), Options::default()).unwrap();
+            reports.iter().all(|report| report.passed())
+        };
+        assert!(passes_with(false), "{id}");
+        assert!(!passes_with(true), "{id} still shows its defect");
     }
 }
 

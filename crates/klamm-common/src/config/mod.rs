@@ -2,9 +2,10 @@
 //! configuration layers.
 //!
 //! The keys are defined in the tables [`TOPIC_KEYS`], [`BROKER_KEYS`], [`GROUP_COORDINATOR_KEYS`],
-//! [`REPAIR_KEYS`], [`SHARE_KEYS`], [`STREAMS_KEYS`], [`TLS_KEYS`], [`TRANSACTION_COORDINATOR_KEYS`]
-//! and [`UNUSED_KEYS`]. The constants in [`topic`], [`broker`], [`group`], [`repair`], [`share`],
-//! [`streams`] and [`transaction`] give typed access to single keys:
+//! [`REPAIR_KEYS`], [`SHARE_KEYS`], [`STREAMS_KEYS`], [`TLS_KEYS`],
+//! [`TRANSACTION_COORDINATOR_KEYS`] and [`UNUSED_KEYS`]. The constants in [`topic`], [`broker`],
+//! [`group`], [`repair`], [`share`], [`streams`] and [`transaction`] give typed access to single
+//! keys:
 //!
 //! ```
 //! use klamm_common::config::{BrokerConfig, group, topic};

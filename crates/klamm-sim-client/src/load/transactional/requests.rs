@@ -172,10 +172,10 @@ impl Transactional {
         }
         if self.send_to_coordinator(ctx, ApiKey::EndTxn, identity.end(commit), PendingRequest::End { commit })
             && let Some(open) = &mut self.transaction
+            && commit
+            && !std::mem::replace(&mut open.commit_requested, true)
         {
-            if commit && !std::mem::replace(&mut open.commit_requested, true) {
-                self.observations.add(ctx.now, || Observation::CommitRequested { transaction: open.number });
-            }
+            self.observations.add(ctx.now, || Observation::CommitRequested { transaction: open.number });
         }
     }
 }

@@ -136,8 +136,8 @@ impl Checker {
         }
     }
 
-    /// Treats every loss as a violation, and likewise every exemption that a cluster with production
-    /// settings and repaired defects does not need.
+    /// Treats every loss as a violation, and likewise every exemption that a cluster with
+    /// production settings and repaired defects does not need.
     pub const fn set_strict(&mut self) {
         self.report.is_strict = true;
     }

@@ -175,7 +175,7 @@ impl Partition {
     /// Returns the reason why Kafka currently does not guarantee durability, or `None` if it does.
     pub(crate) fn loss_cause(&self) -> Option<Exemption> {
         let lost_power = self.lossy.len() >= self.durable_min_isr() || self.lost_last_member().is_some();
-        self.unclean.or(lost_power.then_some(Exemption::PowerLosses))
+        self.unclean.or_else(|| lost_power.then_some(Exemption::PowerLosses))
     }
 
     /// Returns the lowest `min_isr` that a committed record may still rely on. Raising

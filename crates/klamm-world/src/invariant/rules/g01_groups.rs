@@ -129,8 +129,8 @@ impl Groups {
 
     /// Records that a consumer group was downgraded to a classic one. Its members are now in a
     /// generation that they did not join. An empty group is instead replaced by a new one, which
-    /// starts at generation 0 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`). Returns `true` in
-    /// that case.
+    /// starts at generation 0 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`). Returns
+    /// `true` in that case.
     pub(crate) fn became_classic<'a>(
         &mut self,
         name: &StrBytes,

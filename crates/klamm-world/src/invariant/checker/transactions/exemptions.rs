@@ -126,7 +126,7 @@ impl Transactions {
     pub(crate) fn may_hang(&self, id: &StrBytes, partitions: &[Partition]) -> Option<Exemption> {
         let lost_write = self.exemptions.lost_writes.contains(id).then_some(Exemption::TransactionsAfterLoss);
         let is_fenced = self.states.is_fenced_by_lost_abort(id, partitions);
-        self.lost_state(id).or(is_fenced.then_some(Exemption::UncommittedDecision)).or(lost_write)
+        self.lost_state(id).or_else(|| is_fenced.then_some(Exemption::UncommittedDecision)).or(lost_write)
     }
 
     /// Returns the reason why a transaction may stay open in `partition`, if any.
@@ -495,7 +495,7 @@ mod tests {
             all.on_loss(lost_index, &mut partitions[lost_index], &mut report);
             assert_eq!(report.exemptions.contains(&Exemption::TransactionsAfterLoss), expected.is_empty());
             assert_eq!(all.may_stay_open(&partitions[0], &[]).is_some(), expected.is_empty());
-            // No coordinator knows the transaction, and it has no marker although it was acknowledged.
+            // The acknowledged transaction has no marker, and no coordinator knows it.
             let found = violations(|report| {
                 all.apply_committed(0, &mut partitions[0], report);
                 all.check_across_partitions(&partitions, report);

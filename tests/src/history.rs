@@ -125,8 +125,25 @@ mod tests {
 {"who":"c","did":"move","to":["orders-0"]}
 {"who":"c","did":"read-all","ends":{"orders-0":2,"orders-1":2}}
 "#;
-        let mut events = transaction(true, End::Committed);
-        events.extend([polled("c", LOG, &[(0, 1)]), moved("c"), read_all("c", &[(LOG, 2), (OTHER, 2)])]);
+        let (first, second) = (|| "orders-0".to_owned(), || "orders-1".to_owned());
+        let send = |value, to| Event::Send { client: "p".into(), value, to, transaction: Some("t".into()) };
+        let acked = |value| Event::Sent { value, outcome: Outcome::Acked { offset: Some(0) } };
+        let events = [
+            Event::Producer { client: "p".into(), acks_all: true, idempotent: true },
+            Event::Consumer { client: "c".into(), read_committed: true },
+            send(1, first()),
+            acked(1),
+            send(2, second()),
+            acked(2),
+            Event::EndRequested { transaction: "t".into(), commit: true },
+            Event::Ended { transaction: "t".into(), end: End::Committed },
+            Event::Polled {
+                client: "c".into(),
+                records: [(first(), vec![Record { offset: 0, value: 1 }])].into(),
+            },
+            Event::PositionReset { client: "c".into(), partitions: vec![first()] },
+            Event::ReadAll { client: "c".into(), ends: [(first(), 2), (second(), 2)].into() },
+        ];
         let history = parse(text).unwrap();
         assert_eq!(history.events, events);
         let counts = count(&history);

@@ -32,8 +32,10 @@ pub(crate) struct Tags {
     /// Transactions whose records were deleted before they could be counted, or that are still open
     /// at the end.
     uncounted: SortedSet<Tag>,
-    /// Transactions that were both committed and aborted because one of their outcomes was lost.
+    /// Transactions whose outcome is unknown, because their coordinator lost a state.
     torn: SortedSet<Tag>,
+    /// Transactions that were both committed and aborted because a decision was never committed.
+    ended_both_ways: SortedSet<Tag>,
     /// Transactions with a marker whose decision was never committed.
     pub(crate) in_doubt: SortedSet<Tag>,
 }
@@ -120,7 +122,7 @@ impl Tags {
                 detail,
             );
             if in_doubt {
-                self.torn.insert(tag);
+                self.ended_both_ways.insert(tag);
             }
         }
     }
@@ -130,7 +132,7 @@ impl Tags {
     pub(crate) fn check_outcomes(&self, client: u32, observed: &TransactionalReport, report: &mut Report) {
         for (number, outcome) in &observed.outcomes {
             let tag = (client, *number);
-            if self.torn.contains(&tag) {
+            if self.torn.contains(&tag) || self.ended_both_ways.contains(&tag) {
                 continue;
             }
             let actual = self.decisions.get(&tag);

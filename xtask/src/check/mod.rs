@@ -17,7 +17,6 @@ use crate::{tidy, toolchains};
 pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
     "klamm-kdl",
-    "klamm-consistency",
     "klamm-wire",
     "klamm-log",
     "klamm-common",

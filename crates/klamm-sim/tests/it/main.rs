@@ -3,7 +3,6 @@
 mod property;
 mod regressions;
 mod sensitivity;
-mod strict;
 
 use std::time::Duration;
 

@@ -9,7 +9,6 @@
 //! `rules` are the invariants, and `checker` tracks the world.
 
 mod checker;
-mod exemption;
 #[cfg(test)]
 mod fixture;
 mod model;
@@ -17,6 +16,5 @@ mod report;
 mod rules;
 
 pub use self::checker::Checker;
-pub use self::exemption::{Exemption, ExemptionInfo, InStrict, Scope};
 pub use self::report::{ExpectedLoss, Invariant, Violation, When};
 pub use self::rules::INVARIANTS;

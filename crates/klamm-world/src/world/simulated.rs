@@ -21,11 +21,7 @@ impl World {
     /// Adds a client. Ids are assigned in order, starting at 0.
     pub(super) fn add_client(&mut self, spec: ClientSpec) {
         let id = ClientId(u32::try_from(self.clients.len()).unwrap_or(u32::MAX));
-        let mut client = Client::new(id, self.settings.seed, spec);
-        if self.tap.is_some() {
-            client.keep_observations();
-        }
-        self.clients.push(client);
+        self.clients.push(Client::new(id, self.settings.seed, spec));
     }
 
     /// Starts an operation on a client.

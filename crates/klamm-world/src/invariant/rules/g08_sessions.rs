@@ -7,7 +7,6 @@ use klamm_common::Timestamp;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
-use crate::invariant::exemption::Exemption;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const G8: Invariant = Invariant {
@@ -31,8 +30,7 @@ pub(crate) struct Sessions {
     last_active: SortedMap<(StrBytes, StrBytes), Timestamp>,
     /// For each group, the last inspected coordinator and the time at which it was first seen.
     coordinators: SortedMap<StrBytes, (i32, Timestamp)>,
-    /// The consecutive checks in which a member was overdue, and whether it had no timer in them.
-    overdue: SortedMap<(StrBytes, StrBytes), (u32, bool)>,
+    overdue: SortedMap<(StrBytes, StrBytes), u32>,
     /// The members that were sent a successful JoinGroup response.
     joined: SortedSet<(StrBytes, StrBytes)>,
     /// The other classic members of consumer groups, with the coordinator that they were first seen
@@ -87,29 +85,19 @@ impl Sessions {
         let since = since.1;
         let mut overdue = SortedMap::new();
         for member in &group.members {
-            let has_no_timer = self.has_no_timer(name, coordinator, group, member);
-            if member.awaits_response || exempt {
+            if self.has_no_timer(name, coordinator, group, member) || member.awaits_response || exempt {
                 continue;
             }
             let key = (name.clone(), member.id.clone());
             let last_active = self.last_active.get(&key).copied().unwrap_or_default().max(since);
             let session = Duration::from_millis(u64::try_from(member.session_timeout_ms).unwrap_or(0));
-            if now.since(last_active) <= session {
-                continue;
-            }
             // Other members with a parked JoinGroup are exempt, so this one is new.
-            if member.parked_api == Some("JoinGroup") && now.since(last_active) <= NEW_MEMBER_JOIN_TIMEOUT {
-                report.exempt(Exemption::NewMemberJoinTimeout, name);
+            let is_new = member.parked_api == Some("JoinGroup");
+            if now.since(last_active) <= if is_new { NEW_MEMBER_JOIN_TIMEOUT } else { session } {
                 continue;
             }
-            let strikes = self
-                .overdue
-                .get(&key)
-                .filter(|(_, had_no_timer)| *had_no_timer == has_no_timer)
-                .map_or(1, |(strikes, _)| strikes + 1);
-            if strikes >= STRIKES && has_no_timer {
-                report.exempt(Exemption::MemberWithoutSession, name);
-            } else if strikes >= STRIKES {
+            let strikes = self.overdue.get(&key).copied().unwrap_or(0) + 1;
+            if strikes >= STRIKES {
                 let detail = format!(
                     "{} is still a member, but its last request was at {last_active} and its session \
                          timeout is {session:?}",
@@ -117,7 +105,7 @@ impl Sessions {
                 );
                 report.violation(G8, name, detail);
             }
-            overdue.insert(key, (strikes, has_no_timer));
+            overdue.insert(key, strikes);
         }
         self.overdue.retain(|(of, _), _| of != name);
         self.overdue.append(&mut overdue);

@@ -13,6 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
+        profile: [default, strict]
         shard: [1, 2, 3, 4]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -24,15 +25,16 @@ jobs:
       - run: cargo build --locked --release --package klamm-cli
       - name: Run 10,000 new seeds
         env:
+          PROFILE: ${{ matrix.profile }}
           SHARD: ${{ matrix.shard }}
         # Each run of this workflow has its own range, and a rerun repeats it.
         run: |
           first=$((100000000 + GITHUB_RUN_NUMBER * 10000))
-          target/release/klamm sim --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going
+          target/release/klamm sim --profile "$PROFILE" --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: simulator-${{ matrix.shard }}
+          name: simulator-${{ matrix.profile }}-${{ matrix.shard }}
           path: klamm-sim-*.kdl
 
   fuzz:

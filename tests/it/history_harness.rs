@@ -7,7 +7,7 @@ use std::time::Instant;
 use klamm::blocking::Cluster;
 use klamm::{PartitionStatus, World};
 use klamm_common::NodeId;
-use klamm_tests::history::History;
+use klamm_consistency::History;
 use klamm_tests::process::Running;
 use klamm_tests::{TIMEOUT, clients, toolchain, wait_until, workspace};
 use klamm_world::fault::{Fault, NodeFault};
@@ -181,6 +181,6 @@ impl Harness {
         let history = std::fs::read_to_string(&self.written).unwrap();
         eprintln!("the history is in {}", self.written.display());
         self.cluster.end_recording();
-        History::parse(&history).unwrap()
+        klamm_tests::history::parse(&history).unwrap()
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_common::config::{
     BrokerConfig as Layers, ConfigType, DEFAULT_LOG_DIR, Key, RACK_AWARE_REPLICA_SELECTOR, TOPIC_KEYS,
-    broker, cordoned_log_dirs,
+    broker, cordoned_log_dirs, repair,
 };
 use klamm_common::{Eras, NodeId, host_port};
 use klamm_log::{LogConfig, LogLimits};
@@ -56,6 +56,10 @@ pub(crate) struct BrokerConfig {
 /// Frequently read values, refreshed whenever the configuration changes.
 #[derive(Debug, Clone)]
 pub(crate) struct HotConfig {
+    /// `klamm.repair.isr.proposal`
+    pub(crate) repairs_isr_proposal: bool,
+    /// `klamm.repair.unregistered.leader`
+    pub(crate) repairs_unregistered_leader: bool,
     /// `replica.lag.time.max.ms`
     pub(crate) replica_lag_time_max_ms: i64,
     /// `replica.fetch.wait.max.ms`
@@ -113,6 +117,8 @@ fn millis(value: i64) -> Duration {
 impl HotConfig {
     fn read(layers: &Layers) -> Self {
         Self {
+            repairs_isr_proposal: layers.get(repair::ISR_PROPOSAL),
+            repairs_unregistered_leader: layers.get(repair::UNREGISTERED_LEADER),
             replica_lag_time_max_ms: layers.get(broker::REPLICA_LAG_TIME_MAX_MS),
             replica_fetch_wait_max_ms: layers.get(broker::REPLICA_FETCH_WAIT_MAX_MS),
             replica_fetch_min_bytes: layers.get(broker::REPLICA_FETCH_MIN_BYTES),

@@ -75,6 +75,8 @@ pub(crate) enum Step {
     /// Manually aborts an open transaction in a partition, optionally the one that starts at
     /// `start`.
     AbortTransaction { partition: TopicPartition, start: Option<i64>, error: String },
+    /// Removes a controller from the voters of the metadata quorum.
+    RemoveVoter { controller: NodeId, error: String },
     /// Checks expectations.
     Expect { when: When, all: Vec<Expectation> },
 }
@@ -325,6 +327,10 @@ pub(crate) enum AdminOp {
         to: Option<Vec<NodeId>>,
     },
     Unregister(NodeId),
+    UpgradeFeature {
+        feature: String,
+        level: i16,
+    },
     /// Requests a topic's metadata. With `create`, auto-creates a missing topic.
     Metadata {
         topic: String,

@@ -346,6 +346,26 @@ impl Client {
         if let Role::Consumer(client) = &self.role { Some(client.report()) } else { None }
     }
 
+    /// Makes a load producer or consumer keep its [observations](Self::observations) from now on.
+    pub fn keep_observations(&mut self) {
+        match &mut self.role {
+            Role::Producer(client) => client.keep_observations(),
+            Role::Transactional(client) => client.keep_observations(),
+            Role::Consumer(client) => client.keep_observations(),
+            Role::Watcher(_) | Role::Scripted(_) => {}
+        }
+    }
+
+    /// Returns what a load producer or consumer sent and received, with the times.
+    pub fn observations(&self) -> &[(Timestamp, crate::Observation)] {
+        match &self.role {
+            Role::Producer(client) => client.observations.all(),
+            Role::Transactional(client) => client.observations.all(),
+            Role::Consumer(client) => client.observations.all(),
+            Role::Watcher(_) | Role::Scripted(_) => &[],
+        }
+    }
+
     /// Returns the number of a producer's records, created before `at`, whose outcome is still
     /// undecided.
     pub fn undecided_since(&self, at: Timestamp) -> u64 {

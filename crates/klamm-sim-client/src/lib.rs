@@ -24,8 +24,8 @@ pub use address::{ClientId, is_client, node_of, owner};
 pub use client::{Client, ClientEvent, ClientSpec};
 pub use ctx::{Actions, DELIVERY_TIMEOUT, OutgoingRequest};
 pub use load::{
-    Acknowledged, ConsumerReport, ConsumerSpec, ProducerReport, ProducerSpec, SeenRecord, TransactionOutcome,
-    TransactionalReport, TransactionalSpec, WatcherSpec, read_key,
+    Acknowledged, ConsumerReport, ConsumerSpec, Observation, ProducerReport, ProducerSpec, RecordId,
+    SeenRecord, TransactionOutcome, TransactionalReport, TransactionalSpec, WatcherSpec, read_key,
 };
 pub use rules::AbortedTxnFilter;
 pub use standalone::{ClientInput, ClientOutput, StandaloneClient};

@@ -18,11 +18,13 @@ mod request;
 mod run;
 mod sensitivity;
 mod shrink;
+mod strict;
 mod transactions;
 
 pub use admin::create_topic;
 pub use cleanup_policy::CleanupPolicy;
 pub use fault_kind::{FaultKind, UnknownFaultKind};
+pub use klamm_world::invariant::Exemption;
 pub use members::Member;
 pub use options::{Options, PlanParams, Profile, SeedRange, SeedRangeError, Topic, UnknownProfile};
 pub use plan::{Action, Plan, PlannedFault};

@@ -12,7 +12,7 @@ use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 use crate::cleanup_policy::CleanupPolicy;
 use crate::fault_kind::FaultKind;
 use crate::members::Member;
-use crate::transactions;
+use crate::{strict, transactions};
 
 /// A preset that determines the clusters, workloads and faults to generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -40,11 +40,14 @@ pub enum Profile {
     /// Like [`Profile::Replication`], with three controllers, and voters that are added and
     /// removed.
     Voters,
+    /// Production settings, groups, transactions and compaction, under the faults that Kafka
+    /// promises to survive. Kafka's known defects are repaired, and no loss is expected.
+    Strict,
 }
 
 impl Profile {
     /// All profiles.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Default,
         Self::Replication,
         Self::Calm,
@@ -53,6 +56,7 @@ impl Profile {
         Self::Lossy,
         Self::Transactions,
         Self::Voters,
+        Self::Strict,
     ];
 
     /// Whether the profile has a single topic with a single partition.
@@ -71,6 +75,7 @@ impl Profile {
             Self::Lossy => "lossy",
             Self::Transactions => "transactions",
             Self::Voters => "voters",
+            Self::Strict => "strict",
         }
     }
 }
@@ -143,6 +148,8 @@ pub struct PlanParams {
     /// with the coordinator before they append. Below 2, producers abort without waiting for
     /// in-flight batches, which is the case that the newer versions make safe.
     pub transaction_version: u8,
+    /// The keys of the repairs that [`Profile::Strict`] leaves off.
+    pub disabled_repairs: Vec<&'static str>,
 }
 
 impl Default for PlanParams {
@@ -153,6 +160,7 @@ impl Default for PlanParams {
             minutes: 2,
             eras: Eras::NEWEST,
             transaction_version: 2,
+            disabled_repairs: Vec::new(),
         }
     }
 }
@@ -177,6 +185,7 @@ impl WorkloadMix {
                 }
             }
             Profile::Transactions => Self { members: false, transactions: true, every_fault: true },
+            Profile::Strict => Self { members: true, transactions: true, every_fault: true },
             _ => Self { members: false, transactions: false, every_fault: false },
         }
     }
@@ -245,6 +254,7 @@ impl Options {
         let brokers = match params.profile {
             Profile::Small => 3,
             Profile::Pair => 2,
+            Profile::Strict => i32::from(strict::REPLICAS) + topology.below(3) as i32,
             _ => 1 + topology.below(5) as i32,
         };
         let several = topology.chance(0.4) || params.profile == Profile::Voters;
@@ -305,7 +315,7 @@ impl Options {
             weights.insert(FaultKind::Voters, 2 + weights.values().sum::<u64>() / 2);
         }
         let mean_fault_interval = Duration::from_millis([500, 2_000, 5_000, 15_000][swarm.below(4) as usize]);
-        Self {
+        let mut options = Self {
             seed,
             profile: params.profile,
             eras: params.eras,
@@ -324,7 +334,12 @@ impl Options {
             members,
             weights,
             mean_fault_interval,
+        };
+        if params.profile == Profile::Strict {
+            strict::restrict_options(&mut options);
         }
+        options.config.retain(|key, _| !params.disabled_repairs.contains(&key.as_str()));
+        options
     }
 
     /// Returns the number of simulated clients.

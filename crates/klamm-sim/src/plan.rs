@@ -8,8 +8,9 @@ use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_world::WorldSettings;
 
 use crate::fault_kind::FaultKind;
-use crate::options::{Options, PlanParams};
+use crate::options::{Options, PlanParams, Profile};
 use crate::request::RequestFaultSpec;
+use crate::strict;
 
 /// A fault or admin operation in a plan. It is reverted when its duration ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -138,7 +139,10 @@ impl Plan {
                 hit
             });
             let Some((kind, _)) = kind else { break };
-            let action = random_action(*kind, &options, id, &mut rng);
+            let mut action = random_action(*kind, &options, id, &mut rng);
+            if options.profile == Profile::Strict {
+                action = strict::restrict_action(action, &options);
+            }
             let duration =
                 Duration::from_millis([200, 2_000, 8_000, 25_000][rng.below(4) as usize] + rng.below(1_000));
             faults.push(PlannedFault { id, at: Timestamp::ZERO + at, action, duration });

@@ -11,7 +11,7 @@ use klamm_world::fault::{
     Breakpoint, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault,
     NodeFault,
 };
-use klamm_world::invariant::{Checker, ExpectedLoss, Violation};
+use klamm_world::invariant::{Checker, Exemption, ExpectedLoss, Violation};
 use klamm_world::scripted::{ConsumerOp, OpId};
 use klamm_world::{
     BrokerSpec, ClientId, ClientSpec, Command, ConsumerSpec, Fault, FaultId, Input, LinkSettings, Output,
@@ -20,8 +20,9 @@ use klamm_world::{
 
 use self::recovery::Recovery;
 use crate::admin::{self, Admin};
-use crate::options::Topic;
+use crate::options::{Profile, Topic};
 use crate::plan::{Action, Plan, PlannedFault, WARM_UP, coordinator_topic};
+use crate::strict;
 
 /// The interval between the checker's checkpoints.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(5);
@@ -46,6 +47,8 @@ pub struct Outcome {
     pub violations: Vec<Violation>,
     /// Data loss that no guarantee ruled out.
     pub losses: Vec<ExpectedLoss>,
+    /// The exemptions that the checker used.
+    pub exemptions: Vec<Exemption>,
     /// The number of records that were acknowledged with acks=1 and then lost.
     pub lost_with_leader_acks: u64,
     /// The last trace events.
@@ -146,7 +149,10 @@ impl<'a> Runner<'a> {
             ..WorldSettings::default()
         };
         let mut world = World::new(settings, SortedMap::new());
-        let checker = Checker::new(&mut world);
+        let mut checker = Checker::new(&mut world);
+        if options.profile == Profile::Strict {
+            checker.set_strict();
+        }
         Self {
             plan,
             invariants,
@@ -395,8 +401,9 @@ impl<'a> Runner<'a> {
             Action::Topic(id) => {
                 let replicas = self.plan.options.brokers.min(3) as i16;
                 let name = format!("x{id}");
+                let min_isr = if self.plan.options.profile == Profile::Strict { strict::MIN_ISR } else { 1 };
                 let topic =
-                    Topic { name, partitions: 2, replicas, min_isr: 1, unclean: false, segment_bytes: None };
+                    Topic { name, partitions: 2, replicas, min_isr, unclean: false, segment_bytes: None };
                 self.send_admin_request(broker, admin::create(&topic));
             }
             Action::MinIsr { topic, value } => {
@@ -511,6 +518,7 @@ impl<'a> Runner<'a> {
         Outcome {
             violations: self.checker.violations().iter().filter(|v| self.is_fatal(v)).cloned().collect(),
             losses: self.checker.losses().to_vec(),
+            exemptions: self.checker.exemptions().collect(),
             lost_with_leader_acks: self.checker.lost_with_leader_acks(),
             trace: self.world.trace().events().cloned().collect(),
             hash: self.hash,

@@ -1364,6 +1364,53 @@ func (l *UnregisterStep) Error(value string) *UnregisterStep {
 	return l
 }
 
+// UpgradeFeature: Raises the level of a feature, as kafka-features.sh upgrade does.
+//
+//   - feature: a string
+//   - level: a non-negative integer
+func UpgradeFeature(feature string, level int) *UpgradeFeatureStep {
+	return &UpgradeFeatureStep{line.New("upgrade-feature", feature, level)}
+}
+
+// UpgradeFeatureStep is the line that [UpgradeFeature] returns.
+type UpgradeFeatureStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *UpgradeFeatureStep) Step() *line.Line {
+	return l.line
+}
+
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+func (l *UpgradeFeatureStep) Error(value string) *UpgradeFeatureStep {
+	l.line.Props["error"] = value
+	return l
+}
+
+// RemoveVoter: Removes a controller from the voters of the metadata quorum (KIP-853). This requires kraft.version 1.
+//
+//   - controller: a node id
+func RemoveVoter(controller int) *RemoveVoterStep {
+	return &RemoveVoterStep{line.New("remove-voter", controller)}
+}
+
+// RemoveVoterStep is the line that [RemoveVoter] returns.
+type RemoveVoterStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RemoveVoterStep) Step() *line.Line {
+	return l.line
+}
+
+// Error: the expected error (default: NONE): a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+func (l *RemoveVoterStep) Error(value string) *RemoveVoterStep {
+	l.line.Props["error"] = value
+	return l
+}
+
 // ForVersions: Applies the block only to runs whose Kafka version matches one of the conditions, such as "3.6", ">=3.7" or
 // "<4.0".
 //

@@ -401,6 +401,18 @@ export interface StepsUnregister {
   error?: string;
 }
 
+/** The options of `upgrade-feature`. */
+export interface StepsUpgradeFeature {
+  /** The expected error (default: NONE). */
+  error?: string;
+}
+
+/** The options of `remove-voter`. */
+export interface StepsRemoveVoter {
+  /** The expected error (default: NONE). */
+  error?: string;
+}
+
 /** The options of `expect-eventually`. */
 export interface StepsExpectEventually {
   /** The maximum time to wait (default: 60s). */
@@ -1172,6 +1184,25 @@ export abstract class Steps<T> {
    */
   unregister(broker: number, options?: StepsUnregister): T {
     return this.line("unregister", [broker, options]);
+  }
+
+  /**
+   * Raises the level of a feature, as `kafka-features.sh upgrade` does.
+   *
+   * @param level a non-negative integer
+   */
+  upgradeFeature(feature: string, level: number, options?: StepsUpgradeFeature): T {
+    return this.line("upgrade-feature", [feature, level, options]);
+  }
+
+  /**
+   * Removes a controller from the voters of the metadata quorum (KIP-853). This requires
+   * `kraft.version` 1.
+   *
+   * @param controller a node id
+   */
+  removeVoter(controller: number, options?: StepsRemoveVoter): T {
+    return this.line("remove-voter", [controller, options]);
   }
 
   /**

@@ -477,6 +477,10 @@ impl Backend for Kafka {
         self.paused.contains(&node)
     }
 
+    fn is_waiting(&self, broker: NodeId) -> bool {
+        self.is_up(broker) && self.nodes.borrow_mut().is_starting(broker)
+    }
+
     fn propagation_delay(&self) -> Duration {
         Duration::from_millis(300)
     }

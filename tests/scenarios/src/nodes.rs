@@ -1,6 +1,6 @@
 //! The processes of a Kafka cluster, with dedicated brokers and controllers as in klamm.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
@@ -38,6 +38,8 @@ pub(crate) struct Nodes {
     sasl_addresses: BTreeMap<NodeId, String>,
     /// Each node's internal listener port.
     listens: BTreeMap<NodeId, u16>,
+    /// The nodes that have not been seen listening since their last start.
+    starting: BTreeSet<NodeId>,
     /// The number of processes started, used to name their output files.
     started: u32,
 }
@@ -106,7 +108,16 @@ impl Nodes {
         let elr = (elr != Eras::of(cluster.release).on(Era::Elr)).then_some(elr);
         format_storage(dir.path(), &class_path, elr, &controllers, &brokers)?;
         let listens = ports.iter().map(|(node, ports)| (*node, ports.internal_port)).collect();
-        Ok(Self { dir, class_path, running: BTreeMap::new(), addresses, sasl_addresses, listens, started: 0 })
+        Ok(Self {
+            dir,
+            class_path,
+            running: BTreeMap::new(),
+            addresses,
+            sasl_addresses,
+            listens,
+            starting: BTreeSet::new(),
+            started: 0,
+        })
     }
 
     /// Keeps the directory with every node's data and output, and returns its path.
@@ -135,6 +146,7 @@ impl Nodes {
         java.arg("-cp").arg(&self.class_path).arg("kafka.Kafka");
         java.arg(properties_file(self.dir.path(), node));
         self.started += 1;
+        self.starting.insert(node);
         let name = format!("node-{node}-{}", self.started);
         self.running.insert(node, Running::start(&name, java, self.dir.path())?);
         Ok(())
@@ -168,11 +180,18 @@ impl Nodes {
             running.terminate(SHUTDOWN_TIMEOUT)?;
         }
         self.start(node)?;
-        let port = self.listens.get(&node).copied().unwrap_or_default();
-        let listens = || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok();
-        klamm_tests::wait_until(SHUTDOWN_TIMEOUT, listens)
+        klamm_tests::wait_until(SHUTDOWN_TIMEOUT, || (!self.is_starting(node)).then_some(()))
             .context("the node is not listening after its restart")
-            .map(drop)
+    }
+
+    /// Returns whether the node has not listened since its last start. A broker opens its ports
+    /// only after the controller has unfenced it (`BrokerServer.startup`).
+    pub(crate) fn is_starting(&mut self, node: NodeId) -> bool {
+        let port = self.listens.get(&node).copied().unwrap_or_default();
+        if self.starting.contains(&node) && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok() {
+            self.starting.remove(&node);
+        }
+        self.starting.contains(&node)
     }
 
     pub(crate) fn pause(&self, node: NodeId, pause: bool) {

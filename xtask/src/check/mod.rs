@@ -17,6 +17,7 @@ use crate::{tidy, toolchains};
 pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
     "klamm-kdl",
+    "klamm-consistency",
     "klamm-wire",
     "klamm-log",
     "klamm-common",

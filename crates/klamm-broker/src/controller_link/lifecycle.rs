@@ -50,7 +50,7 @@ pub(crate) struct BrokerLifecycleManager {
     pub(crate) state: LifecycleState,
     /// The broker epoch, or -1 before registration.
     pub(crate) epoch: i64,
-    incarnation_id: Uuid,
+    pub(super) incarnation_id: Uuid,
     /// The IDs of the failed log directories, and whether the controller has acknowledged each.
     pub(crate) offline_dirs: SortedMap<Uuid, bool>,
     /// The failed directories included in the in-flight heartbeat.

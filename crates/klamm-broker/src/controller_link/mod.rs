@@ -72,6 +72,12 @@ impl ControllerLink {
         self.lifecycle.epoch
     }
 
+    /// Whether this broker's metadata has the registration of its current incarnation.
+    pub(crate) fn is_in_metadata(&self, me: NodeId) -> bool {
+        let registration = self.metadata.image().cluster.broker(me);
+        registration.is_some_and(|registration| registration.incarnation_id == self.lifecycle.incarnation_id)
+    }
+
     /// Starts fetching metadata and registers the broker.
     pub(crate) fn start(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
         self.fetch_metadata(config, dirs, ctx);

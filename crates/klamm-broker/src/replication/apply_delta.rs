@@ -23,6 +23,10 @@ impl ReplicaManager {
         delta: &MetadataDelta,
     ) {
         let me = services.config.settings.node;
+        // The controller moves the previous incarnation's leadership before it registers this one,
+        // so a partition that is skipped here changes again.
+        let may_lead =
+            !services.config.hot.repairs_unregistered_leader || services.controller_link.is_in_metadata(me);
         let mut deleted = Vec::new();
         let changed = delta.topics.values().map(|topic| topic.partitions.len()).sum();
         let mut leads: Vec<(TopicIdPartition, &StrBytes, Arc<PartitionRegistration>)> = Vec::new();
@@ -45,10 +49,10 @@ impl ReplicaManager {
                     if before.as_ref().is_some_and(|before| before.has_replica(me)) {
                         self.stop_replica(services, ctx, *id, *index, &topic.name);
                     }
-                } else if now.leader == me {
-                    leads.push((key, &topic.name, now));
-                } else {
+                } else if now.leader != me {
                     follows.push((key, &topic.name, now));
+                } else if may_lead {
+                    leads.push((key, &topic.name, now));
                 }
             }
         }
@@ -83,6 +87,11 @@ impl ReplicaManager {
         let Some(slot) = self.get_or_create_partition(services, ctx, key, topic, registration) else {
             return false;
         };
+        if services.config.hot.repairs_isr_proposal
+            && self.replicas.get(slot).is_some_and(|partition| partition.already_leads_with(registration))
+        {
+            return false;
+        }
         self.fetchers.remove(slot);
         self.alter_partition.cancel(&key);
         let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);

@@ -4,6 +4,7 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use klamm_common::config::{REPAIR_KEYS, repair};
 use klamm_common::era::Eras;
 use klamm_sim::{FaultKind, Outcome, Plan, PlanParams, Profile, SeedRange, ShrinkResult, shrink};
 
@@ -42,7 +43,7 @@ pub(crate) struct Arguments {
     #[arg(long, conflicts_with_all = ["output", "plan", "sensitivity"])]
     keep_going: bool,
     /// Profile for generating runs: default, replication, calm, small, pair, lossy, transactions,
-    /// voters [default: default]
+    /// voters, strict [default: default]
     #[arg(long)]
     profile: Option<Profile>,
     /// Inject only these comma-separated fault kinds: crash, power, stop, pause, cut, slow, skew,
@@ -63,6 +64,9 @@ pub(crate) struct Arguments {
     /// and 1 disables the epoch bump per transaction
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(0..=2))]
     transaction_version: u8,
+    /// Leave off a repair of the `strict` profile, such as `isr.proposal`; can be repeated
+    #[arg(long, value_name = "NAME", value_parser = parse_repair, conflicts_with = "sensitivity")]
+    without_repair: Vec<&'static str>,
     /// Number of worker threads [default: the number of CPUs]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
@@ -89,6 +93,15 @@ impl Arguments {
     }
 }
 
+/// Returns the configuration key of a repair, given the part after the common prefix.
+fn parse_repair(name: &str) -> Result<&'static str, String> {
+    let short = |key: &'static str| key.trim_start_matches(repair::PREFIX);
+    let keys = || REPAIR_KEYS.iter().map(|key| key.name);
+    keys()
+        .find(|key| *key == name || short(key) == name)
+        .ok_or_else(|| format!("expected one of {}", keys().map(short).collect::<Vec<_>>().join(", ")))
+}
+
 pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     if arguments.sensitivity {
         return Ok(sensitivity::print(arguments)?);
@@ -104,12 +117,17 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         eprintln!("error: --transaction-version requires --profile transactions");
         return Ok(ExitCode::from(2));
     }
+    if !arguments.without_repair.is_empty() && arguments.profile != Some(Profile::Strict) {
+        eprintln!("error: --without-repair requires --profile strict; the other profiles have no repairs");
+        return Ok(ExitCode::from(2));
+    }
     let options = PlanParams {
         profile: arguments.profile.unwrap_or_default(),
         transaction_version: arguments.transaction_version,
         faults: arguments.faults.clone(),
         minutes: arguments.minutes.unwrap_or(2),
         eras,
+        disabled_repairs: arguments.without_repair.clone(),
     };
     if arguments.shard().seed_count(arguments.seeds) == 0 {
         let SeedRange { first, last } = arguments.seeds;

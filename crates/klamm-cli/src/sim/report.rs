@@ -99,6 +99,7 @@ pub(crate) fn replay(name: &str, file: &PlanFile, json: bool) -> ExitCode {
                 "invariant": violated, "breaks": file.breaks,
                 "violations": texts(&mut outcome.violations.iter().map(ToString::to_string)),
                 "expected_losses": texts(&mut outcome.losses.iter().map(ToString::to_string)),
+                "exemptions": texts(&mut outcome.exemptions.iter().map(ToString::to_string)),
                 "trace": texts(&mut outcome.trace[from..].iter().map(ToString::to_string)),
             })
         );
@@ -112,6 +113,9 @@ pub(crate) fn replay(name: &str, file: &PlanFile, json: bool) -> ExitCode {
     }
     for loss in &outcome.losses {
         println!("{loss}");
+    }
+    for exemption in &outcome.exemptions {
+        println!("exemption {exemption}: {}", exemption.info().cause);
     }
     match (violated, &file.breaks) {
         (Some(_), _) => ExitCode::from(1),

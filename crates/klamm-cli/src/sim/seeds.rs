@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::sync::{Mutex, PoisonError};
 
-use klamm_sim::{Outcome, Plan, PlanParams};
+use klamm_sim::{Exemption, Outcome, Plan, PlanParams};
 use serde_json::{Value, json};
 
 use super::Arguments;
@@ -25,6 +25,10 @@ pub(super) struct Totals {
     leader_ack_losses: u64,
     hit_event_limit: u64,
     inert: u64,
+    /// The number of runs that used each exemption.
+    exemptions: BTreeMap<Exemption, u64>,
+    /// The number of runs in which an exemption switched checks off.
+    partly_checked: u64,
 }
 
 impl Totals {
@@ -47,6 +51,11 @@ impl Totals {
         self.leader_ack_losses += outcome.lost_with_leader_acks;
         self.hit_event_limit += u64::from(outcome.truncated);
         self.inert += u64::from(outcome.is_vacuous());
+        for exemption in &outcome.exemptions {
+            *self.exemptions.entry(*exemption).or_default() += 1;
+        }
+        self.partly_checked +=
+            u64::from(outcome.exemptions.iter().any(|exemption| exemption.switches_checks_off()));
     }
 }
 
@@ -67,6 +76,12 @@ impl Summary for Totals {
             self.losses,
             self.leader_ack_losses
         );
+        let _ = write!(text, "; checks switched off in {} runs", self.partly_checked);
+        if !self.exemptions.is_empty() {
+            let used: Vec<_> =
+                self.exemptions.iter().map(|(name, runs)| format!("{name} ({runs})")).collect();
+            let _ = write!(text, "; runs with exemptions: {}", used.join(", "));
+        }
         if self.hit_event_limit > 0 {
             let _ = write!(text, "; {} runs stopped at the event limit", self.hit_event_limit);
         }
@@ -81,11 +96,13 @@ impl Summary for Totals {
     }
 
     fn json(&self, seconds: f64, interrupted: bool) -> Value {
+        let exemptions: BTreeMap<_, _> =
+            self.exemptions.iter().map(|(exemption, runs)| (exemption.info().name, runs)).collect();
         json!({
             "type": "summary", "interrupted": interrupted, "seeds": self.seeds, "violations": self.failed.len(), "events": self.events,
             "simulated_seconds": self.simulated, "seconds": seconds, "committed": self.committed,
             "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses, "cut_short": self.hit_event_limit,
-            "inert": self.inert,
+            "inert": self.inert, "exemptions": exemptions, "checks_switched_off": self.partly_checked,
         })
     }
 }
@@ -152,6 +169,7 @@ fn progress(arguments: &Arguments, seeds: u64, seed: u64, total: u64, outcome: &
                 "type": "seed", "seed": seed, "hash": format!("{:016x}", outcome.hash), "events": outcome.events,
                 "simulated_seconds": outcome.simulated.as_secs_f64(), "committed": outcome.committed,
                 "violation": outcome.violated_invariant(), "expected_losses": losses,
+                "exemptions": outcome.exemptions.iter().map(ToString::to_string).collect::<Vec<_>>(),
             })
         );
     } else if seeds.is_multiple_of(50) || outcome.violated_invariant().is_some() {

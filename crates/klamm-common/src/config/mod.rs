@@ -2,9 +2,10 @@
 //! configuration layers.
 //!
 //! The keys are defined in the tables [`TOPIC_KEYS`], [`BROKER_KEYS`], [`GROUP_COORDINATOR_KEYS`],
-//! [`SHARE_KEYS`], [`STREAMS_KEYS`], [`TLS_KEYS`], [`TRANSACTION_COORDINATOR_KEYS`] and
-//! [`UNUSED_KEYS`]. The constants in [`topic`], [`broker`], [`group`], [`share`], [`streams`] and
-//! [`transaction`] give typed access to single keys:
+//! [`REPAIR_KEYS`], [`SHARE_KEYS`], [`STREAMS_KEYS`], [`TLS_KEYS`],
+//! [`TRANSACTION_COORDINATOR_KEYS`] and [`UNUSED_KEYS`]. The constants in [`topic`], [`broker`],
+//! [`group`], [`repair`], [`share`], [`streams`] and [`transaction`] give typed access to single
+//! keys:
 //!
 //! ```
 //! use klamm_common::config::{BrokerConfig, group, topic};
@@ -35,6 +36,7 @@ mod older;
 mod principal_rules;
 mod properties;
 mod reference;
+pub mod repair;
 mod security;
 pub mod share;
 pub mod streams;
@@ -65,6 +67,7 @@ pub use older::{OLDER_MINIMUMS, REMOVED_TOPIC_KEYS, topic_key_of};
 pub use principal_rules::PrincipalRules;
 pub use properties::{PropertiesError, Property, read_properties};
 pub use reference::reference;
+pub use repair::REPAIR_KEYS;
 pub use security::validate_security_config;
 pub use share::SHARE_KEYS;
 pub use streams::STREAMS_KEYS;
@@ -88,6 +91,7 @@ pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {
 static BROKER_TABLES: &[&[ConfigKey]] = &[
     BROKER_KEYS,
     GROUP_COORDINATOR_KEYS,
+    REPAIR_KEYS,
     SHARE_KEYS,
     STREAMS_KEYS,
     TLS_KEYS,
@@ -215,6 +219,7 @@ mod tests {
             CLIENT_METRICS_KEYS,
             GROUP_COORDINATOR_KEYS,
             GROUP_KEYS,
+            REPAIR_KEYS,
             SHARE_KEYS,
             STREAMS_KEYS,
             TLS_KEYS,

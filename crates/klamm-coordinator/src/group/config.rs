@@ -1,6 +1,6 @@
 //! Group coordinator configuration (Kafka's `GroupCoordinatorConfig`).
 
-use klamm_common::config::{Key, group, share, streams};
+use klamm_common::config::{Key, group, repair, share, streams};
 use klamm_wire::record::compress::Compression;
 use klamm_wire::{KafkaVersion, Uuid};
 
@@ -18,6 +18,8 @@ pub(crate) const LOAD_BUFFER_SIZE: usize = 5 * 1024 * 1024;
 pub(crate) struct GroupConfig {
     /// `offsets.topic.num.partitions`.
     pub(crate) partitions: i32,
+    /// `klamm.repair.member.session`.
+    pub(crate) repairs_member_session: bool,
     /// `group.min.session.timeout.ms`.
     pub(crate) min_session_timeout_ms: i32,
     /// `group.max.session.timeout.ms`.
@@ -197,6 +199,7 @@ impl GroupConfig {
         let size = |key: Key<i32>| usize::try_from(config.get(key)).unwrap_or(0);
         Self {
             partitions: config.get(group::OFFSETS_TOPIC_NUM_PARTITIONS),
+            repairs_member_session: config.get(repair::MEMBER_SESSION),
             min_session_timeout_ms: config.get(group::GROUP_MIN_SESSION_TIMEOUT_MS),
             max_session_timeout_ms: config.get(group::GROUP_MAX_SESSION_TIMEOUT_MS),
             initial_rebalance_delay_ms: config.get(group::GROUP_INITIAL_REBALANCE_DELAY_MS).max(0),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::config::{BrokerConfig, Key, broker, transaction};
+use klamm_common::config::{BrokerConfig, Key, broker, repair, transaction};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct TransactionConfig {
@@ -20,6 +20,8 @@ pub(crate) struct TransactionConfig {
     pub(crate) abort_timed_out_interval: Duration,
     /// `transaction.remove.expired.transaction.cleanup.interval.ms`
     pub(crate) remove_expired_interval: Duration,
+    /// `klamm.repair.transaction.load`
+    pub(crate) repairs_load: bool,
 }
 
 impl TransactionConfig {
@@ -37,6 +39,7 @@ impl TransactionConfig {
             id_expiration_ms: config.get(transaction::TRANSACTIONAL_ID_EXPIRATION_MS).into(),
             abort_timed_out_interval: millis(transaction::TRANSACTION_ABORT_TIMED_OUT_CLEANUP_INTERVAL_MS),
             remove_expired_interval: millis(transaction::TRANSACTION_REMOVE_EXPIRED_CLEANUP_INTERVAL_MS),
+            repairs_load: config.get(repair::TRANSACTION_LOAD),
         }
     }
 }

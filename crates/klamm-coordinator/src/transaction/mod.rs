@@ -32,7 +32,7 @@ use std::collections::VecDeque;
 
 use klamm_common::config::BrokerConfig;
 use klamm_common::{ConnectionId, Ctx, ReplyTo, Timestamp, TransactionEvent};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::host::{CoordinatorEvent, Host, TRANSACTION_STATE_TOPIC};
@@ -70,6 +70,8 @@ pub struct TransactionCoordinator {
     add_partitions_responses: AddPartitionsResponses,
     /// Requests that are waiting for the controller to allocate producer ids.
     waiting_for_ids: VecDeque<InitProducerId>,
+    /// The partitions whose load waits until their log is committed.
+    waiting_for_commit: SortedSet<i32>,
     load_times: LoadTimes,
     /// The broker's start time. Periodic tasks run at whole intervals after it.
     started_at: Timestamp,
@@ -85,6 +87,7 @@ impl TransactionCoordinator {
             markers: MarkerQueues::default(),
             add_partitions_responses: AddPartitionsResponses::default(),
             waiting_for_ids: VecDeque::new(),
+            waiting_for_commit: SortedSet::new(),
             load_times: LoadTimes::default(),
             started_at: now,
         }
@@ -102,6 +105,9 @@ impl TransactionCoordinator {
                 self.on_resignation(host, ctx, *partition);
             }
             CoordinatorEvent::HighWatermark { topic, partition, offset } if is_transaction_topic(topic) => {
+                if self.waiting_for_commit.remove(partition) {
+                    self.load(host, ctx, *partition);
+                }
                 self.on_high_watermark(host, ctx, *partition, *offset);
             }
             CoordinatorEvent::ProducerIds { arrived } => self.on_producer_ids(host, ctx, *arrived),
@@ -182,6 +188,7 @@ impl TransactionCoordinator {
             return;
         };
         self.markers.remove_partition(partition);
+        self.waiting_for_commit.remove(&partition);
         self.load_times.cancel(partition);
         while let Some(PendingChange { action, .. }) = log.pop_abandoned() {
             self.run_completion_action(host, ctx, action, Err(ErrorCode::NotCoordinator));
@@ -189,6 +196,10 @@ impl TransactionCoordinator {
     }
 
     fn load(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
+        if self.config.repairs_load && has_uncommitted_records(host, ctx, partition) {
+            self.waiting_for_commit.insert(partition);
+            return;
+        }
         let replay = |transactions: &mut Transactions, chunk: LoadedChunk| {
             for (id, transit) in chunk.batches.iter().flat_map(records::decode) {
                 match transit {
@@ -222,6 +233,13 @@ impl TransactionCoordinator {
             self.resume_markers(host, ctx, &id);
         }
     }
+}
+
+/// Whether a partition of `__transaction_state` has records at or above its high watermark.
+fn has_uncommitted_records(host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) -> bool {
+    let name = TOPIC.partition(partition);
+    let Some(high_watermark) = host.high_watermark(&name) else { return false };
+    host.read(ctx, &name, high_watermark, 1).is_ok_and(|chunk| !chunk.batches.is_empty())
 }
 
 /// Returns the cluster's `transaction.version` feature level.

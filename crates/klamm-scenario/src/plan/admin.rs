@@ -111,6 +111,14 @@ impl Planner<'_> {
                 }
                 AdminOp::Reassign { partition, to }
             }
+            "upgrade-feature" => {
+                let Ok(level) = line.text(1).parse() else {
+                    let message = format!("feature level {} is too high", line.text(1));
+                    self.report_error(message, line.args.get(1)?.span, "must be at most 32767");
+                    return None;
+                };
+                AdminOp::UpgradeFeature { feature: line.text(0), level }
+            }
             _ => AdminOp::Unregister(self.broker(line, 0)?),
         })
     }

@@ -5,7 +5,7 @@ use klamm_common::NodeId;
 use super::Planner;
 use super::values::LineValues as _;
 use crate::expect::{ControllerFact, Expectation};
-use crate::line::{Line, Value};
+use crate::line::{Line, Spanned, Value};
 
 /// The states of a voter in the metadata quorum.
 const STATES: [&str; 6] = ["Unattached", "Prospective", "Candidate", "Leader", "Follower", "Resigned"];
@@ -27,15 +27,20 @@ impl Planner<'_> {
         }
         let mut all = Vec::new();
         for arg in &line.args {
-            let Value::Int(id) = arg.value else { continue };
-            let controller = self.resolve_node(id, arg.span)?;
-            if !self.names.controllers.contains(&controller) {
-                self.report_error(format!("node {id} is a broker"), arg.span, "expected a controller");
-                return None;
-            }
+            let controller = self.resolve_controller(arg)?;
             all.push(Expectation::Controller { controller, facts: facts.clone() });
         }
         Some(all)
+    }
+
+    pub(super) fn resolve_controller(&mut self, arg: &Spanned) -> Option<NodeId> {
+        let Value::Int(id) = arg.value else { return None };
+        let controller = self.resolve_node(id, arg.span)?;
+        if !self.names.controllers.contains(&controller) {
+            self.report_error(format!("node {id} is a broker"), arg.span, "expected a controller");
+            return None;
+        }
+        Some(controller)
     }
 
     fn quorum_state(&mut self, line: &Line) -> Option<String> {

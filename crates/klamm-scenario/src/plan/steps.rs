@@ -143,9 +143,14 @@ impl Planner<'_> {
                 start: line.prop_int("start"),
                 error: error(line),
             },
+            "remove-voter" => Step::RemoveVoter {
+                controller: self.resolve_controller(line.args.first()?)?,
+                error: error(line),
+            },
             "alter-config" => self.alter_config(line)?,
             "alter-quota" => self.alter_quota(line)?,
-            "add-partitions" | "delete-records" | "elect" | "metadata" | "reassign" | "unregister" => {
+            "add-partitions" | "delete-records" | "elect" | "metadata" | "reassign" | "unregister"
+            | "upgrade-feature" => {
                 Step::Admin { op: self.admin_request(line)?, error: error(line), wait: true }
             }
             "for-versions" | "when" => {

@@ -28,6 +28,7 @@ mod share;
 mod simulated;
 mod txn;
 mod users;
+mod voters;
 mod wait;
 
 use std::time::Duration;
@@ -517,16 +518,16 @@ impl<T: Backend> Runner<T> {
                 }
             }
             Step::Admin { op, error, wait: true } => {
-                let (actual, message) = self.admin(op);
-                let result = result_lines::admin_result(&actual, message.as_deref());
-                let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
-                let failure = Failure::of_result("the result", error, detailed);
-                self.client_results.push(result);
-                if actual != *error {
+                let outcome = self.admin(op);
+                if let Some(failure) = self.complete_admin_step(outcome, error) {
                     return vec![failure];
                 }
-                // Let the change propagate to all reachable nodes before the next step.
-                self.run_for(self.backend.propagation_delay());
+            }
+            Step::RemoveVoter { controller, error } => {
+                let outcome = self.remove_voter(*controller);
+                if let Some(failure) = self.complete_admin_step(outcome, error) {
+                    return vec![failure];
+                }
             }
             Step::AbortTransaction { partition, start, error } => {
                 let actual = self.abort_hanging_transaction(partition, *start);
@@ -543,6 +544,25 @@ impl<T: Backend> Runner<T> {
             .into_iter()
             .map(|problem| Failure::new("the cluster", "still running", problem))
             .collect()
+    }
+
+    /// Records the outcome of an admin request. Returns a failure if its error is not the expected
+    /// one.
+    fn complete_admin_step(
+        &mut self,
+        (actual, message): (String, Option<String>),
+        expected: &str,
+    ) -> Option<Failure> {
+        let result = result_lines::admin_result(&actual, message.as_deref());
+        let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
+        let failure = Failure::of_result("the result", expected, detailed);
+        self.client_results.push(result);
+        if actual != expected {
+            return Some(failure);
+        }
+        // Let the change propagate to all reachable nodes before the next step.
+        self.run_for(self.backend.propagation_delay());
+        None
     }
 
     /// Waits for the results of records and checks them.

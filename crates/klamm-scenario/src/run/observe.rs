@@ -37,7 +37,8 @@ impl<T: Backend> Runner<T> {
             let nodes = world.nodes().into_iter().filter(|node| node.up && !node.ready);
             nodes.map(|node| node.node).collect::<Vec<_>>()
         };
-        let unready = self.backend.with_world(unready).unwrap_or_default();
+        let waiting = || up.iter().copied().filter(|broker| self.backend.is_waiting(*broker)).collect();
+        let unready = self.backend.with_world(unready).unwrap_or_else(waiting);
         let is_fenced = |image: &MetadataImage, id| {
             unready.contains(&id) || image.cluster.broker(id).is_none_or(|broker| broker.fenced)
         };

@@ -12,10 +12,11 @@ use klamm_wire::messages::create_topics_request::{
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
+use klamm_wire::messages::update_features_request::FeatureUpdateKey;
 use klamm_wire::messages::{
     AlterClientQuotasRequest, AlterPartitionReassignmentsRequest, AlterUserScramCredentialsRequest,
     CreateAclsRequest, CreatePartitionsRequest, DeleteAclsRequest, DeleteRecordsRequest, ElectLeadersRequest,
-    UnregisterBrokerRequest,
+    UnregisterBrokerRequest, UpdateFeaturesRequest,
 };
 use klamm_wire::messages::{
     BrokerId, CreateTopicsRequest, DeleteTopicsRequest, IncrementalAlterConfigsRequest, ResponseKind,
@@ -175,6 +176,15 @@ pub(crate) fn admin(op: &AdminOp) -> (ApiKey, i16, Request) {
             let request = UnregisterBrokerRequest::default().with_broker_id(BrokerId(broker.0));
             (ApiKey::UnregisterBroker, 0, Request::UnregisterBroker(request))
         }
+        AdminOp::UpgradeFeature { feature, level } => {
+            let update = FeatureUpdateKey::default()
+                .with_feature(StrBytes::from(feature.clone()))
+                .with_max_version_level(*level);
+            let request = UpdateFeaturesRequest::default()
+                .with_feature_updates(vec![update])
+                .with_timeout_ms(ADMIN_TIMEOUT_MS);
+            (ApiKey::UpdateFeatures, 1, Request::UpdateFeatures(request))
+        }
         AdminOp::AlterQuota { entity, values } => {
             let parts = entity.iter().map(|(kind, name)| {
                 EntityData::default()
@@ -297,6 +307,13 @@ pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>
         Some(ResponseKind::UnregisterBroker(response)) => {
             (response.error_code, text(&response.error_message))
         }
+        Some(ResponseKind::UpdateFeatures(response)) => {
+            match (response.error_code, response.results.first()) {
+                (0, Some(feature)) => (feature.error_code, text(&feature.error_message)),
+                (code, _) => (code, text(&response.error_message)),
+            }
+        }
+        Some(ResponseKind::RemoveRaftVoter(response)) => (response.error_code, text(&response.error_message)),
         _ => (-1, None),
     };
     (error_name(code), message)

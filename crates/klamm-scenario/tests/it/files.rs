@@ -79,6 +79,31 @@ fn all_scenarios_pass_and_are_named_after_their_id() {
     assert!(failed.is_empty(), "{failed}");
 }
 
+/// These scenarios expect a defect of Kafka, so they fail once it is repaired.
+#[test]
+fn repairs_prevent_the_defects_of_their_scenarios() {
+    let files = all();
+    for (id, repair) in [
+        ("ISR-05", "isr.proposal"),
+        ("TXN-15", "transaction.load"),
+        ("TXN-16", "transaction.load"),
+        ("TXN-21", "transaction.load"),
+        ("TXN-22", "transaction.load"),
+        ("STO-11", "unregistered.leader"),
+        ("TXN-18", "unregistered.leader"),
+        ("GRP-15", "member.session"),
+    ] {
+        let (name, text) = files.iter().find(|(name, _)| name.starts_with(id)).unwrap();
+        let passes_with = |value: bool| {
+            let config = format!("\nconfig klamm.repair.{repair}=#{value}\ntopic ");
+            let reports = run(name, &text.replacen("\ntopic ", &config, 1), Options::default()).unwrap();
+            reports.iter().all(|report| report.passed())
+        };
+        assert!(passes_with(false), "{id}");
+        assert!(!passes_with(true), "{id} still shows its defect");
+    }
+}
+
 #[test]
 fn runs_are_deterministic() {
     for (name, text) in all().into_iter().take(5) {

@@ -296,3 +296,23 @@ fn broker_that_stops_before_it_has_metadata_keeps_its_log_start_offsets() {
          expect { replica 1 log-start=2; }",
     );
 }
+
+#[test]
+fn remove_voter_requires_a_voter_of_a_dynamic_quorum() {
+    let head = "cluster controllers=3\n";
+    let failure = failure_of(&format!("{head}remove-voter 102"));
+    assert!(failure.contains("UNSUPPORTED_VERSION") && failure.contains("upgrade-feature"), "{failure}");
+    assert_passes(&format!(
+        "{head}upgrade-feature kraft.version 1\nremove-voter 102\nadvance 5s\nremove-voter 102 error=VOTER_NOT_FOUND"
+    ));
+    let errors = check("a.kdl", "scenario \"A\"\nremove-voter 1\n").unwrap_err().render(false);
+    assert!(errors.contains("node 1 is a broker"), "{errors}");
+}
+
+#[test]
+fn upgrade_feature_rejects_an_unsupported_level() {
+    assert_passes("upgrade-feature kraft.version 9 error=INVALID_UPDATE_VERSION");
+    let errors =
+        check("a.kdl", "scenario \"A\"\nupgrade-feature kraft.version 40000\n").unwrap_err().render(false);
+    assert!(errors.contains("feature level 40000 is too high"), "{errors}");
+}

@@ -3,10 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use klamm_common::{NodeId, Timestamp};
+use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response, StrBytes};
 
 use super::leaders::Leaders;
+use super::observation::{Observation, Observations, RecordId};
+use super::read_key;
 use crate::ctx::{ClientCtx, RETRY_BACKOFF};
 use crate::rules::fetch::{self, FetchConfig, FetchedBatch};
 
@@ -61,6 +63,7 @@ pub(crate) struct Consumer {
     /// The destination broker of each in-flight fetch, by correlation id. At most one per broker.
     fetching: BTreeMap<i32, NodeId>,
     report: ConsumerReport,
+    pub(crate) observations: Observations,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -77,7 +80,12 @@ impl Consumer {
             partitions: Vec::new(),
             fetching: BTreeMap::new(),
             report: ConsumerReport::default(),
+            observations: Observations::default(),
         }
+    }
+
+    pub(crate) fn keep_observations(&mut self) {
+        self.observations.start(Observation::Consumer { read_committed: self.spec.read_committed });
     }
 
     pub(crate) const fn report(&self) -> &ConsumerReport {
@@ -122,7 +130,7 @@ impl Consumer {
                 continue;
             }
             match partition.error_code {
-                ErrorCode::None => self.read(index, &partition),
+                ErrorCode::None => self.read(ctx.now, index, &partition),
                 ErrorCode::OffsetOutOfRange => {
                     self.report.resets += 1;
                     // Skip to the log start offset if the broker returned one; otherwise retry from
@@ -173,12 +181,19 @@ impl Consumer {
         self.fetching.insert(correlation_id, broker);
     }
 
-    fn read(&mut self, index: usize, response: &FetchPartition) {
+    fn read(&mut self, now: Timestamp, index: usize, response: &FetchPartition) {
+        let mut records = Vec::new();
         for fetched in fetch::batches(response, self.spec.read_committed) {
             let fetched = fetched.map_err(|error| error.to_string());
-            if let Err(error) = fetched.and_then(|fetched| self.read_batch(index, response, &fetched)) {
+            if let Err(error) =
+                fetched.and_then(|fetched| self.read_batch(index, response, &fetched, &mut records))
+            {
                 self.report.contradictions.push(format!("partition {}: {error}", response.partition));
             }
+        }
+        if !records.is_empty() {
+            let partition = TopicPartition::new(self.spec.topic.clone(), response.partition);
+            self.observations.add(now, || Observation::Polled { partition, records });
         }
     }
 
@@ -187,6 +202,7 @@ impl Consumer {
         index: usize,
         response: &FetchPartition,
         fetched: &FetchedBatch,
+        polled: &mut Vec<(i64, RecordId)>,
     ) -> Result<(), String> {
         if !fetched.batch.crc_holds() {
             return Err(format!(
@@ -208,6 +224,8 @@ impl Consumer {
                 uncommitted = Some(offset);
             } else if let (true, Some(producer), Some(number)) = (fetched.is_visible, client, value) {
                 seen.push(SeenRecord { offset, producer, number });
+                let transaction = record.key.and_then(read_key).map(|(_, transaction, _)| transaction);
+                polled.push((offset, RecordId { producer, transaction, number }));
             }
         });
         match uncommitted {

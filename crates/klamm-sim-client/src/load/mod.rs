@@ -2,12 +2,14 @@
 
 mod consumer;
 mod leaders;
+mod observation;
 mod offset_poller;
 mod producer;
 mod transactional;
 
 pub(crate) use self::consumer::Consumer;
 pub use self::consumer::{ConsumerReport, ConsumerSpec, SeenRecord};
+pub use self::observation::{Observation, RecordId};
 pub(crate) use self::offset_poller::OffsetPoller;
 pub use self::offset_poller::WatcherSpec;
 pub(crate) use self::producer::Producer;

@@ -13,6 +13,7 @@ use klamm_common::{Timestamp, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::leaders::Leaders;
+use super::observation::{Observation, Observations, RecordId};
 use crate::address::ClientId;
 use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 use crate::rules::produce::{self, Produce};
@@ -82,6 +83,7 @@ pub(crate) struct Producer {
     next_batch_at: Timestamp,
     next_partition: usize,
     report: ProducerReport,
+    pub(crate) observations: Observations,
     /// The time and record count of each expiry within the last `delivery.timeout.ms`.
     expired: VecDeque<(Timestamp, u64)>,
 }
@@ -173,8 +175,16 @@ impl Producer {
             next_batch_at: Timestamp::ZERO,
             next_partition: 0,
             report: ProducerReport::default(),
+            observations: Observations::default(),
             expired: VecDeque::new(),
         }
+    }
+
+    pub(crate) fn keep_observations(&mut self) {
+        self.observations.start(Observation::Producer {
+            acks_all: self.spec.acks == -1,
+            idempotent: self.spec.idempotent,
+        });
     }
 
     pub(crate) const fn report(&self) -> &ProducerReport {
@@ -206,7 +216,7 @@ impl Producer {
         self.init_producer_id(ctx);
         self.partitions.resize_with(self.leaders.partitions(), Partition::default);
         self.expire(ctx.now);
-        self.maybe_bump_epoch();
+        self.maybe_bump_epoch(ctx.now);
         self.create_batches(ctx.now);
         for partition in 0..self.partitions.len() {
             self.send(ctx, partition);
@@ -262,10 +272,11 @@ impl Producer {
 
     /// Bumps the epoch if a partition has a sequence gap. Other partitions keep the old epoch until
     /// their sent batches have completed.
-    fn maybe_bump_epoch(&mut self) {
+    fn maybe_bump_epoch(&mut self, now: Timestamp) {
         if !self.partitions.iter().any(|partition| partition.has_gap) {
             return;
         }
+        self.observations.add(now, || Observation::EpochBumped);
         // When the epoch is exhausted, a new producer id is requested.
         self.id_and_epoch = self.id_and_epoch.and_then(ProducerIdAndEpoch::bumped);
         for partition in self.partitions.iter_mut().filter(|partition| partition.has_gap) {
@@ -287,6 +298,10 @@ impl Producer {
             let values = self.next_value..self.next_value + size;
             self.next_value = values.end;
             self.next_batch_at = now + self.spec.interval;
+            self.observations.add(now, || Observation::Send {
+                partition: TopicPartition::new(self.spec.topic.clone(), index as i32),
+                records: RecordId::of_batch(self.client.0, None, values.clone()),
+            });
             let partition = &mut self.partitions[index];
             partition.unacked.push_back(Batch {
                 values,
@@ -379,6 +394,10 @@ impl Producer {
                 partition.retry_at = Timestamp::ZERO;
                 self.report.records += records;
                 let partition = i32::try_from(index).unwrap_or(i32::MAX);
+                self.observations.add(ctx.now, || Observation::Acknowledged {
+                    base_offset,
+                    records: RecordId::of_batch(self.client.0, None, values.clone()),
+                });
                 self.report.acknowledged.push(Acknowledged { partition, base_offset, values });
             }
             Some(error) if !error.is_retriable() && error != ErrorCode::OutOfOrderSequenceNumber => {

@@ -56,7 +56,7 @@ impl Runner<'_> {
             let is_brief = self.recovery == Recovery::Brief;
             let is_done = |run: &Self| is_brief && run.checker.has_recovered(&run.world, healed);
             if self.advance(RECOVERY_TIMEOUT * part / 4, is_done) {
-                return self.checker.checkpoint(&self.world);
+                return self.checker.check_recovered(&self.world);
             }
         }
         if !self.should_continue() {

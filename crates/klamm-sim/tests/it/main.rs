@@ -3,6 +3,7 @@
 mod property;
 mod regressions;
 mod sensitivity;
+mod strict;
 
 use std::time::Duration;
 

@@ -1,229 +1,328 @@
 //! Shrunk plans that once violated an invariant. Each file names that invariant.
 
-use klamm_sim::{PlanFile, run};
+use klamm_sim::{Exemption, Outcome, PlanFile, run};
 
-fn assert_passes(plan: &str) {
+fn run_without_violation(plan: &str) -> Outcome {
     let outcome = run(&PlanFile::parse(plan).expect("a valid plan file").plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
     assert!(!outcome.truncated, "{} events", outcome.events);
+    outcome
+}
+
+/// Checks a plan that shows a behavior of Kafka. If a change in timing makes it miss that behavior,
+/// the plan has to be replaced.
+fn assert_passes_with(exemption: Exemption, plan: &str) {
+    let used = run_without_violation(plan).exemptions;
+    assert!(used.contains(&exemption), "the plan no longer needs {exemption}, only {used:?}");
+}
+
+/// Checks a plan that showed a bug in klamm or in an invariant.
+fn assert_passes_without_exemption(plan: &str) {
+    assert_eq!(run_without_violation(plan).exemptions, []);
 }
 
 #[test]
 fn stale_leader_may_commit_transactions_that_no_later_leader_exposes() {
-    assert_passes(include_str!("plans/commit-by-last-stale-leader.kdl"));
+    assert_passes_with(
+        Exemption::RemovedByStaleLeader,
+        include_str!("plans/commit-by-last-stale-leader.kdl"),
+    );
 }
 
 #[test]
 fn empty_follower_restarts_at_batch_that_contains_its_log_end_offset() {
-    assert_passes(include_str!("plans/empty-follower-inside-batch.kdl"));
+    assert_passes_with(Exemption::UncleanElection, include_str!("plans/empty-follower-inside-batch.kdl"));
 }
 
 #[test]
 fn marker_of_lost_abort_may_block_transactional_id() {
-    assert_passes(include_str!("plans/marker-of-lost-abort.kdl"));
+    assert_passes_with(Exemption::UncommittedDecision, include_str!("plans/marker-of-lost-abort.kdl"));
 }
 
 #[test]
 fn leader_without_producer_state_may_accept_second_batch_of_new_epoch() {
-    assert_passes(include_str!("plans/new-epoch-without-producer-state.kdl"));
+    assert_passes_with(
+        Exemption::NoProducerState,
+        include_str!("plans/new-epoch-without-producer-state.kdl"),
+    );
 }
 
 #[test]
 fn replica_truncated_into_compacted_gap_may_be_elected() {
-    assert_passes(include_str!("plans/election-of-replica-truncated-into-gap.kdl"));
+    assert_passes_with(
+        Exemption::CompactedForLostRecord,
+        include_str!("plans/election-of-replica-truncated-into-gap.kdl"),
+    );
 }
 
 #[test]
 fn stale_leader_may_compact_in_favor_of_records_that_it_truncates_later() {
-    assert_passes(include_str!("plans/compaction-by-stale-leader.kdl"));
+    assert_passes_with(
+        Exemption::CompactedForLostRecord,
+        include_str!("plans/compaction-by-stale-leader.kdl"),
+    );
 }
 
 #[test]
 fn classic_member_whose_join_timed_out_may_outlive_its_session() {
-    assert_passes(include_str!("plans/join-without-session.kdl"));
+    assert_passes_with(Exemption::MemberWithoutSession, include_str!("plans/join-without-session.kdl"));
 }
 
 #[test]
 fn stale_leader_may_compact_transactions_that_it_committed() {
-    assert_passes(include_str!("plans/transactions-compacted-by-stale-leader.kdl"));
+    assert_passes_with(
+        Exemption::RemovedByStaleLeader,
+        include_str!("plans/transactions-compacted-by-stale-leader.kdl"),
+    );
 }
 
 #[test]
 fn stale_coordinator_may_let_record_join_previous_transaction() {
-    assert_passes(include_str!("plans/partition-added-by-stale-coordinator.kdl"));
+    assert_passes_with(
+        Exemption::StaleCoordinatorAddsPartition,
+        include_str!("plans/partition-added-by-stale-coordinator.kdl"),
+    );
 }
 
 #[test]
 fn uncommitted_state_that_coordinator_loaded_may_be_lost() {
-    assert_passes(include_str!("plans/loaded-state-is-lost.kdl"));
+    assert_passes_with(Exemption::UncommittedPartition, include_str!("plans/loaded-state-is-lost.kdl"));
 }
 
 #[test]
 fn unreplicated_self_removal_from_two_voters_may_deadlock_quorum() {
-    assert_passes(include_str!("plans/leader-removes-itself-from-two-voters.kdl"));
+    assert_passes_with(
+        Exemption::QuorumDeadlock,
+        include_str!("plans/leader-removes-itself-from-two-voters.kdl"),
+    );
 }
 
 #[test]
 fn raising_min_isr_does_not_protect_earlier_records() {
-    assert_passes(include_str!("plans/min-isr-raised-after-power-loss.kdl"));
+    assert_passes_with(Exemption::PowerLosses, include_str!("plans/min-isr-raised-after-power-loss.kdl"));
 }
 
 #[test]
 fn follower_may_keep_divergent_records_below_log_start_of_leader() {
-    assert_passes(include_str!("plans/divergence-below-log-start.kdl"));
+    assert_passes_with(
+        Exemption::DivergenceBelowLogStart,
+        include_str!("plans/divergence-below-log-start.kdl"),
+    );
 }
 
 #[test]
 fn restarted_coordinator_may_repeat_markers() {
-    assert_passes(include_str!("plans/markers-repeated-after-power-loss.kdl"));
+    assert_passes_with(
+        Exemption::RepeatedMarkers,
+        include_str!("plans/markers-repeated-after-power-loss.kdl"),
+    );
 }
 
 #[test]
 fn unclean_election_is_remembered_while_removed_replica_still_leads() {
-    assert_passes(include_str!("plans/removed-replica-still-leads.kdl"));
+    assert_passes_with(Exemption::UncleanElection, include_str!("plans/removed-replica-still-leads.kdl"));
 }
 
 #[test]
 fn graceful_shutdown_before_metadata_flushes_recovered_logs() {
-    assert_passes(include_str!("plans/shutdown-before-metadata.kdl"));
+    assert_passes_without_exemption(include_str!("plans/shutdown-before-metadata.kdl"));
 }
 
 #[test]
 fn record_that_replaced_another_may_be_above_high_watermark_after_crash() {
-    assert_passes(include_str!("plans/compaction-before-crash.kdl"));
+    assert_passes_with(Exemption::RemovedByStaleLeader, include_str!("plans/compaction-before-crash.kdl"));
 }
 
 #[test]
 fn last_stable_offset_follows_log_start_offset_if_disk_is_full() {
-    assert_passes(include_str!("plans/retention-on-full-disk.kdl"));
+    assert_passes_without_exemption(include_str!("plans/retention-on-full-disk.kdl"));
 }
 
 #[test]
 fn leader_that_discarded_its_proposal_may_commit_without_new_member() {
-    assert_passes(include_str!("plans/discarded-isr-proposal.kdl"));
+    assert_passes_with(Exemption::DiscardedIsrProposal, include_str!("plans/discarded-isr-proposal.kdl"));
 }
 
 #[test]
 fn transaction_deleted_by_unregistered_leader_stays_open() {
-    assert_passes(include_str!("plans/open-transaction-deleted-by-stale-leader.kdl"));
+    assert_passes_with(
+        Exemption::DeletedTransactionStart,
+        include_str!("plans/open-transaction-deleted-by-stale-leader.kdl"),
+    );
 }
 
 #[test]
 fn follower_may_have_records_that_a_stale_leader_deleted() {
-    assert_passes(include_str!("plans/records-deleted-by-stale-leader.kdl"));
+    assert_passes_with(
+        Exemption::RemovedByStaleLeader,
+        include_str!("plans/records-deleted-by-stale-leader.kdl"),
+    );
 }
 
 #[test]
 fn unclean_election_is_remembered_while_removed_follower_has_lost_records() {
-    assert_passes(include_str!("plans/removed-follower-has-lost-records.kdl"));
+    assert_passes_with(
+        Exemption::UncleanElection,
+        include_str!("plans/removed-follower-has-lost-records.kdl"),
+    );
 }
 
 #[test]
 fn follower_may_copy_gap_that_a_crash_exposed() {
-    assert_passes(include_str!("plans/gap-copied-by-follower.kdl"));
+    assert_passes_with(Exemption::TruncationIntoBatch, include_str!("plans/gap-copied-by-follower.kdl"));
 }
 
 #[test]
 fn follower_may_truncate_into_batch_at_earlier_log_start_of_leader() {
-    assert_passes(include_str!("plans/gap-below-epoch-cache-of-leader.kdl"));
+    assert_passes_with(
+        Exemption::TruncationIntoBatch,
+        include_str!("plans/gap-below-epoch-cache-of-leader.kdl"),
+    );
 }
 
 #[test]
 fn voter_removal_may_leave_high_watermark_above_new_majority() {
-    assert_passes(include_str!("plans/voter-removed-while-stale-leader-runs.kdl"));
+    assert_passes_without_exemption(include_str!("plans/voter-removed-while-stale-leader-runs.kdl"));
 }
 
 #[test]
 fn log_without_producer_state_may_duplicate_transactional_batch() {
-    assert_passes(include_str!("plans/transactional-retry-without-producer-state.kdl"));
+    assert_passes_with(
+        Exemption::NoProducerState,
+        include_str!("plans/transactional-retry-without-producer-state.kdl"),
+    );
 }
 
 #[test]
 fn new_member_may_wait_for_a_rebalance_beyond_its_session_timeout() {
-    assert_passes(include_str!("plans/new-member-waits-for-rebalance.kdl"));
+    assert_passes_with(
+        Exemption::NewMemberJoinTimeout,
+        include_str!("plans/new-member-waits-for-rebalance.kdl"),
+    );
 }
 
 #[test]
 fn produce_timeout_starts_after_transaction_is_verified() {
-    assert_passes(include_str!("plans/slow-transaction-verification.kdl"));
+    assert_passes_with(Exemption::SlowVerification, include_str!("plans/slow-transaction-verification.kdl"));
 }
 
 #[test]
 fn record_that_replaced_another_may_be_above_lowered_high_watermark() {
-    assert_passes(include_str!("plans/follower-lowers-high-watermark.kdl"));
+    assert_passes_with(
+        Exemption::RemovedByStaleLeader,
+        include_str!("plans/follower-lowers-high-watermark.kdl"),
+    );
 }
 
 #[test]
 fn record_that_stale_leader_compacted_may_be_missing_after_restart() {
-    assert_passes(include_str!("plans/stale-leader-compacts-and-restarts.kdl"));
+    assert_passes_with(
+        Exemption::RemovedByStaleLeader,
+        include_str!("plans/stale-leader-compacts-and-restarts.kdl"),
+    );
 }
 
 #[test]
 fn election_may_succeed_long_after_leader_lost_its_majority() {
-    assert_passes(include_str!("plans/late-quorum-election.kdl"));
+    assert_passes_without_exemption(include_str!("plans/late-quorum-election.kdl"));
 }
 
 #[test]
 fn early_writes_in_compacted_log_are_an_expected_loss() {
-    assert_passes(include_str!("plans/early-writes-to-transaction-log.kdl"));
+    assert_passes_with(
+        Exemption::UnregisteredLeaderWrite,
+        include_str!("plans/early-writes-to-transaction-log.kdl"),
+    );
 }
 
 #[test]
 fn power_loss_is_remembered_until_partition_has_a_leader() {
-    assert_passes(include_str!("plans/power-loss-of-stale-leader.kdl"));
+    assert_passes_with(Exemption::PowerLosses, include_str!("plans/power-loss-of-stale-leader.kdl"));
 }
 
 #[test]
 fn epoch_with_late_start_offset_may_be_first_in_log() {
-    assert_passes(include_str!("plans/late-epoch-start-at-log-start.kdl"));
+    assert_passes_with(
+        Exemption::UnregisteredLeaderEpoch,
+        include_str!("plans/late-epoch-start-at-log-start.kdl"),
+    );
 }
 
 #[test]
 fn replica_that_never_received_a_marker_may_keep_transaction_open() {
-    assert_passes(include_str!("plans/marker-deleted-before-replication.kdl"));
+    assert_passes_with(
+        Exemption::MarkerDeletedBeforeReplication,
+        include_str!("plans/marker-deleted-before-replication.kdl"),
+    );
 }
 
 #[test]
 fn new_leader_may_lose_to_concurrent_election() {
-    assert_passes(include_str!("plans/concurrent-quorum-elections.kdl"));
+    assert_passes_without_exemption(include_str!("plans/concurrent-quorum-elections.kdl"));
 }
 
 #[test]
 fn replica_with_a_gap_in_place_of_a_marker_may_keep_transaction_open() {
-    assert_passes(include_str!("plans/marker-lost-in-gap.kdl"));
+    assert_passes_with(
+        Exemption::MarkerDeletedBeforeReplication,
+        include_str!("plans/marker-lost-in-gap.kdl"),
+    );
 }
 
 #[test]
 fn coordinator_may_confirm_a_completion_that_it_loaded() {
-    assert_passes(include_str!("plans/uncommitted-completion.kdl"));
+    assert_passes_with(Exemption::UncommittedCompletion, include_str!("plans/uncommitted-completion.kdl"));
 }
 
 #[test]
 fn discarded_proposal_is_tracked_when_another_replica_is_removed() {
-    assert_passes(include_str!("plans/proposal-discarded-while-replica-is-removed.kdl"));
+    assert_passes_with(
+        Exemption::DiscardedIsrProposal,
+        include_str!("plans/proposal-discarded-while-replica-is-removed.kdl"),
+    );
 }
 
 #[test]
 fn loss_is_expected_until_early_writes_of_leader_are_committed() {
-    assert_passes(include_str!("plans/uncommitted-early-write-of-leader.kdl"));
+    assert_passes_with(
+        Exemption::UnregisteredLeaderWrite,
+        include_str!("plans/uncommitted-early-write-of-leader.kdl"),
+    );
 }
 
 #[test]
 fn follower_may_keep_record_of_an_epoch_that_its_leader_never_had() {
-    assert_passes(include_str!("plans/epoch-compacted-away-on-leader.kdl"));
+    assert_passes_with(
+        Exemption::DivergenceInCompactedGap,
+        include_str!("plans/epoch-compacted-away-on-leader.kdl"),
+    );
 }
 
 #[test]
 fn stale_coordinator_does_not_hide_the_state_of_the_current_one() {
-    assert_passes(include_str!("plans/stale-coordinator-appends-state.kdl"));
+    assert_passes_with(
+        Exemption::TimedOutStateWrite,
+        include_str!("plans/stale-coordinator-appends-state.kdl"),
+    );
 }
 
 #[test]
 fn leader_with_outdated_min_isr_may_commit_without_elr_member() {
-    assert_passes(include_str!("plans/leader-with-outdated-min-isr.kdl"));
+    assert_passes_with(Exemption::LateMinIsrChange, include_str!("plans/leader-with-outdated-min-isr.kdl"));
 }
 
 #[test]
 fn reassigned_replica_may_return_with_lost_records() {
-    assert_passes(include_str!("plans/reassigned-replica-returns-with-lost-records.kdl"));
+    assert_passes_with(
+        Exemption::LateMinIsrChange,
+        include_str!("plans/reassigned-replica-returns-with-lost-records.kdl"),
+    );
+}
+
+#[test]
+fn truncation_may_remove_epoch_that_was_cached_before_registration() {
+    assert_passes_with(
+        Exemption::UnregisteredLeaderEpoch,
+        include_str!("plans/epoch-cached-before-registration.kdl"),
+    );
 }

@@ -9,6 +9,7 @@
 //! `rules` are the invariants, and `checker` tracks the world.
 
 mod checker;
+mod exemption;
 #[cfg(test)]
 mod fixture;
 mod model;
@@ -16,5 +17,6 @@ mod report;
 mod rules;
 
 pub use self::checker::Checker;
+pub use self::exemption::{Exemption, ExemptionInfo, InStrict, Scope};
 pub use self::report::{ExpectedLoss, Invariant, Violation, When};
 pub use self::rules::INVARIANTS;

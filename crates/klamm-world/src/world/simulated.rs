@@ -21,7 +21,11 @@ impl World {
     /// Adds a client. Ids are assigned in order, starting at 0.
     pub(super) fn add_client(&mut self, spec: ClientSpec) {
         let id = ClientId(u32::try_from(self.clients.len()).unwrap_or(u32::MAX));
-        self.clients.push(Client::new(id, self.settings.seed, spec));
+        let mut client = Client::new(id, self.settings.seed, spec);
+        if self.tap.is_some() {
+            client.keep_observations();
+        }
+        self.clients.push(client);
     }
 
     /// Starts an operation on a client.

@@ -927,6 +927,46 @@ class Steps(ABC, Generic[T]):
             },
         )
 
+    def upgrade_feature(
+        self,
+        feature: str,
+        level: int,
+        *,
+        error: str | None = None,
+    ) -> T:
+        """Raises the level of a feature, as `kafka-features.sh upgrade` does.
+
+        level: a non-negative integer
+        error: the expected error (default: NONE)
+        """
+        return self._line(
+            "upgrade-feature",
+            [feature, level],
+            {
+                "error": error,
+            },
+        )
+
+    def remove_voter(
+        self,
+        controller: int,
+        *,
+        error: str | None = None,
+    ) -> T:
+        """Removes a controller from the voters of the metadata quorum (KIP-853). This requires
+        `kraft.version` 1.
+
+        controller: a node id
+        error: the expected error (default: NONE)
+        """
+        return self._line(
+            "remove-voter",
+            [controller],
+            {
+                "error": error,
+            },
+        )
+
     def for_versions(
         self,
         *release: str,

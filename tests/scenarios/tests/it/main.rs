@@ -75,6 +75,21 @@ transaction worker commit
 }
 
 #[test]
+fn settle_waits_for_a_restarted_broker() {
+    let text = r#"
+scenario "SETTLE" title="a broker serves requests once the cluster has settled"
+cluster brokers=1
+topic t replicas="1"
+crash 1
+start 1
+settle
+metadata t broker=1
+"#;
+    let Some((output, stdout)) = run_text(text) else { return };
+    assert!(output.status.success(), "{stdout}{}", String::from_utf8_lossy(&output.stderr));
+}
+
+#[test]
 fn check_reports_unsupported_faults_without_starting_kafka() {
     let file = Path::new("scenarios/log/LOG-06-compaction.kdl");
     let Some((output, stdout)) = run(&[Path::new("--check"), file]) else { return };

@@ -223,6 +223,15 @@ impl Partition {
         }
     }
 
+    /// Whether this replica leads, and has learned everything in `registration` from AlterPartition
+    /// responses. Those do not include the replica set.
+    pub(crate) fn already_leads_with(&self, registration: &PartitionRegistration) -> bool {
+        self.is_leader()
+            && registration.partition_epoch <= self.partition_epoch
+            && registration.leader_epoch == self.leader_epoch
+            && registration.replicas == self.replicas[..]
+    }
+
     /// Becomes the leader, with the state that the controller committed (`Partition.makeLeader`).
     pub(crate) fn make_leader(
         &mut self,

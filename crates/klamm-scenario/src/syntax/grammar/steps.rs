@@ -406,6 +406,23 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
+        name: "upgrade-feature",
+        args: &[arg("feature", Kind::Text), arg("level", Kind::Count)],
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Raises the level of a feature, as `kafka-features.sh upgrade` does.",
+        example: "upgrade-feature kraft.version 1",
+        ..DEFAULTS
+    },
+    Keyword {
+        name: "remove-voter",
+        args: &[arg("controller", Kind::Node)],
+        props: &[prop("error", Kind::Error, "the expected error (default: NONE)")],
+        doc: "Removes a controller from the voters of the metadata quorum (KIP-853). This requires \
+             `kraft.version` 1.",
+        example: "cluster controllers=3\nupgrade-feature kraft.version 1\nremove-voter 102",
+        ..DEFAULTS
+    },
+    Keyword {
         name: "for-versions",
         args: &[some("release", Kind::Version)],
         block: Some(Scope::Step),

@@ -6,6 +6,7 @@ use klamm_wire::{ApiKey, ErrorCode, Response};
 
 use super::{Transactional, TransactionalSpec};
 use crate::ctx::{ClientCtx, DELIVERY_TIMEOUT, RETRY_BACKOFF};
+use crate::load::{Observation, RecordId};
 use crate::rules::produce::{self, Produce};
 use crate::rules::{self, errors};
 
@@ -153,6 +154,16 @@ impl Transactional {
             let leader =
                 usize::try_from(batch.partition).ok().and_then(|index| self.output_leaders.of(index));
             let (true, Some(leader), Some(identity)) = (added, leader, self.id_and_epoch) else { continue };
+            if batch.sequence.is_none() {
+                self.observations.add(ctx.now, || Observation::Send {
+                    partition: TopicPartition::new(self.spec.topic.clone(), batch.partition),
+                    records: RecordId::of_batch(
+                        self.client.0,
+                        Some(transaction.number),
+                        batch.numbers.clone(),
+                    ),
+                });
+            }
             let sequences = self.sequences.entry(batch.partition).or_default();
             let sequence = *batch.sequence.get_or_insert_with(|| sequences.take(batch.numbers.len() as i32));
             let mut key = [0; 16];
@@ -192,6 +203,16 @@ impl Transactional {
             Some(error) if errors::is_acknowledgement(error) => {
                 batch.written = true;
                 self.phase_started_at = now;
+                self.observations.add(now, || Observation::Acknowledged {
+                    base_offset: response
+                        .and_then(produce::partition_response)
+                        .map_or(-1, |partition| partition.base_offset),
+                    records: RecordId::of_batch(
+                        self.client.0,
+                        Some(transaction.number),
+                        batch.numbers.clone(),
+                    ),
+                });
             }
             Some(error) if errors::is_fencing(error) => self.on_fenced(now),
             Some(ErrorCode::OutOfOrderSequenceNumber) if self.spec.hasty => {

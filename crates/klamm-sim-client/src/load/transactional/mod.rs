@@ -20,6 +20,7 @@ use self::batches::Transaction;
 pub use self::batches::read_key;
 use self::requests::PendingRequest;
 use super::leaders::Leaders;
+use super::observation::{Observation, Observations};
 use crate::address::ClientId;
 use crate::ctx::{ClientCtx, ClientResponse, DELIVERY_TIMEOUT, RETRY_BACKOFF};
 use crate::rules::{ProducerIdAndEpoch, Sequences};
@@ -139,6 +140,7 @@ pub(crate) struct Transactional {
     next_transaction: u64,
     next_number: u64,
     report: TransactionalReport,
+    pub(crate) observations: Observations,
     /// The time and record count of each expiry within the last `delivery.timeout.ms`.
     expired: VecDeque<(Timestamp, u64)>,
 }
@@ -165,12 +167,17 @@ impl Transactional {
             next_transaction: 0,
             next_number: 0,
             report: TransactionalReport::default(),
+            observations: Observations::default(),
             expired: VecDeque::new(),
         }
     }
 
     pub(crate) const fn transactional_id(&self) -> &StrBytes {
         &self.spec.id
+    }
+
+    pub(crate) fn keep_observations(&mut self) {
+        self.observations.start(Observation::Producer { acks_all: true, idempotent: true });
     }
 
     pub(crate) const fn report(&self) -> &TransactionalReport {
@@ -313,6 +320,7 @@ impl Transactional {
                 None if transaction.commit_requested => TransactionOutcome::Unknown { records },
                 Some(false) | None => TransactionOutcome::Aborted,
             };
+            self.observations.add(now, || Observation::Ended { transaction: transaction.number, outcome });
             self.report.outcomes.insert(transaction.number, outcome);
             match transaction.read {
                 Some((partition, next)) if committed == Some(true) => {

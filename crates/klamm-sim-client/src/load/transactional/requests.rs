@@ -7,6 +7,7 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 
 use super::{Phase, Transactional};
 use crate::ctx::ClientCtx;
+use crate::load::Observation;
 use crate::rules::fetch::{self, FetchConfig};
 use crate::rules::metadata::{self, CoordinatorType};
 use crate::rules::offsets;
@@ -171,8 +172,10 @@ impl Transactional {
         }
         if self.send_to_coordinator(ctx, ApiKey::EndTxn, identity.end(commit), PendingRequest::End { commit })
             && let Some(open) = &mut self.transaction
+            && commit
+            && !std::mem::replace(&mut open.commit_requested, true)
         {
-            open.commit_requested |= commit;
+            self.observations.add(ctx.now, || Observation::CommitRequested { transaction: open.number });
         }
     }
 }

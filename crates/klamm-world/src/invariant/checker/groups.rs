@@ -10,7 +10,8 @@ use klamm_wire::{Request, StrBytes};
 
 use super::Checker;
 use super::in_flight::InFlightCommit;
-use crate::invariant::model::{OFFSETS_TOPIC, STATE_TOPIC};
+use crate::invariant::exemption::Exemption;
+use crate::invariant::model::{OFFSETS_TOPIC, Partition, STATE_TOPIC};
 use crate::invariant::report::Report;
 use crate::invariant::rules::{g04_consumer_groups, l06_transactions, l08_groups};
 use crate::world::World;
@@ -43,32 +44,31 @@ impl Checker {
                 let is_coordinator = leader.is_some_and(|(id, leader)| {
                     id == node && leader.view.leader_epoch == view.coordinator_epoch
                 });
-                let exempt = self.cannot_complete(index, &view)
-                    || self.transactions.states.is_fenced_by_lost_abort(&name, &self.partitions);
-                if let Some(wall) = wall.filter(|_| is_coordinator && !exempt) {
-                    l06_transactions::check(&name, &view, wall.millis(), report);
+                if let Some(wall) = wall.filter(|_| is_coordinator) {
+                    let exemption = self.cannot_complete(&name, &view);
+                    report.check_unless(exemption, |report| {
+                        l06_transactions::check(&name, &view, wall.millis(), report)
+                    });
                 }
             }
         }
     }
 
-    /// Returns `true` if a transaction cannot be completed. `state_partition` is the
-    /// `__transaction_state` partition that stores its id.
-    ///
-    /// There are two causes. A marker may be waiting for a partition that has no leader. Or a
-    /// partition lost records, so that its log may have a later producer epoch than the coordinator
-    /// and rejects the marker permanently (`TransactionMarkerRequestCompletionHandler`).
-    fn cannot_complete(&self, state_partition: Option<usize>, view: &TransactionView) -> bool {
-        let state_partition = state_partition.map(|index| &self.partitions[index].name);
-        let is_lost = |name: &TopicPartition| self.transactions.has_lost(name);
-        let waits = |name: &TopicPartition| {
-            let topics = &self.metadata.image().topics;
-            let registration = topics.partition_by_name(&name.topic, name.partition);
-            registration.is_some_and(|registration| !registration.has_leader())
-        };
+    /// Returns the reason why the coordinator may be unable to complete a transaction, if any.
+    fn cannot_complete(&self, id: &StrBytes, view: &TransactionView) -> Option<Exemption> {
+        let included =
+            || self.partitions.iter().filter(|partition| view.partitions.contains(&partition.name));
         let is_decided = matches!(view.state, "PrepareCommit" | "PrepareAbort");
-        state_partition.is_some_and(is_lost)
-            || view.partitions.iter().any(|name| is_lost(name) || is_decided && waits(name))
+        if self.transactions.exemptions.lost_logs.contains(id)
+            || included().any(|partition| partition.txns.is_lost)
+        {
+            Some(Exemption::TransactionsAfterLoss)
+        } else if is_decided && included().any(Partition::is_offline) {
+            Some(Exemption::NoLeaderCandidate)
+        } else {
+            let is_fenced = self.transactions.states.is_fenced_by_lost_abort(id, &self.partitions);
+            is_fenced.then_some(Exemption::UncommittedDecision)
+        }
     }
 
     /// Returns the leader epoch in which `node` leads the group's `__consumer_offsets` partition,
@@ -107,7 +107,9 @@ impl Checker {
         let kind = self.coordinators.kinds.insert(group.clone(), inspection.kind);
         if inspection.kind == "classic" && kind == Some("consumer") {
             let members = inspection.members.iter().map(|member| &member.id);
-            self.groups.became_classic(group, inspection.epoch, members);
+            if self.groups.became_classic(group, inspection.epoch, members) {
+                self.report.exempt(Exemption::EmptyGroupReplaced, group);
+            }
         }
         Some((coordinator, inspection))
     }
@@ -301,7 +303,7 @@ impl Checker {
     fn group_liveness_report(&mut self, world: &World) -> Report {
         self.report.at = world.now();
         self.track_members(world);
-        let mut report = Report::default();
+        let mut report = self.report.scratch();
         // Without a controller, a coordinator or a partition leader that is down is never replaced.
         if self.is_quorum_deadlocked(world) {
             return report;
@@ -326,6 +328,7 @@ impl Checker {
             let mut abandoned = inspection.members.iter().filter(|member| !is_running(&member.id));
             let sessions = &mut self.coordinators.sessions;
             if abandoned.any(|member| sessions.has_no_timer(&group, coordinator, &inspection, member)) {
+                report.exempt(Exemption::MemberWithoutSession, &group);
                 continue;
             }
             l08_groups::members(&group, &inspection, &members, &mut report);

@@ -7,6 +7,7 @@ use klamm_wire::{Request, StrBytes};
 use rustc_hash::FxHashMap;
 
 use super::transactions::Transactions;
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Entry;
 use crate::invariant::report::Report;
 use crate::invariant::rules::g01_groups::Member;
@@ -150,9 +151,6 @@ impl InFlightTransactionRequest {
         transactions: &mut Transactions,
         report: &mut Report,
     ) {
-        if transactions.is_disabled() {
-            return;
-        }
         match (self, response) {
             (Self::Init, ResponseKind::InitProducerId(response)) if response.error_code == 0 => {
                 let fence = transactions.fences.entry(response.producer_id.0).or_default();
@@ -171,8 +169,11 @@ impl InFlightTransactionRequest {
                 transactions.exemptions.added_by_stale.remove(&id);
                 // A coordinator confirms a completion that it loaded, even if it is not committed.
                 let is_loaded = immediate && transactions.states.has_appended_completion(&id, commit);
-                if current && !is_loaded {
-                    transactions.states.on_end_txn(&id, commit, report);
+                if current && !transactions.exemptions.lost_logs.contains(&id) {
+                    let exemption = is_loaded.then_some(Exemption::UncommittedCompletion);
+                    report.check_unless(exemption, |report| {
+                        transactions.states.on_end_txn(&id, commit, report)
+                    });
                 }
             }
             (Self::Offsets(request), ResponseKind::OffsetFetch(response)) if current => {

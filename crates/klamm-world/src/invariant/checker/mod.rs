@@ -14,7 +14,7 @@ mod transaction_requests;
 mod transactions;
 
 use klamm_broker::Broker;
-use klamm_common::config::BrokerConfig;
+use klamm_common::config::{BrokerConfig, repair};
 use klamm_common::era::{Era, Eras};
 use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::MetadataPublisher;
@@ -26,10 +26,11 @@ use self::coordinators::Coordinators;
 use self::in_flight::InFlightRequests;
 use self::previous_views::PreviousViews;
 use self::transactions::Transactions;
+use super::exemption::Exemption;
 use super::model::{OFFSETS_TOPIC, Partition};
 use super::report::{ExpectedLoss, Report, Violation};
 use super::rules::{
-    g01_groups, k01_quorum, k09_metadata, k11_stable_leadership, l01_liveness, p01_idempotence,
+    g01_groups, h01_history, k01_quorum, k09_metadata, k11_stable_leadership, l01_liveness, p01_idempotence,
     p05_definite_error, s01_log_matching, s02_leader_completeness, s04_replication_quorum,
     s05_no_global_loss, s06_consistent_read, s07_strong_isr, s08_offset_order, s09_high_watermark,
     s12_well_formed, s14_epochs, s17_unclean_exclusion, s18_broker_identity, s20_purgatory, t03_last_stable,
@@ -108,6 +109,8 @@ impl Checker {
         world.attach_tap();
         let settings = world.settings();
         let config = BrokerConfig::new(settings.config.clone()).unwrap_or_default();
+        let mut transactions = Transactions::default();
+        transactions.exemptions.is_load_repaired = config.get(repair::TRANSACTION_LOAD);
         Self {
             partitions: Vec::new(),
             index: SortedMap::new(),
@@ -124,13 +127,19 @@ impl Checker {
             waiting: s20_purgatory::ResponseDeadlines::default(),
             writes: k09_metadata::Writes::default(),
             sends: p05_definite_error::Sends::default(),
-            transactions: Transactions::default(),
+            transactions,
             in_flight: InFlightRequests::default(),
             report: Report::default(),
             previous: PreviousViews::default(),
             tapped: Vec::new(),
             touched: Vec::new(),
         }
+    }
+
+    /// Treats every loss as a violation, and likewise every exemption that a cluster with
+    /// production settings and repaired defects does not need.
+    pub const fn set_strict(&mut self) {
+        self.report.is_strict = true;
     }
 
     /// Checks the world after a step. `out` holds the outputs of that step.
@@ -182,38 +191,37 @@ impl Checker {
 
     /// Checks that running producers have completed their sends. Call this once the faults have
     /// healed and twice the delivery timeout has passed.
-    ///
-    /// The check is skipped after an expected loss of records, because a transactional producer may
-    /// have no coordinator left to end its transaction. It is also skipped if the quorum is
-    /// deadlocked, because producers may be waiting for a leader or a producer id.
     pub fn check_delivery(&mut self, world: &World) {
         self.report.at = world.now();
         let since = Timestamp(world.now().0.saturating_sub(DELIVERY_TIMEOUT.as_nanos() as u64));
-        let undecided = self.undecided(world, since);
-        if undecided > 0 {
-            let detail = format!(
-                "{undecided} records sent before {since} were neither acknowledged nor failed within \
-                 the delivery timeout"
-            );
-            self.report.violation(l01_liveness::L5, &"the producers", detail);
-        }
+        let delivery_report = self.delivery_report(world, since);
+        self.report.add(delivery_report);
     }
 
-    /// Returns the number of records sent before `since` that should have been acknowledged or
-    /// failed, but were not.
-    fn undecided(&self, world: &World, since: Timestamp) -> u64 {
-        // A partition with no leader and no candidate is unavailable, and clients keep retrying.
-        let available = |partition: &Partition| {
-            partition.registration.as_ref().is_none_or(|registration| registration.has_leader())
+    /// Reports the records sent before `since` that are neither acknowledged nor failed.
+    fn delivery_report(&self, world: &World, since: Timestamp) -> Report {
+        let mut report = self.report.scratch();
+        let for_all = if self.is_quorum_deadlocked(world) {
+            Some(Exemption::QuorumDeadlock)
+        } else {
+            self.partitions.iter().any(Partition::is_offline).then_some(Exemption::NoLeaderCandidate)
         };
-        let has_lost_records = self.report.losses.len() > self.transactions.exemptions.isolated_losses();
-        if !self.partitions.iter().all(available) || has_lost_records || self.is_quorum_deadlocked(world) {
-            return 0;
+        for client in world.clients() {
+            let undecided = client.undecided_since(since);
+            if undecided > 0 {
+                let may_hang =
+                    client.transactional_id().and_then(|id| self.transactions.may_hang(id, &self.partitions));
+                let detail = format!(
+                    "{undecided} records sent before {since} were neither acknowledged nor failed within \
+                     the delivery timeout"
+                );
+                let subject = format!("client {}", client.id().0);
+                report.check_unless(for_all.or(may_hang), |report| {
+                    report.violation(l01_liveness::L5, &subject, detail)
+                });
+            }
         }
-        let may_hang = |id| self.transactions.may_hang(id, &self.partitions);
-        let clients =
-            world.clients().iter().filter(|client| !client.transactional_id().is_some_and(may_hang));
-        clients.map(|client| client.undecided_since(since)).sum()
+        report
     }
 
     /// Checks liveness. Call this once the faults have healed, the workload has ended and the
@@ -223,6 +231,16 @@ impl Checker {
         let liveness_report = self.liveness_report(world);
         self.report.add(liveness_report);
         self.check_transaction_outcomes(world);
+        self.check_history(world);
+    }
+
+    /// Checks what the clients sent and received. Only a strict run has no anomaly to expect.
+    fn check_history(&mut self, world: &World) {
+        if self.report.is_strict {
+            let clients = world.clients().iter().map(|client| (client.id().0, client.observations()));
+            let compacted = self.partitions.iter().filter(|partition| partition.is_compacted());
+            h01_history::check(clients, compacted.map(|partition| &partition.name), &mut self.report);
+        }
     }
 
     /// Returns `true` if the liveness checks already pass. An election can make them fail again at
@@ -237,12 +255,20 @@ impl Checker {
     pub fn has_recovered(&self, world: &World, healed: Timestamp) -> bool {
         let needs_idle_cluster = [l01_liveness::L3.id, l01_liveness::L7.id, l01_liveness::L10.id];
         !self.is_quorum_deadlocked(world)
-            && self.undecided(world, healed) == 0
+            && self.delivery_report(world, healed).violations.is_empty()
             && self
                 .liveness_report(world)
                 .violations
                 .iter()
                 .all(|found| needs_idle_cluster.contains(&found.invariant.id))
+    }
+
+    /// Ends a run that [has recovered](Self::has_recovered), in place of the liveness checks.
+    pub fn check_recovered(&mut self, world: &World) {
+        self.checkpoint(world);
+        let exemptions = self.liveness_report(world).exemptions;
+        self.report.exemptions.extend(exemptions);
+        self.check_history(world);
     }
 
     /// Returns `true` if the metadata quorum can never elect a leader, as in Kafka, because a
@@ -254,15 +280,16 @@ impl Checker {
     }
 
     fn liveness_report(&self, world: &World) -> Report {
-        let mut report = Report::default();
+        let mut report = self.report.scratch();
         if self.is_quorum_deadlocked(world) {
+            report.exempt(Exemption::QuorumDeadlock, &"the metadata quorum");
             self.partitions.iter().for_each(|it| l01_liveness::check_without_controller(it, &mut report));
             return report;
         }
         let committed = self.quorum.committed.end();
         for partition in &self.partitions {
-            let is_lost = self.transactions.may_stay_open(partition, &self.partitions);
-            l01_liveness::check(partition, is_lost, &mut report);
+            let stays_open = self.transactions.may_stay_open(partition, &self.partitions);
+            l01_liveness::check(partition, stays_open, &mut report);
         }
         for broker in world.brokers() {
             l01_liveness::metadata(broker.0, broker.1.applied_metadata(), committed, &mut report);
@@ -315,6 +342,11 @@ impl Checker {
         &self.report.losses
     }
 
+    /// Iterates over the exemptions that were used.
+    pub fn exemptions(&self) -> impl Iterator<Item = Exemption> {
+        self.report.exemptions.iter().copied()
+    }
+
     /// Returns the number of records known to be committed, excluding internal topics.
     pub fn committed(&self) -> i64 {
         let user_partitions =
@@ -356,11 +388,12 @@ impl Checker {
                 s04_replication_quorum::check(partition, report);
                 s07_strong_isr::check(partition, report);
                 s17_unclean_exclusion::check(partition, report);
-                if !self.transactions.is_disabled() {
-                    let leader = partition.current_leader().map(|(id, _)| id);
-                    let previous = leader.and_then(|id| self.previous.get((index, id)));
-                    t03_last_stable::check(partition, previous, report);
-                }
+                let leader = partition.current_leader().map(|(id, _)| id);
+                let previous = leader.and_then(|id| self.previous.get((index, id)));
+                t03_last_stable::check(partition, previous, report);
+                partition
+                    .tolerated_divergence()
+                    .for_each(|exemption| report.exempt(exemption, &partition.name));
             }
             let Some(node) = node else { continue };
             let previous = self.previous.get((index, node));
@@ -385,9 +418,8 @@ impl Checker {
         let exempt = partition.loss_cause();
         partition.compare_replicas();
         let mut changes = false;
-        if partition.is_loss_expected()
+        if let Some(loss_cause) = partition.loss_cause()
             && let Some(lost) = partition.rebase()
-            && let Some(loss_cause) = partition.loss_cause()
         {
             changes = true;
             self.record_loss(index, format!("offsets {}..{} were lost", lost.start, lost.end), loss_cause);
@@ -402,18 +434,18 @@ impl Checker {
         }
         self.update_loss_window(index, exempt);
         let partition = &self.partitions[index];
-        if partition.has_divergent_open_transaction() && !self.transactions.has_lost(&partition.name) {
+        if partition.has_divergent_open_transaction() && !partition.txns.is_lost {
             let detail = "a transaction is open only on the leader".to_owned();
-            self.record_loss(index, detail, "it kept divergent records below a log start offset".to_owned());
+            self.record_loss(index, detail, Exemption::MarkerDeletedBeforeReplication);
         }
     }
 
     /// Ends the period in which a partition may lose records if it has recovered, and discards what
     /// was lost in that period. `exempt` is the reason that applied before this step.
-    fn update_loss_window(&mut self, index: usize, exempt: Option<String>) {
+    fn update_loss_window(&mut self, index: usize, exempt: Option<Exemption>) {
         let partition = &mut self.partitions[index];
         partition.clear_unclean_if_recovered();
-        let exemption_ended = !partition.is_loss_expected();
+        let exemption_ended = partition.loss_cause().is_none();
         if let Some(loss_cause) = exempt.or_else(|| partition.loss_cause())
             && let Some(lost) = partition.discard_lost(exemption_ended)
         {
@@ -422,11 +454,11 @@ impl Checker {
     }
 
     /// Reports an expected loss, and discards the models that depend on the partition's records.
-    fn record_loss(&mut self, index: usize, detail: String, cause: String) {
+    fn record_loss(&mut self, index: usize, detail: String, cause: Exemption) {
+        self.report.loss(cause, &self.partitions[index].name, detail);
+        self.transactions.on_loss(index, &mut self.partitions[index], &mut self.report);
         let name = &self.partitions[index].name;
-        self.report.loss(name, detail, cause);
         self.coordinators.forget_partition(name);
-        self.transactions.disable_after_loss(name);
         if &*name.topic == OFFSETS_TOPIC {
             self.groups.reset();
             self.coordinators.forget();

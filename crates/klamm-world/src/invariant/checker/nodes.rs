@@ -245,9 +245,8 @@ impl Checker {
         self.refresh_registration(index);
         let partition = &mut self.partitions[index];
         s14_epochs::changed(partition, before, after, &mut self.report);
-        if s17_unclean_exclusion::elected(partition, before, after, &mut self.report) {
-            partition.unclean = Some("an unclean leader election");
-        }
+        let cause = s17_unclean_exclusion::elected(partition, before, after, &mut self.report);
+        partition.unclean = cause.or(partition.unclean);
     }
 
     /// Returns a partition's index in `partitions`, adding the partition if it is new.
@@ -402,7 +401,7 @@ impl Checker {
             // A new incarnation, or a replica seen for the first time: read the whole log.
             let mut log = LogModel::default();
             inspection.headers(0).iter().for_each(|header| log.push(Entry::from(header)));
-            self.transactions.observe_batches(index, inspection, log.entries(), self.report.at);
+            self.transactions.observe_batches(index, inspection, log.entries(), &mut self.report);
             let old = partition.replicas.remove(&node);
             let known = known_producers(inspection, log.entries());
             let mut replica = Replica::rebuild(old.as_ref(), running, lost_power, view, log, known);
@@ -460,7 +459,7 @@ impl Checker {
             partition.track_kept_in_gap(node, end);
             partition.track_restored_offsets(node);
         }
-        self.transactions.observe_batches(index, inspection, &new, self.report.at);
+        self.transactions.observe_batches(index, inspection, &new, &mut self.report);
         if leads {
             s13_single_writer::wrote(partition, node, &new, &mut self.report);
         }
@@ -468,7 +467,6 @@ impl Checker {
 
     /// Reads the records of compacted partitions to check their keys.
     pub(super) fn scan_compacted(&mut self, world: &World) {
-        let known = !self.transactions.is_disabled();
         for partition in &mut self.partitions {
             let name = partition.name.clone();
             if partition.registration.is_none() || !partition.is_compacted() || name.topic.starts_with("__") {
@@ -481,7 +479,7 @@ impl Checker {
             }
             for node in partition.replicas.keys().copied().collect::<Vec<_>>() {
                 if let Some(records) = stored(node) {
-                    s22_compaction::scan(partition, node, &records, known, &mut self.report);
+                    s22_compaction::scan(partition, node, &records, &mut self.report);
                 }
             }
         }

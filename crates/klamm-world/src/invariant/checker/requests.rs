@@ -14,6 +14,7 @@ use klamm_wire::{ErrorCode, FetchResponse, RecordBatch, Request, Response, StrBy
 
 use super::Checker;
 use super::in_flight::{InFlightRequest, InFlightTransactionRequest};
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{Ack, Entry, OFFSETS_TOPIC, STATE_TOPIC};
 use crate::invariant::rules::g01_groups::{G3, Member};
 use crate::invariant::rules::s11_ack_justified::ProduceResult;
@@ -42,9 +43,10 @@ impl Checker {
             self.on_group_request(world, *node, *at, request);
             let requested = match request {
                 Request::Produce(request) => {
-                    let verification = request.transactional_id.as_ref().map(|_| s20_purgatory::VERIFICATION);
-                    let timeout = timeout(request.timeout_ms) + verification.unwrap_or_default();
-                    self.waiting.on_request(*node, *peer, *at, timeout);
+                    self.waiting.on_request(*node, *peer, *at, timeout(request.timeout_ms));
+                    if request.transactional_id.is_some() {
+                        self.waiting.needs_verification(*node, *peer);
+                    }
                     let batches = self.produced(request);
                     InFlightRequest::Produce { acks: request.acks, batches }
                 }
@@ -257,7 +259,12 @@ impl Checker {
             // state, as long as it writes nothing.
             let is_deposed = quorum.is_some_and(|(_, view)| self.quorum.has_later_leader(view.epoch));
             let requested = match requested {
-                InFlightRequest::Broker { .. } if is_deposed => InFlightRequest::Other,
+                InFlightRequest::Broker { newer, .. } if is_deposed => {
+                    if newer.is_some() {
+                        self.report.exempt(Exemption::StaleController, node);
+                    }
+                    InFlightRequest::Other
+                }
                 requested => requested,
             };
             let immediate = self.in_flight.new.contains(&(*node, *peer));

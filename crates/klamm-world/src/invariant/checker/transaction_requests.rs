@@ -11,12 +11,11 @@ use crate::world::World;
 impl Checker {
     /// Checks a response to a `read_committed` fetch.
     pub(super) fn check_read_committed_fetch(&mut self, node: NodeId, response: &FetchResponse) {
-        if self.transactions.is_disabled() {
-            return;
-        }
         for topic in &response.topics {
             for fetched in topic.partitions.iter().filter(|partition| !partition.records.is_empty()) {
-                if let Some(index) = self.locate(&topic.topic, topic.topic_id, fetched.partition) {
+                if let Some(index) = self.locate(&topic.topic, topic.topic_id, fetched.partition)
+                    && !self.partitions[index].txns.is_lost
+                {
                     t01_read_committed::check_fetch(&self.partitions[index], node, fetched, &mut self.report);
                 }
             }
@@ -26,10 +25,7 @@ impl Checker {
     /// Compares the outcomes reported to transactional producers with the logs, once all
     /// transactions are complete.
     pub(super) fn check_transaction_outcomes(&mut self, world: &World) {
-        if self.transactions.is_disabled() {
-            return;
-        }
-        self.transactions.exclude_unresolved(&self.partitions);
+        self.transactions.exclude_unresolved(&self.partitions, &mut self.report);
         for client in world.clients() {
             if let Some(outcomes) = client.transactional() {
                 self.transactions.tags.check_outcomes(client.id().0, outcomes, &mut self.report);

@@ -21,6 +21,7 @@ use klamm_wire::record::record::Record;
 use klamm_wire::{RecordBatch, StrBytes};
 
 use self::exemptions::Exemptions;
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{
     CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag,
 };
@@ -83,11 +84,8 @@ impl Transactions {
         index: usize,
         inspection: &ReplicaInspection<'_>,
         entries: &[Entry],
-        at: Timestamp,
+        report: &mut Report,
     ) {
-        if self.is_disabled() {
-            return;
-        }
         let name = inspection.name();
         let topic = name.topic.as_str();
         let is_relevant = |entry: &&Entry| {
@@ -118,11 +116,14 @@ impl Transactions {
                     }
                     let observed = ObservedBatch {
                         content,
-                        at,
+                        at: report.at,
                         producer_id,
                         fence: self.fences.get(&producer_id).copied(),
                         applied: false,
                     };
+                    if self.exemptions.lost.contains(&index) {
+                        self.exempt_after_loss(name, &observed, report);
+                    }
                     self.contents.insert(key, observed);
                 }
             }
@@ -134,7 +135,7 @@ impl Transactions {
 
     /// Applies the batches that the partition's leader has committed since the last call.
     pub(super) fn apply_committed(&mut self, index: usize, partition: &mut Partition, report: &mut Report) {
-        if self.is_disabled() {
+        if partition.txns.is_lost {
             return;
         }
         let Some((_, leader)) = partition.current_leader() else { return };
@@ -148,8 +149,8 @@ impl Transactions {
         if log_start > from {
             self.skip(index, partition, log_start);
         }
-        if leader_compacts {
-            self.skip_compacted(index, from..to, &new);
+        if leader_compacts && self.skip_compacted(index, from..to, &new) {
+            report.exempt(Exemption::RemovedByStaleLeader, &partition.name);
         }
         partition.txns.applied = to;
         for entry in &new {
@@ -203,8 +204,8 @@ impl Transactions {
                     partition.txns.completed.push(done);
                     let in_doubt = self.is_outcome_in_doubt(open.tag, entry, marker.committed);
                     self.tags.ended(&partition.name, &open, marker.committed, in_doubt, report);
-                    if marker.committed && !has_lost_state {
-                        let id = self.states.id_of(pid).cloned().unwrap_or_default();
+                    let id = self.states.id_of(pid).cloned().unwrap_or_default();
+                    if marker.committed && !has_lost_state && !self.exemptions.lost_offsets.contains(&id) {
                         self.offsets.processed(&id, &partition.name, &open.read, report);
                     }
                     if let Some(indexes) = self.open_in.get_mut(&pid) {
@@ -217,6 +218,9 @@ impl Transactions {
                 t08_zombies::written(partition, entry, fence.filter(|_| !has_lost_state), report);
                 let content = content.filter(|content| !self.exempt_batch(partition, entry, content, report));
                 let is_duplicate = exemptions::is_accepted_retry(partition, entry);
+                if is_duplicate {
+                    report.exempt(Exemption::NoProducerState, &partition.name);
+                }
                 let content = content.filter(|_| !is_duplicate);
                 partition.txns.last_batches.insert(pid, *entry);
                 let new = OpenTxn {

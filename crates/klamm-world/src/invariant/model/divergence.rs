@@ -3,8 +3,24 @@
 use klamm_common::NodeId;
 
 use super::{Entry, Partition, Replica};
+use crate::invariant::exemption::Exemption;
 
 impl Partition {
+    /// Iterates over the exemptions under which replicas currently differ from the committed log.
+    pub(crate) fn tolerated_divergence(&self) -> impl Iterator<Item = Exemption> {
+        let of_replica = |replica: &Replica| {
+            [
+                (!replica.early_writes.is_empty(), Exemption::UnregisteredLeaderWrite),
+                (!replica.kept_in_gap.is_empty(), Exemption::DivergenceInCompactedGap),
+                (!replica.kept_below_start.is_empty(), Exemption::DivergenceBelowLogStart),
+                (replica.start_offset() > replica.view.log_start, Exemption::RestoredRecords),
+            ]
+        };
+        let unobserved = (!self.unobserved.is_empty(), Exemption::RemovedByStaleLeader);
+        let all = self.replicas.values().flat_map(of_replica).chain([unobserved]);
+        all.filter_map(|(applies, exemption)| applies.then_some(exemption))
+    }
+
     /// Records the batches that a follower keeps in a gap of its leader's log. The follower's log
     /// ended at `end`, and it continues fetching from there.
     ///
@@ -97,15 +113,9 @@ impl Partition {
         let below_start = remaining.filter(differs).map(|entry| entry.base).min();
         let Some(first) = early.into_iter().chain(kept).chain(below_start).min() else { return };
         self.unclean = Some(match (early, below_start) {
-            (Some(_), _) => "the election of a broker that wrote before it was registered",
-            (None, Some(_)) => {
-                "the election of a broker that kept uncommitted records below its leader's log start \
-                 offset"
-            }
-            (None, None) => {
-                "the election of a broker that kept uncommitted records in a gap of its leader's \
-                 compacted log"
-            }
+            (Some(_), _) => Exemption::UnregisteredLeaderWrite,
+            (None, Some(_)) => Exemption::DivergenceBelowLogStart,
+            (None, None) => Exemption::DivergenceInCompactedGap,
         });
         if let Some(leader) = self.replicas.get_mut(&id) {
             leader.matches_to = leader.matches_to.min(first);
@@ -143,7 +153,7 @@ impl Partition {
                 .any(|candidate| candidate.end_offset() < leader.view.high_watermark)
         };
         if self.replicas.values().any(committed_without_candidate) {
-            self.unclean = Some("a leader that discarded an ISR proposal which the controller accepted");
+            self.unclean = Some(Exemption::DiscardedIsrProposal);
         }
     }
 
@@ -157,7 +167,7 @@ impl Partition {
         if (leader.view.effective_min_isr..self.min_isr).contains(&leader.view.isr.len())
             && eligible.any(|candidate| candidate.end_offset() < leader.view.high_watermark)
         {
-            self.unclean = Some("a leader that still used a lower min.insync.replicas than the controller");
+            self.unclean = Some(Exemption::LateMinIsrChange);
         }
     }
 
@@ -167,7 +177,7 @@ impl Partition {
         self.absent_with_lost_records.retain(|id, cause| {
             let has_returned = self.replicas.get(id).is_some_and(|replica| replica.running);
             if has_returned {
-                self.unclean = Some(cause);
+                self.unclean = Some(*cause);
             }
             !has_returned
         });

@@ -11,6 +11,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
 use super::{Entry, LogModel, NewestByKey, Replica, Txns};
+use crate::invariant::exemption::Exemption;
 
 /// A topic's retention settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,10 +78,10 @@ pub(crate) struct Partition {
     pub(crate) replicas: SortedMap<NodeId, Replica>,
     /// The reason why a leader without all committed records was elected, in a case that Kafka
     /// allows. Reset to `None` once the partition has recovered.
-    pub(crate) unclean: Option<&'static str>,
+    pub(crate) unclean: Option<Exemption>,
     /// The removed replicas that were down with lost records when the partition recovered, each
     /// with the value of `unclean` at that time.
-    pub(crate) absent_with_lost_records: SortedMap<NodeId, &'static str>,
+    pub(crate) absent_with_lost_records: SortedMap<NodeId, Exemption>,
     /// The brokers that lost power since they last had all committed records.
     pub(crate) lossy: SortedSet<NodeId>,
     /// The leader and leader epoch whose log was last searched for acknowledged and consumed
@@ -143,6 +144,11 @@ impl Partition {
         current.then_some((registration.leader, replica))
     }
 
+    /// Returns `true` if the partition exists and the controller has chosen no leader.
+    pub(crate) fn is_offline(&self) -> bool {
+        self.registration.as_ref().is_some_and(|registration| !registration.has_leader())
+    }
+
     /// Returns `true` if compaction may remove records.
     pub(crate) fn is_compacted(&self) -> bool {
         self.replicas.values().any(|replica| replica.view.compacted)
@@ -167,24 +173,9 @@ impl Partition {
     }
 
     /// Returns the reason why Kafka currently does not guarantee durability, or `None` if it does.
-    pub(crate) fn loss_cause(&self) -> Option<String> {
-        if let Some(unclean) = self.unclean {
-            return Some(unclean.to_owned());
-        }
-        let min_isr = self.durable_min_isr();
-        if self.lossy.len() >= min_isr {
-            let lost: Vec<_> = self.lossy.iter().map(|id| id.0).collect();
-            return Some(format!("brokers {lost:?} lost power and min.insync.replicas is {min_isr}"));
-        }
-        let last = self.lost_last_member()?;
-        Some(format!("broker {last}, the last ISR member, lost power and ELR is disabled"))
-    }
-
-    /// Returns `true` if Kafka currently does not guarantee durability.
-    pub(crate) fn is_loss_expected(&self) -> bool {
-        self.unclean.is_some()
-            || self.lossy.len() >= self.durable_min_isr()
-            || self.lost_last_member().is_some()
+    pub(crate) fn loss_cause(&self) -> Option<Exemption> {
+        let lost_power = self.lossy.len() >= self.durable_min_isr() || self.lost_last_member().is_some();
+        self.unclean.or_else(|| lost_power.then_some(Exemption::PowerLosses))
     }
 
     /// Returns the lowest `min_isr` that a committed record may still rely on. Raising
@@ -327,14 +318,25 @@ impl Partition {
             return None;
         }
         let (log, start) = (leader.log.clone(), leader.view.log_start);
+        // A batch that is missing within a compacted log, or has a new CRC there, was compacted.
+        let is_compacted = self.is_compacted();
+        let end = leader.view.log_end;
+        let was_removed = |entry: &Entry| {
+            entry.base < start
+                || is_compacted
+                    && entry.last < end
+                    && log
+                        .at(entry.base)
+                        .is_none_or(|kept| (kept.base, kept.last) == (entry.base, entry.last))
+        };
         self.searched = now;
         let (acked, consumed) = (self.acked.len(), self.consumed.len());
         self.acked.retain(|ack| {
             ack.level != -1
-                || ack.entry.base < start
+                || was_removed(&ack.entry)
                 || log.at(ack.entry.base).is_some_and(|entry| entry.is_same_send(&ack.entry))
         });
-        self.consumed.retain(|base, fetched| *base < start || log.at(*base) == Some(fetched));
+        self.consumed.retain(|base, fetched| was_removed(fetched) || log.at(*base) == Some(fetched));
         let (acked, consumed) = (acked - self.acked.len(), consumed - self.consumed.len());
         let committed = self.led_hw - log.end().max(start);
         self.led_hw = self.led_hw.min(log.end().max(start));
@@ -393,7 +395,7 @@ mod tests {
             replica_mut(&mut partition, LEADER).view.effective_min_isr = known_to_leader;
             partition.compare_replicas();
             partition.lossy.insert(LEADER);
-            !partition.is_loss_expected()
+            partition.loss_cause().is_none()
         };
         assert!(survives_power_loss(&[LEADER, FOLLOWER], 2));
         assert!(!survives_power_loss(&[LEADER], 2));

@@ -239,6 +239,8 @@ pub(crate) struct EpochHistory {
     pub(crate) log_start: i64,
     /// All leader epochs that were added at what was then the log end offset.
     pub(crate) empty: Vec<EpochEntry>,
+    /// The entries that replaced one of those with an earlier epoch, and so may start too late.
+    pub(crate) replacements: Vec<EpochEntry>,
 }
 
 impl EpochHistory {
@@ -250,6 +252,12 @@ impl EpochHistory {
             && !self.empty.contains(last)
         {
             self.empty.push(*last);
+        }
+        if let Some(last) = view.epochs.last()
+            && self.empty.iter().any(|led| led.epoch > last.epoch && led.start_offset == last.start_offset)
+            && !self.replacements.contains(last)
+        {
+            self.replacements.push(*last);
         }
     }
 }

@@ -33,6 +33,8 @@ pub(crate) struct CompletedTxn {
 pub(crate) struct Txns {
     /// The offset below which all batches have been applied.
     pub(crate) applied: i64,
+    /// Whether the partition lost records, so that its transactions are unknown.
+    pub(crate) is_lost: bool,
     pub(crate) open: SortedMap<i64, OpenTxn>,
     /// For each producer, the first offset of a transaction that may be open, but whose records
     /// were deleted before they were observed as committed.
@@ -56,6 +58,7 @@ pub(crate) enum TxnState {
 impl Txns {
     pub(crate) const EMPTY: Self = Self {
         applied: 0,
+        is_lost: false,
         open: SortedMap::new(),
         deleted_open: SortedMap::new(),
         last_batches: SortedMap::new(),

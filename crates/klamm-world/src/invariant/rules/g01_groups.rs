@@ -51,9 +51,10 @@ pub(crate) struct Groups {
 
 #[derive(Debug, Clone, Default)]
 struct Group {
-    /// The owner of each (topic, partition) in the most recent generations.
+    /// The owner of each (topic, partition) in each generation.
     owners: SortedMap<i32, SortedMap<(StrBytes, i32), StrBytes>>,
-    /// The members that received a successful JoinGroup response, by generation.
+    /// The members that received a successful JoinGroup response, by generation. All are kept,
+    /// because a new coordinator returns to the last persisted one, which can be far lower.
     members: SortedMap<i32, SortedSet<StrBytes>>,
     /// Each coordinator's generation, known once it has sent a successful JoinGroup response.
     generations: SortedMap<i32, i32>,
@@ -65,9 +66,6 @@ struct Group {
     /// The first observed generation, if its start was missed. Unknown members may have joined it.
     partial: Option<i32>,
 }
-
-/// The number of generations kept per group.
-const MAX_GENERATIONS: usize = 16;
 
 impl Groups {
     /// Resets the model after an expected loss of `__consumer_offsets` records.
@@ -103,9 +101,6 @@ impl Groups {
                 report.violation(G1, &member.group, detail);
             }
         }
-        while group.owners.len() > MAX_GENERATIONS {
-            group.owners.pop_first();
-        }
         if group.assigned.is_none_or(|(sent_by, last)| sent_by <= coordinator && last <= generation) {
             group.assigned = Some((coordinator, generation));
         }
@@ -130,27 +125,24 @@ impl Groups {
                 group.members.values_mut().for_each(|members| _ = members.remove(&before));
             }
         }
-        while group.members.len() > MAX_GENERATIONS {
-            group.members.pop_first();
-        }
-        while group.generations.len() > MAX_GENERATIONS {
-            group.generations.pop_first();
-        }
     }
 
     /// Records that a consumer group was downgraded to a classic one. Its members are now in a
     /// generation that they did not join. An empty group is instead replaced by a new one, which
-    /// starts at generation 0 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`).
+    /// starts at generation 0 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`). Returns
+    /// `true` in that case.
     pub(crate) fn became_classic<'a>(
         &mut self,
         name: &StrBytes,
         generation: i32,
         mut members: impl Iterator<Item = &'a StrBytes>,
-    ) {
+    ) -> bool {
         let group = self.group(name, generation);
+        let mut is_replaced = false;
         if let Some((_, last)) = group.assigned.filter(|(_, last)| generation < *last) {
             let joined_members = group.members.get(&last);
             if !members.any(|id| joined_members.is_some_and(|joined_members| joined_members.contains(id))) {
+                is_replaced = true;
                 group.assigned = None;
                 group.owners.clear();
                 group.members.clear();
@@ -158,6 +150,7 @@ impl Groups {
         }
         group.partial = Some(generation);
         group.generations.clear();
+        is_replaced
     }
 
     /// Returns the violation to report if the coordinator accepts this member's commit. Returns

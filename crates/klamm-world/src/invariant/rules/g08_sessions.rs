@@ -7,6 +7,7 @@ use klamm_common::Timestamp;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const G8: Invariant = Invariant {
@@ -30,7 +31,8 @@ pub(crate) struct Sessions {
     last_active: SortedMap<(StrBytes, StrBytes), Timestamp>,
     /// For each group, the last inspected coordinator and the time at which it was first seen.
     coordinators: SortedMap<StrBytes, (i32, Timestamp)>,
-    overdue: SortedMap<(StrBytes, StrBytes), u32>,
+    /// The consecutive checks in which a member was overdue, and whether it had no timer in them.
+    overdue: SortedMap<(StrBytes, StrBytes), (u32, bool)>,
     /// The members that were sent a successful JoinGroup response.
     joined: SortedSet<(StrBytes, StrBytes)>,
     /// The other classic members of consumer groups, with the coordinator that they were first seen
@@ -85,19 +87,29 @@ impl Sessions {
         let since = since.1;
         let mut overdue = SortedMap::new();
         for member in &group.members {
-            if self.has_no_timer(name, coordinator, group, member) || member.awaits_response || exempt {
+            let has_no_timer = self.has_no_timer(name, coordinator, group, member);
+            if member.awaits_response || exempt {
                 continue;
             }
             let key = (name.clone(), member.id.clone());
             let last_active = self.last_active.get(&key).copied().unwrap_or_default().max(since);
             let session = Duration::from_millis(u64::try_from(member.session_timeout_ms).unwrap_or(0));
-            // Other members with a parked JoinGroup are exempt, so this one is new.
-            let is_new = member.parked_api == Some("JoinGroup");
-            if now.since(last_active) <= if is_new { NEW_MEMBER_JOIN_TIMEOUT } else { session } {
+            if now.since(last_active) <= session {
                 continue;
             }
-            let strikes = self.overdue.get(&key).copied().unwrap_or(0) + 1;
-            if strikes >= STRIKES {
+            // Other members with a parked JoinGroup are exempt, so this one is new.
+            if member.parked_api == Some("JoinGroup") && now.since(last_active) <= NEW_MEMBER_JOIN_TIMEOUT {
+                report.exempt(Exemption::NewMemberJoinTimeout, name);
+                continue;
+            }
+            let strikes = self
+                .overdue
+                .get(&key)
+                .filter(|(_, had_no_timer)| *had_no_timer == has_no_timer)
+                .map_or(1, |(strikes, _)| strikes + 1);
+            if strikes >= STRIKES && has_no_timer {
+                report.exempt(Exemption::MemberWithoutSession, name);
+            } else if strikes >= STRIKES {
                 let detail = format!(
                     "{} is still a member, but its last request was at {last_active} and its session \
                          timeout is {session:?}",
@@ -105,7 +117,7 @@ impl Sessions {
                 );
                 report.violation(G8, name, detail);
             }
-            overdue.insert(key, strikes);
+            overdue.insert(key, (strikes, has_no_timer));
         }
         self.overdue.retain(|(of, _), _| of != name);
         self.overdue.append(&mut overdue);

@@ -5,6 +5,7 @@ use klamm_common::NodeId;
 use klamm_metadata::NO_LEADER;
 use klamm_sorted::SortedMap;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -57,9 +58,9 @@ pub(crate) fn has_unreplicated_self_removal(voter_sets: &SortedMap<NodeId, &[Nod
     })
 }
 
-/// Checks a partition's liveness. `lost_transactions` is set if an expected loss may have included
-/// the end of one of its transactions.
-pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut Report) {
+/// Checks a partition's liveness. `stays_open` is the reason why one of its transactions may never
+/// end, if any.
+pub(crate) fn check(partition: &Partition, stays_open: Option<Exemption>, report: &mut Report) {
     let Some(registration) = &partition.registration else { return };
     let live = |id| partition.replicas.get(id).is_some_and(|replica| replica.running);
     let candidate = registration.isr.iter().chain(&registration.elr).any(live);
@@ -67,6 +68,8 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
         if candidate {
             let detail = format!("no leader, with ISR {:?} and ELR {:?}", registration.isr, registration.elr);
             report.violation(L1, &partition.name, detail);
+        } else {
+            report.exempt(Exemption::NoLeaderCandidate, &partition.name);
         }
         return;
     }
@@ -76,6 +79,9 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
         .filter(|id| live(id) && ends_inside_a_batch(partition, **id))
         .copied()
         .collect();
+    if !stuck.is_empty() {
+        report.exempt(Exemption::TruncationIntoBatch, &partition.name);
+    }
     if let Some(out) = registration
         .replicas
         .iter()
@@ -87,14 +93,10 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
             format!("broker {out} is running but is not in the ISR {:?}", registration.isr),
         );
     }
-    // If one reassignment adds a replica and the next removes it, Kafka's controller never
-    // completes the reassignment either
-    // (`PartitionReassignmentReplicas.maybeCompleteReassignment`). The user has to cancel it.
-    if registration.adding_replicas.iter().any(|id| registration.removing_replicas.contains(id)) {
-        return;
-    }
     let unfinished = !registration.adding_replicas.is_empty() || !registration.removing_replicas.is_empty();
-    if unfinished && stuck.is_empty() {
+    if registration.adding_replicas.iter().any(|id| registration.removing_replicas.contains(id)) {
+        report.exempt(Exemption::StuckReassignment, &partition.name);
+    } else if unfinished && stuck.is_empty() {
         let detail = format!(
             "the reassignment is still adding {:?} and removing {:?}",
             registration.adding_replicas, registration.removing_replicas
@@ -111,12 +113,12 @@ pub(crate) fn check(partition: &Partition, lost_transactions: bool, report: &mut
     };
     let view = &leader.view;
     check_high_watermark(partition, (leader_id, leader), report);
-    if view.last_stable != view.high_watermark && !lost_transactions {
+    if view.last_stable != view.high_watermark {
         let detail = format!(
             "leader {leader_id} has last stable offset {} but high watermark {}",
             view.last_stable, view.high_watermark
         );
-        report.violation(L7, &partition.name, detail);
+        report.check_unless(stays_open, |report| report.violation(L7, &partition.name, detail));
     }
     check_followers(partition, (leader_id, leader), |id, _| registration.replicas.contains(&id), report);
 }
@@ -235,9 +237,9 @@ mod tests {
                 ids.dedup();
                 ids
             };
-            assert_eq!(run_check(false), expected);
+            assert_eq!(run_check(None), expected);
             assert_eq!(
-                run_check(true),
+                run_check(Some(Exemption::TransactionsAfterLoss)),
                 if expected == ["L7"] { &[] } else { expected },
                 "the transaction's outcome was lost"
             );
@@ -246,14 +248,14 @@ mod tests {
         replica_mut(&mut stuck, OTHER).view.log_end = 7;
         registration(&mut stuck).isr.retain(|id| *id != OTHER);
         assert!(
-            violations(|report| check(&stuck, false, report)).is_empty(),
+            violations(|report| check(&stuck, None, report)).is_empty(),
             "Kafka does not recover this follower either"
         );
         let mut dead = healthy();
         replica_mut(&mut dead, OTHER).running = false;
         registration(&mut dead).isr.retain(|id| *id != OTHER);
         assert!(
-            violations(|report| check(&dead, false, report)).is_empty(),
+            violations(|report| check(&dead, None, report)).is_empty(),
             "a stopped replica need not be in the ISR"
         );
         assert_eq!(violations(|report| metadata(LEADER, 4, 5, report)), ["L4"]);

@@ -9,6 +9,7 @@ pub(super) mod g04_consumer_groups;
 pub(super) mod g06_commits;
 pub(super) mod g08_sessions;
 pub(super) mod g09_at_least_once;
+pub(super) mod h01_history;
 pub(super) mod k01_quorum;
 pub(super) mod k09_metadata;
 pub(super) mod k11_stable_leadership;
@@ -125,4 +126,5 @@ pub const INVARIANTS: &[Invariant] = &[
     l01_liveness::L10,
     l01_liveness::L11,
     l01_liveness::L12,
+    h01_history::H1,
 ];

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -70,32 +71,26 @@ pub(crate) fn committed(partition: &mut Partition, entries: &[Entry], report: &m
             // A log without state for a producer accepts any sequence number
             // (`ProducerAppendInfo.checkSequence`).
             if entry.sequence != 0 {
-                let detail =
-                    format!("producer {} starts with sequence {}", entry.producer_id, entry.sequence);
-                let loss_cause = "a log without state for a producer accepts any sequence number".to_owned();
-                report.loss(&partition.name, detail, loss_cause);
+                report.exempt(Exemption::NoProducerState, &partition.name);
             }
             continue;
         };
         let may_know = may_know(partition, entry, offset);
-        // Compaction may remove a batch before any leader has reported it as committed, which also
-        // leaves a gap in the offsets.
-        let is_hole = || !partition.has_compaction_gaps(offset + 1, entry.base);
-        let (expected, violated) = match entry.producer_epoch.cmp(&epoch) {
-            // Epochs can decrease if a coordinator's log lost records.
-            Ordering::Less => (0, may_know.then_some(P3)),
-            Ordering::Equal => {
-                let expected = advance_sequence(sequence, 1);
-                let is_duplicate = entry.sequence <= sequence && sequence - entry.sequence < i32::MAX / 2;
-                let violated = entry.sequence != expected && may_know && (is_duplicate || is_hole());
-                (expected, violated.then_some(if is_duplicate { P1 } else { P2 }))
-            }
-            Ordering::Greater => {
-                let has_state = may_know || !reloaded_since(partition, entry, offset);
-                (0, (entry.sequence != 0 && has_state && is_hole()).then_some(P2))
-            }
+        let next = advance_sequence(sequence, 1);
+        let is_duplicate = entry.sequence <= sequence && sequence - entry.sequence < i32::MAX / 2;
+        let (expected, invariant, has_state) = match entry.producer_epoch.cmp(&epoch) {
+            Ordering::Less => (0, P3, may_know),
+            Ordering::Equal if entry.sequence == next => continue,
+            Ordering::Equal => (next, if is_duplicate { P1 } else { P2 }, may_know),
+            Ordering::Greater if entry.sequence == 0 => continue,
+            Ordering::Greater => (0, P2, may_know || !reloaded_since(partition, entry, offset)),
         };
-        if let Some(invariant) = violated {
+        if !has_state {
+            report.exempt(Exemption::NoProducerState, &partition.name);
+        } else if invariant == P2 && partition.has_compaction_gaps(offset + 1, entry.base) {
+            // Compaction may remove a batch before any leader has reported it as committed.
+            report.exempt(Exemption::RemovedByStaleLeader, &partition.name);
+        } else {
             let detail = format!(
                 "producer {} (epoch {}) has sequence {} at offset {}; expected {expected} after \
                  sequence {sequence} of epoch {epoch}",

@@ -108,7 +108,7 @@ mod tests {
     #[test]
     fn unclean_election_is_tolerated_until_last_old_replica_stops() {
         let mut partition = healthy();
-        partition.unclean = Some("an unclean leader election");
+        partition.unclean = Some(crate::invariant::Exemption::UncleanElection);
         registration(&mut partition).replicas.retain(|id| *id != OTHER);
         replica_mut(&mut partition, OTHER).log = log(&[(0, 9, 7)]);
         replica_mut(&mut partition, OTHER).matches_to = 0;

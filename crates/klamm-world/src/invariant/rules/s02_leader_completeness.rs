@@ -183,7 +183,7 @@ mod tests {
         let leading = replica_mut(&mut partition, LEADER).view.leading.clone();
         replica_mut(&mut partition, FOLLOWER).view.leading = leading;
         partition.detect_divergent_leader();
-        assert!(partition.unclean.is_some_and(|cause| cause.contains("gap")), "{:?}", partition.unclean);
+        assert_eq!(partition.unclean, Some(crate::invariant::Exemption::DivergenceInCompactedGap));
     }
 
     /// Two brokers wrote the same batch at the same offset, one of them before it was registered.

@@ -1,7 +1,6 @@
 //! S4: a leader waits for every replica that the controller could elect.
 
-use klamm_common::NodeId;
-
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -30,11 +29,17 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     // (`ReplicationControlManager.getTopicEffectiveMinIsr`,
     // `PartitionChangeBuilder.maybePopulateTargetElr`). If that value increases, the leader learns
     // of it later.
-    let elr_counts = leader.view.isr.len() >= leader.view.effective_min_isr.max(partition.min_isr);
-    let elr = registration.elr.iter().filter(|_| elr_counts);
-    let counts = |id: &NodeId| leading.maximal_isr.contains(id) || leader.forgotten_members.contains(id);
-    let uncounted = registration.isr.iter().chain(elr).find(|candidate| !counts(candidate));
-    if let Some(candidate) = uncounted {
+    let commits = leader.view.isr.len() >= leader.view.effective_min_isr;
+    let elr = registration.elr.iter().filter(|_| commits);
+    for candidate in registration.isr.iter().chain(elr).filter(|id| !leading.maximal_isr.contains(id)) {
+        if leader.forgotten_members.contains(candidate) {
+            report.exempt(Exemption::DiscardedIsrProposal, &partition.name);
+            continue;
+        }
+        if !registration.isr.contains(candidate) && leader.view.isr.len() < partition.min_isr {
+            report.exempt(Exemption::LateMinIsrChange, &partition.name);
+            continue;
+        }
         let detail = format!(
             "broker {candidate} can be elected (ISR {:?}, ELR {:?}), but leader {id} does not wait \
              for it: its maximal ISR is {:?}",

@@ -3,6 +3,7 @@
 use klamm_common::NodeId;
 use klamm_log::EpochEntry;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -24,8 +25,10 @@ pub(crate) fn check(partition: &Partition, node: NodeId, from: i64, report: &mut
         let (a, b) = (pair[0], pair[1]);
         // Truncating into a batch removes the whole batch, but the log continues at the requested
         // offset (`LocalLog.truncateTo`). This happens when records were deleted up to that offset.
-        let is_gap = b.base > a.last + 1 && !replica.view.compacted && b.base > replica.start_offset();
-        if b.base <= a.last || is_gap {
+        let is_gap = b.base > a.last + 1 && !replica.view.compacted;
+        if is_gap && b.base <= replica.start_offset() {
+            report.exempt(Exemption::TruncationIntoBatch, &partition.name);
+        } else if b.base <= a.last || is_gap {
             problem = Some(format!("offset {} follows offset {}", b.base, a.last));
         }
         // A follower that crashed is truncated only to the start of its epoch cache, and the
@@ -79,7 +82,18 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
                 && (replica.epochs.empty.iter().any(led_from)
                     || replica.early_writes.iter().any(follows_early_write))
             {
+                report.exempt(Exemption::UnregisteredLeaderEpoch, &partition.name);
                 *start = *first;
+            }
+        }
+        // A truncation to the late start offset removes the entry, but not the epoch's batches.
+        for (epoch, first) in &rebuilt {
+            let started_late = |late: &EpochEntry| late.epoch == *epoch && late.start_offset > *first;
+            if let Err(at) = cached.binary_search_by_key(epoch, |(cached, _)| *cached)
+                && replica.epochs.replacements.iter().any(started_late)
+            {
+                report.exempt(Exemption::UnregisteredLeaderEpoch, &partition.name);
+                cached.insert(at, (*epoch, *first));
             }
         }
         // The corrected start can be the log start offset, which leaves the previous epoch empty.

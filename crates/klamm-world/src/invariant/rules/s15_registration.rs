@@ -2,6 +2,7 @@
 
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, NO_LEADER};
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -32,8 +33,9 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
     };
     require(subset(&r.replicas), "the replica set has a duplicate");
     require(subset(&r.isr), "the ISR has a duplicate or a broker that is not a replica");
-    // Kafka's `PartitionChangeBuilder` may leave a replica in the ELR after a completed
-    // reassignment removed it. Such a replica is never elected.
+    if r.elr.iter().any(|id| !r.replicas.contains(id)) {
+        report.exempt(Exemption::ReassignmentCompletion, &partition.name);
+    }
     let has_duplicate = r.elr.iter().enumerate().any(|(i, id)| r.elr[..i].contains(id));
     require(!has_duplicate, "the ELR has a duplicate");
     require(r.leader == NO_LEADER || r.isr.contains(&r.leader), "the leader is not in the ISR");

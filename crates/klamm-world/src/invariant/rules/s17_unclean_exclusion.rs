@@ -3,6 +3,7 @@
 
 use klamm_metadata::{NO_LEADER, PartitionRegistration};
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -31,17 +32,17 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
     }
 }
 
-/// Checks a leader change that the controller committed. Returns `true` if it was an unclean
-/// election.
+/// Checks a leader change that the controller committed. Returns the reason why the new leader
+/// may lack committed records, if any.
 pub(crate) fn elected(
     partition: &Partition,
     before: &PartitionRegistration,
     after: &PartitionRegistration,
     report: &mut Report,
-) -> bool {
+) -> Option<Exemption> {
     let leader = after.leader;
     if leader == NO_LEADER || before.isr.contains(&leader) || before.elr.contains(&leader) {
-        return false;
+        return None;
     }
     // The record that completes a reassignment may both add a replica to the ISR and make it the
     // leader.
@@ -49,7 +50,8 @@ pub(crate) fn elected(
         |r: &PartitionRegistration| !r.adding_replicas.is_empty() || !r.removing_replicas.is_empty();
     let may_join = before.replicas.contains(&leader) && after.isr.contains(&leader);
     if may_join && is_reassigning(before) && !is_reassigning(after) && before.has_leader() {
-        return false;
+        report.exempt(Exemption::ReassignmentCompletion, &partition.name);
+        return None;
     }
     let last_known = before.last_known_elr.contains(&leader);
     if !partition.unclean_allowed && !last_known {
@@ -59,7 +61,11 @@ pub(crate) fn elected(
         );
         report.violation(S17, &partition.name, detail);
     }
-    true
+    if last_known && !partition.unclean_allowed {
+        // It had every committed record when it last led.
+        return partition.lossy.contains(&leader).then_some(Exemption::LastKnownLeaderLostData);
+    }
+    Some(Exemption::UncleanElection)
 }
 
 #[cfg(test)]
@@ -123,7 +129,9 @@ mod tests {
         assert_eq!(violations(|report| _ = elected(&partition, &before, &after, report)), ["S17"]);
         let moving =
             PartitionRegistration { leader: FOLLOWER, removing_replicas: vec![FOLLOWER], ..before.clone() };
-        assert!(violations(|report| assert!(!elected(&partition, &moving, &after, report))).is_empty());
+        assert!(
+            violations(|report| assert!(elected(&partition, &moving, &after, report).is_none())).is_empty()
+        );
         let still = PartitionRegistration { removing_replicas: vec![FOLLOWER], ..after.clone() };
         assert_eq!(
             violations(|report| _ = elected(&partition, &moving, &still, report)),
@@ -137,6 +145,8 @@ mod tests {
             "there was no leader to propose the ISR change"
         );
         partition.unclean_allowed = true;
-        assert!(violations(|report| assert!(elected(&partition, &before, &after, report))).is_empty());
+        assert!(
+            violations(|report| assert!(elected(&partition, &before, &after, report).is_some())).is_empty()
+        );
     }
 }

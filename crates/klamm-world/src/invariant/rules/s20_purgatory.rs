@@ -6,6 +6,7 @@ use std::time::Duration;
 use klamm_common::{NodeId, ReplyTo, Timestamp};
 use klamm_sorted::SortedMap;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S20: Invariant = Invariant {
@@ -23,12 +24,13 @@ const SLACK: Duration = Duration::from_millis(250);
 /// The time that a broker can spend on verifying a transaction before a Produce request's timeout
 /// starts (`ReplicaManager.handleProduceAppend`). Its AddPartitionsToTxn request can wait for an
 /// earlier one, each takes up to `request.timeout.ms`, and retries start within the first 100 ms.
-pub(crate) const VERIFICATION: Duration = Duration::from_millis(2 * 30_000 + 100);
+const VERIFICATION: Duration = Duration::from_millis(2 * 30_000 + 100);
 
 /// The requests pending at brokers, with their response deadlines.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ResponseDeadlines {
-    until: SortedMap<(NodeId, ReplyTo), Timestamp>,
+    /// Each request's deadline, and the additional time for verifying its transaction.
+    until: SortedMap<(NodeId, ReplyTo), (Timestamp, Duration)>,
     /// The number of breakpoints that may hold each node. Requests to these nodes have no deadline.
     held: SortedMap<NodeId, u32>,
 }
@@ -37,7 +39,14 @@ impl ResponseDeadlines {
     /// Records a request that needs a response within `timeout`.
     pub(crate) fn on_request(&mut self, node: NodeId, peer: ReplyTo, at: Timestamp, timeout: Duration) {
         if !self.held.contains_key(&node) {
-            self.until.insert((node, peer), at + timeout + SLACK);
+            self.until.insert((node, peer), (at + timeout + SLACK, Duration::ZERO));
+        }
+    }
+
+    /// Records that a request's timeout starts only after its transaction is verified.
+    pub(crate) fn needs_verification(&mut self, node: NodeId, peer: ReplyTo) {
+        if let Some((_, verification)) = self.until.get_mut(&(node, peer)) {
+            *verification = VERIFICATION;
         }
     }
 
@@ -49,8 +58,10 @@ impl ResponseDeadlines {
         at: Timestamp,
         report: &mut Report,
     ) -> bool {
-        let Some(until) = self.until.remove(&(node, peer)) else { return false };
-        if at > until {
+        let Some((until, verification)) = self.until.remove(&(node, peer)) else { return false };
+        if at > until && at <= until + verification {
+            report.exempt(Exemption::SlowVerification, &format!("node {node}"));
+        } else if at > until {
             report.violation(
                 S20,
                 &format!("node {node}"),
@@ -95,8 +106,8 @@ impl ResponseDeadlines {
 
     /// Reports the requests that are past their deadline.
     pub(crate) fn scan(&self, at: Timestamp, report: &mut Report) {
-        for ((node, peer), until) in &self.until {
-            if at > *until {
+        for ((node, peer), (until, verification)) in &self.until {
+            if at > *until + *verification {
                 report.violation(
                     S20,
                     &format!("node {node}"),

@@ -2,6 +2,7 @@
 
 use klamm_common::NodeId;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{Partition, Retention};
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -31,12 +32,12 @@ pub(crate) fn advanced(
     }
     let Retention { deletes, ms, bytes } = partition.retention;
     let mut deleted = replica.log.range(from, to).iter().filter(|entry| entry.last < to);
-    // A compacted segment's age depends on the records that compaction left in it, and those have
-    // been deleted by now.
-    let is_old =
-        ms >= 0 && (replica.view.compacted || deleted.all(|entry| wall_ms.saturating_sub(entry.time) > ms));
+    let is_old = ms >= 0 && deleted.all(|entry| wall_ms.saturating_sub(entry.time) > ms);
     let left: i64 = replica.log.range(to, i64::MAX).iter().map(|entry| i64::from(entry.size)).sum();
     if !deletes || !is_old && (bytes < 0 || left < bytes) {
+        if deletes && ms >= 0 && replica.view.compacted {
+            return report.exempt(Exemption::CompactedSegmentAge, &partition.name);
+        }
         let detail = format!(
             "the log start offset of broker {node} advanced from {from} to {to}, leaving {left} \
              bytes, with retention.ms={ms} and retention.bytes={bytes}"

@@ -5,6 +5,7 @@ use klamm_broker::StoredRecord;
 use klamm_common::NodeId;
 use klamm_sorted::{SortedMap, SortedSet};
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{NewestRecord, Partition};
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -16,15 +17,8 @@ pub(crate) const S22: Invariant = Invariant {
     when: When::Checkpoint,
 };
 
-/// Checks that a replica has the newest record of each key. `known` is set if the outcomes of
-/// transactions are known. Otherwise any transactional record may have been aborted.
-pub(crate) fn scan(
-    partition: &Partition,
-    node: NodeId,
-    records: &[StoredRecord],
-    known: bool,
-    report: &mut Report,
-) {
+/// Checks that a replica has the newest record of each key.
+pub(crate) fn scan(partition: &Partition, node: NodeId, records: &[StoredRecord], report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node).filter(|replica| replica.running) else { return };
     // Without a leader, the most recently committed records are unknown.
     if partition.newest.read < partition.true_hw {
@@ -39,21 +33,21 @@ pub(crate) fn scan(
     let stable: SortedMap<&Bytes, i64> =
         stable.filter_map(|record| Some((record.key.as_ref()?, record.offset))).collect();
     let range = replica.view.log_start..replica.matches_to;
-    let is_gone = |key: &Bytes, offset: i64| {
-        !present.contains(&offset) && stable.get(key).is_none_or(|newer| *newer < offset)
+    let may_be_aborted = |at: &NewestRecord| match partition.txns.is_lost {
+        false => partition.txns.may_be_aborted(at.producer_id, at.offset),
+        true => partition.committed.at(at.offset).is_some_and(|entry| entry.transactional),
     };
-    let newest =
-        partition.newest.keys.iter().filter(|(_, at)| at.leader_epoch >= partition.newest.first_epoch);
-    let gone =
-        newest.filter(|(key, at)| at.has_value && range.contains(&at.offset) && is_gone(key, at.offset));
-    let may_be_aborted = |at: &NewestRecord| match known {
-        true => partition.txns.may_be_aborted(at.producer_id, at.offset),
-        false => partition.committed.at(at.offset).is_some_and(|entry| entry.transactional),
-    };
-    let gone = gone.filter(|(_, at)| !may_be_aborted(at));
-    if let Some(offset) = gone.map(|(_, at)| at.offset).min() {
-        let detail = format!("broker {node} is missing offset {offset}, the newest record of its key");
-        report.violation(S22, &partition.name, detail);
+    let required = partition.newest.keys.iter().filter(|(_, at)| at.has_value && range.contains(&at.offset));
+    for (key, at) in required.filter(|(_, at)| !present.contains(&at.offset) && !may_be_aborted(at)) {
+        if stable.get(key).is_some_and(|newer| *newer > at.offset) {
+            report.exempt(Exemption::RemovedByStaleLeader, &partition.name);
+        } else if at.leader_epoch < partition.newest.first_epoch {
+            report.exempt(Exemption::CompactedForLostRecord, &partition.name);
+        } else {
+            let detail =
+                format!("broker {node} is missing offset {}, the newest record of its key", at.offset);
+            report.violation(S22, &partition.name, detail);
+        }
     }
 }
 
@@ -84,7 +78,7 @@ mod tests {
         partition.newest.read(10, &[record(0, "a", Some("1"))]);
         let newer = [record(10, "a", Some("2"))];
         let run_check =
-            |partition: &Partition| violations(|report| scan(partition, FOLLOWER, &newer, true, report));
+            |partition: &Partition| violations(|report| scan(partition, FOLLOWER, &newer, report));
         assert_eq!(run_check(&partition), ["S22"], "offset 10 is not committed");
         replica_mut(&mut partition, FOLLOWER).view.high_watermark = 11;
         assert!(run_check(&partition).is_empty());
@@ -108,7 +102,7 @@ mod tests {
         ];
         partition.newest.read(10, &all);
         let run_check = |partition: &Partition, records: &[StoredRecord]| {
-            violations(|report| scan(partition, FOLLOWER, records, true, report))
+            violations(|report| scan(partition, FOLLOWER, records, report))
         };
         assert!(run_check(&partition, &all).is_empty());
         assert!(
@@ -132,15 +126,18 @@ mod tests {
         assert!(run_check(&partition, &all[..2]).is_empty(), "a newer record may be committed");
         partition.true_hw = 10;
         partition.newest.reset_to(10);
-        assert!(violations(|report| scan(&partition, LEADER, &[], true, report)).is_empty());
+        assert!(violations(|report| scan(&partition, LEADER, &[], report)).is_empty());
     }
 
     #[test]
     fn only_non_transactional_records_are_required_when_outcomes_are_unknown() {
         let mut partition = healthy();
         partition.newest.read(10, &[record(7, "a", Some("1"))]);
-        let run_check =
-            |partition: &Partition, known| violations(|report| scan(partition, FOLLOWER, &[], known, report));
+        let run_check = |partition: &Partition, is_known: bool| {
+            let mut partition = partition.clone();
+            partition.txns.is_lost = !is_known;
+            violations(|report| scan(&partition, FOLLOWER, &[], report))
+        };
         assert_eq!(run_check(&partition, false), ["S22"]);
         let last = Entry { producer_id: 7, transactional: true, ..entry(5, 9, 0) };
         partition.committed.truncate(5);
@@ -157,7 +154,7 @@ mod tests {
         partition.newest.reset_to(5);
         partition.newest.read(10, &all);
         let run_check =
-            |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, true, report));
+            |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, report));
         assert!(run_check(&all[1..]).is_empty(), "the record that replaced it may be lost");
         assert_eq!(run_check(&all[..1]), ["S22"]);
     }
@@ -175,7 +172,7 @@ mod tests {
         partition.newest.read(11, &all);
         replica_mut(&mut partition, FOLLOWER).matches_to = 11;
         let run_check =
-            |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, true, report));
+            |records: &[StoredRecord]| violations(|report| scan(&partition, FOLLOWER, records, report));
         assert!(run_check(&all[1..]).is_empty(), "offset 9 may have been compacted before the loss");
         assert_eq!(run_check(&all[..1]), ["S22"]);
     }

@@ -6,6 +6,7 @@ use klamm_wire::FetchPartition;
 use klamm_wire::messages::fetch_response::AbortedTransaction;
 use klamm_wire::record::batch::BatchIter;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Partition;
 use crate::invariant::model::TxnState;
 use crate::invariant::report::{Invariant, Report, When};
@@ -73,7 +74,9 @@ pub(crate) fn check_fetch(
             // The marker may be in this log, above the high watermark.
             Some(TxnState::Open) => {
                 let replica = partition.replicas.get(&node);
-                if !replica.is_some_and(|it| it.treats_as_stable(header.producer_id, header.base_offset)) {
+                if replica.is_some_and(|it| it.treats_as_stable(header.producer_id, header.base_offset)) {
+                    report.exempt(Exemption::CompletedBeforeSnapshot, &partition.name);
+                } else {
                     report.violation(T2, &partition.name, detail("open"));
                 }
             }
@@ -107,6 +110,9 @@ pub(crate) fn check_fetch(
                 done.producer_id, done.marker
             );
             report.violation(T12, &partition.name, detail);
+        } else if listed.iter().filter(|listed| named(listed)).all(|listed| listed.first_offset > done.first)
+        {
+            report.exempt(Exemption::CompactedAbortedTransaction, &partition.name);
         }
     }
 }

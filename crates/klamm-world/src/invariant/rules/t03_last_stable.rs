@@ -2,6 +2,7 @@
 
 use klamm_broker::ReplicaView;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Entry;
 use crate::invariant::model::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
@@ -18,7 +19,7 @@ pub(crate) const T3: Invariant = Invariant {
 pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report: &mut Report) {
     let Some((id, leader)) = partition.current_leader() else { return };
     let view = &leader.view;
-    if partition.txns.applied != view.high_watermark {
+    if partition.txns.is_lost || partition.txns.applied != view.high_watermark {
         return;
     }
     let stable_up_to = |first: Option<i64>| {
@@ -42,6 +43,15 @@ pub(crate) fn check(partition: &Partition, before: Option<&ReplicaView>, report:
             view.last_stable, view.high_watermark
         );
         report.violation(T3, &partition.name, detail);
+    } else if view.last_stable != expected {
+        let is_completed =
+            partition.txns.open.iter().any(|(id, open)| leader.treats_as_stable(*id, open.first));
+        let exemption = if is_completed {
+            Exemption::CompletedBeforeSnapshot
+        } else {
+            Exemption::DeletedTransactionStart
+        };
+        report.exempt(exemption, &partition.name);
     }
     let same = before.filter(|before| before.leading.is_some() && before.leader_epoch == view.leader_epoch);
     if let Some(before) = same.filter(|before| before.last_stable > view.last_stable) {

@@ -5,6 +5,7 @@ use klamm_common::TopicPartition;
 use klamm_sim_client::{TransactionOutcome, TransactionalReport};
 use klamm_sorted::{SortedMap, SortedSet};
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Entry;
 use crate::invariant::model::{OpenTxn, Tag};
 use crate::invariant::report::{Invariant, Report, When};
@@ -31,8 +32,12 @@ pub(crate) struct Tags {
     /// Transactions whose records were deleted before they could be counted, or that are still open
     /// at the end.
     uncounted: SortedSet<Tag>,
-    /// Transactions that were both committed and aborted because one of their outcomes was lost.
+    /// Transactions whose outcome is unknown, because their coordinator lost a state.
     torn: SortedSet<Tag>,
+    /// Transactions that were both committed and aborted because a decision was never committed.
+    ended_both_ways: SortedSet<Tag>,
+    /// Transactions with a marker whose decision was never committed.
+    pub(crate) in_doubt: SortedSet<Tag>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -48,8 +53,7 @@ impl Tags {
         self.uncounted.insert(tag);
     }
 
-    /// Marks a transaction's outcome as unknown, because one of its markers follows a decision that
-    /// was never committed.
+    /// Marks a transaction's outcome as unknown, because its coordinator lost a state.
     pub(crate) fn torn(&mut self, tag: Tag) {
         self.torn.insert(tag);
     }
@@ -102,9 +106,7 @@ impl Tags {
         let Some(tag) = open.tag else { return };
         let decision = self.decisions.entry(tag).or_insert(Decision { commit, records: 0 });
         decision.records += open.records;
-        if decision.commit != commit && in_doubt {
-            self.torn.insert(tag);
-        } else if decision.commit != commit {
+        if decision.commit != commit && !self.torn.contains(&tag) {
             let text = |commit| if commit { "committed" } else { "aborted" };
             let detail = format!(
                 "transaction {} of client {} is {} in this partition but {} in another",
@@ -113,7 +115,15 @@ impl Tags {
                 text(commit),
                 text(decision.commit)
             );
-            report.violation(T4, partition, detail);
+            report.violation_unless(
+                in_doubt.then_some(Exemption::UncommittedDecision),
+                T4,
+                partition,
+                detail,
+            );
+            if in_doubt {
+                self.ended_both_ways.insert(tag);
+            }
         }
     }
 
@@ -122,11 +132,12 @@ impl Tags {
     pub(crate) fn check_outcomes(&self, client: u32, observed: &TransactionalReport, report: &mut Report) {
         for (number, outcome) in &observed.outcomes {
             let tag = (client, *number);
-            if self.torn.contains(&tag) {
+            if self.torn.contains(&tag) || self.ended_both_ways.contains(&tag) {
                 continue;
             }
             let actual = self.decisions.get(&tag);
             let subject = format!("client {client}");
+            let cause = self.in_doubt.contains(&tag).then_some(Exemption::UncommittedDecision);
             let commit = actual.map(|decision| decision.commit);
             match (outcome, actual) {
                 (TransactionOutcome::Aborted, Some(Decision { commit: true, .. })) => {
@@ -141,7 +152,7 @@ impl Tags {
                     let detail = format!(
                         "transaction {number} is {actual}, but its commit was acknowledged to the producer"
                     );
-                    report.violation(T4, &subject, detail);
+                    report.violation_unless(cause, T4, &subject, detail);
                 }
                 (
                     TransactionOutcome::Committed { records } | TransactionOutcome::Unknown { records },
@@ -153,7 +164,7 @@ impl Tags {
                         "transaction {number} has {committed_records} committed records, but its producer \
                              sent {records}"
                     );
-                    report.violation(T10, &subject, detail);
+                    report.violation_unless(cause, T10, &subject, detail);
                 }
                 _ => {}
             }
@@ -239,5 +250,16 @@ mod tests {
         };
         assert!(observed(2).is_empty() && observed(3).is_empty());
         assert_eq!(observed(1), ["T10"]);
+    }
+
+    #[test]
+    fn acknowledged_commit_that_an_uncommitted_decision_aborted_is_a_loss() {
+        let (mut tags, mut report) = (Tags::default(), Report::default());
+        tags.ended(&here(), &open(), false, true, &mut report);
+        tags.in_doubt.insert((1, 4));
+        let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
+        tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, &mut report);
+        assert_eq!((report.violations.len(), report.losses.len()), (0, 1));
+        assert!(report.exemptions.contains(&Exemption::UncommittedDecision));
     }
 }

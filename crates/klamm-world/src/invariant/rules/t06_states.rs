@@ -6,6 +6,7 @@ use klamm_common::TopicPartition;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{Entry, Partition};
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -238,6 +239,7 @@ impl States {
             report.violation(if is_flip(next, before) { T7 } else { T6 }, id, detail);
         }
         if waited >= state.timeout {
+            report.exempt(Exemption::TimedOutStateWrite, id);
             let known = self.ids.get(id).cloned();
             self.before_late.entry(id.clone()).or_default().push(known);
         } else {

@@ -42,6 +42,8 @@ pub(crate) struct Offsets {
     pending: SortedMap<(usize, i64), Vec<(i64, Commit)>>,
     /// The groups that have committed offsets in a transaction. Other groups are not checked.
     groups: SortedSet<StrBytes>,
+    /// The groups whose partition of `__consumer_offsets` lost records. They are not checked.
+    pub(crate) lost: SortedSet<StrBytes>,
     /// The input records processed by the committed transactions of each transactional id.
     processed: SortedSet<(StrBytes, i32, u64)>,
 }
@@ -119,7 +121,7 @@ impl Offsets {
         offset: i64,
         report: &mut Report,
     ) {
-        if !self.groups.contains(&request.group) {
+        if !self.groups.contains(&request.group) || self.lost.contains(&request.group) {
             return;
         }
         let now = self.on_offset_fetch(&request.group, request.stable);

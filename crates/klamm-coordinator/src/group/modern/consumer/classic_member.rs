@@ -86,9 +86,12 @@ impl Shard {
         }
         let known = self.groups.consumer(&join.group).is_some_and(|group| group.member(&member.id).is_some());
         if !known && env.ctx.tracing() {
-            env.ctx.trace(GroupEvent::MemberJoined { group: join.group.clone(), member: member.id });
+            env.ctx.trace(GroupEvent::MemberJoined { group: join.group.clone(), member: member.id.clone() });
         }
         let write_outcome = self.write_modern(env, &join.group, records, deferred, "a classic member joined");
+        if env.config.repairs_member_session && !matches!(write_outcome, WriteOutcome::Failed(_)) {
+            self.set_member_session(env, &join.group, &member.id, join.session_timeout_ms);
+        }
         if !matches!(write_outcome, WriteOutcome::Failed(_))
             && let (Some((offset, epoch)), Some(group)) = (checked, self.groups.consumer_mut(&join.group))
         {

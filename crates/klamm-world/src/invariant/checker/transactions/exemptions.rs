@@ -1,27 +1,18 @@
-//! The cases in which Kafka does not keep its transactional guarantees, or in which the checker
-//! cannot verify them.
-//!
-//! | Case | Exempt |
-//! |---|---|
-//! | An expected loss of committed records | All transactions from then on |
-//! | A coordinator loaded a state that is later lost | That transactional id from then on |
-//! | A repeated marker ends the producer's next transaction | That transactional id from then on |
-//! | A stale coordinator lets a batch join the previous transaction | That batch |
-//! | A log without producer state appends a retried batch again | That batch |
-//! | A marker follows a decision that is never committed | That transaction's outcome |
-//! | Records are removed before they are observed as committed | That transaction's record count |
+//! Detects the [exemptions](Exemption) that concern transactions, and relaxes the model for the
+//! affected batches, transactions and transactional ids.
 
 use std::ops::Range;
 
 use klamm_common::TopicPartition;
-use klamm_sorted::SortedSet;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 use klamm_wire::record::control::EndTxnMarker;
 
 use super::loaded_states::LoadedStates;
 use super::repeated_markers::RepeatedMarkers;
-use super::{Content, Transactions, content_key};
-use crate::invariant::model::{Entry, Partition, STATE_TOPIC, Tag};
+use super::{Content, ObservedBatch, Transactions, content_key};
+use crate::invariant::exemption::Exemption;
+use crate::invariant::model::{Entry, Partition, STATE_TOPIC, Tag, Txns};
 use crate::invariant::report::Report;
 use crate::invariant::rules::p01_idempotence;
 use crate::invariant::rules::t06_states::{DecisionId, ONGOING};
@@ -29,14 +20,22 @@ use crate::invariant::rules::t06_states::{DecisionId, ONGOING};
 /// The exemptions that apply so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Exemptions {
-    /// The partitions that had an expected loss. After the first one, transactions can no longer be
-    /// checked.
-    lost: SortedSet<TopicPartition>,
+    /// The indexes of the partitions that had an expected loss.
+    pub(super) lost: SortedSet<usize>,
+    /// The transactional ids whose partition of `__transaction_state` lost records.
+    pub(crate) lost_logs: SortedSet<StrBytes>,
+    /// The transactional ids that commit offsets in a partition that lost records.
+    pub(super) lost_offsets: SortedSet<StrBytes>,
+    /// The transactional ids that write to a partition that lost records.
+    lost_writes: SortedSet<StrBytes>,
+    /// Whether `klamm.repair.transaction.load` is set, so that coordinators load only committed
+    /// states.
+    pub(crate) is_load_repaired: bool,
     loaded: LoadedStates,
     repeated: RepeatedMarkers,
     /// The transactional ids that lost an `Ongoing` state which a coordinator had loaded, or whose
     /// coordinator ended a transaction on the basis of an incomplete log.
-    lost_states: SortedSet<StrBytes>,
+    lost_states: SortedMap<StrBytes, Exemption>,
     /// The transactional ids whose current transaction a stale coordinator took for the previous
     /// one, and to which it added a partition without a write.
     pub(crate) added_by_stale: SortedSet<StrBytes>,
@@ -55,11 +54,6 @@ impl Exemptions {
             self.started_by_stale.insert(tag);
         }
     }
-
-    /// Returns the number of reported losses that affect only one transactional id.
-    pub(crate) fn isolated_losses(&self) -> usize {
-        self.lost_states.len() + self.joined_previous.len()
-    }
 }
 
 /// Returns `true` if a batch repeats the previous one of its open transaction, and the leader could
@@ -75,43 +69,73 @@ pub(super) fn is_accepted_retry(partition: &Partition, entry: &Entry) -> bool {
 }
 
 impl Transactions {
-    /// Stops checking transactions after an expected loss in `partition`.
-    pub(crate) fn disable_after_loss(&mut self, partition: &TopicPartition) {
-        let mut exemptions = std::mem::take(&mut self.exemptions);
-        exemptions.lost.insert(partition.clone());
-        *self = Self { exemptions, ..Self::default() };
+    /// Stops checking the transactions in a partition that lost records. Other partitions are
+    /// still checked.
+    pub(crate) fn on_loss(&mut self, index: usize, partition: &mut Partition, report: &mut Report) {
+        if !self.exemptions.lost.insert(index) {
+            return;
+        }
+        partition.txns = Txns { is_lost: true, ..Txns::EMPTY };
+        self.open_in.values_mut().for_each(|indexes| _ = indexes.remove(&index));
+        let contents = std::mem::take(&mut self.contents);
+        for (_, observed) in contents.range((index, 0, 0)..(index + 1, 0, 0)) {
+            self.exempt_after_loss(&partition.name, observed, report);
+        }
+        self.contents = contents;
     }
 
-    /// Returns `true` if transactions are no longer checked because records were lost.
-    pub(crate) fn is_disabled(&self) -> bool {
-        !self.exemptions.lost.is_empty()
-    }
-
-    /// Returns `true` if `partition` lost records.
-    pub(crate) fn has_lost(&self, partition: &TopicPartition) -> bool {
-        self.exemptions.lost.contains(partition)
+    /// Relaxes the checks that depend on a batch of a partition that lost records.
+    pub(super) fn exempt_after_loss(
+        &mut self,
+        partition: &TopicPartition,
+        batch: &ObservedBatch,
+        report: &mut Report,
+    ) {
+        let id = self.states.id_of(batch.producer_id).cloned();
+        match &batch.content {
+            Content::Data { tag, .. } => self.tags.uncounted(*tag),
+            Content::States(states) => {
+                self.exemptions.lost_logs.extend(states.iter().map(|(id, _)| id.clone()))
+            }
+            Content::Offsets(commits) => {
+                self.offsets.lost.extend(commits.iter().map(|commit| commit.group.clone()));
+                if id.is_none() {
+                    return;
+                }
+                self.exemptions.lost_offsets.extend(id.clone());
+            }
+            Content::Marker(_) => {}
+        }
+        self.exemptions.lost_writes.extend(id);
+        report.exempt(Exemption::TransactionsAfterLoss, partition);
     }
 
     /// Returns `true` if a producer's transactional id lost a state that a coordinator had loaded.
     pub(super) fn has_lost_state(&self, producer_id: i64) -> bool {
-        self.states.id_of(producer_id).is_some_and(|id| self.exemptions.lost_states.contains(id))
+        self.states.id_of(producer_id).is_some_and(|id| self.lost_state(id).is_some())
     }
 
-    /// Returns `true` if a transaction of `id` may never end, because no coordinator knows all of
-    /// its partitions, or because its coordinator has given up on the markers.
-    pub(crate) fn may_hang(&self, id: &StrBytes, partitions: &[Partition]) -> bool {
-        self.exemptions.lost_states.contains(id) || self.states.is_fenced_by_lost_abort(id, partitions)
+    /// Returns the reason why no coordinator may know the transactions of `id`, if any.
+    fn lost_state(&self, id: &StrBytes) -> Option<Exemption> {
+        let lost_log = self.exemptions.lost_logs.contains(id).then_some(Exemption::TransactionsAfterLoss);
+        self.exemptions.lost_states.get(id).copied().or(lost_log)
     }
 
-    /// Returns `true` if a transaction may stay open in `partition`, because its marker or its
-    /// coordinator's state was lost, or because its coordinator has given up on the markers.
-    pub(crate) fn may_stay_open(&self, partition: &Partition, partitions: &[Partition]) -> bool {
-        let mut open = partition.txns.open.keys().filter_map(|pid| self.states.id_of(*pid));
-        self.has_lost(&partition.name)
-            || self.exemptions.lost.iter().any(|lost| &*lost.topic == STATE_TOPIC)
-            // The model no longer knows in which partitions those ids have open transactions.
-            || self.is_disabled() && !self.exemptions.lost_states.is_empty()
-            || open.any(|id| self.may_hang(id, partitions))
+    /// Returns the reason why a transaction of `id` may never end, if any: no coordinator knows all
+    /// of its partitions, or its coordinator has given up on the markers.
+    pub(crate) fn may_hang(&self, id: &StrBytes, partitions: &[Partition]) -> Option<Exemption> {
+        let lost_write = self.exemptions.lost_writes.contains(id).then_some(Exemption::TransactionsAfterLoss);
+        let is_fenced = self.states.is_fenced_by_lost_abort(id, partitions);
+        self.lost_state(id).or_else(|| is_fenced.then_some(Exemption::UncommittedDecision)).or(lost_write)
+    }
+
+    /// Returns the reason why a transaction may stay open in `partition`, if any.
+    pub(crate) fn may_stay_open(&self, partition: &Partition, partitions: &[Partition]) -> Option<Exemption> {
+        if partition.txns.is_lost {
+            return Some(Exemption::TransactionsAfterLoss);
+        }
+        let open = partition.txns.open.keys().chain(partition.txns.deleted_open.keys());
+        open.filter_map(|pid| self.states.id_of(*pid)).find_map(|id| self.may_hang(id, partitions))
     }
 
     /// Iterates over the transactions that have a marker whose decision is still not committed.
@@ -126,7 +150,7 @@ impl Transactions {
         let Some(tag) = tag else { return false };
         if self.has_lost_state(marker.producer_id) {
             self.tags.torn(tag);
-            return true;
+            return false;
         }
         let decision = self.states.uncommitted_decision(marker.producer_id, marker.producer_epoch, commit);
         self.exemptions.in_doubt.extend(decision.map(|decision| (tag, decision)));
@@ -136,7 +160,7 @@ impl Transactions {
     /// Exempts the transactional ids that lost an `Ongoing` state which a coordinator had loaded,
     /// and reports an expected loss for each.
     pub(crate) fn detect_lost_state(&mut self, index: usize, partition: &Partition, report: &mut Report) {
-        if self.is_disabled() || &*partition.name.topic != STATE_TOPIC {
+        if partition.txns.is_lost || &*partition.name.topic != STATE_TOPIC {
             return;
         }
         let states =
@@ -152,12 +176,14 @@ impl Transactions {
             ongoing.map(|(id, _)| id)
         };
         let is_ongoing = |entry: &Entry| ongoing_ids(entry).next().is_some();
+        if self.exemptions.is_load_repaired {
+            return;
+        }
         for entry in self.exemptions.loaded.take_lost(index, partition, is_ongoing) {
             for id in ongoing_ids(&entry) {
-                if self.exemptions.lost_states.insert(id.clone()) {
+                if self.exemptions.lost_states.insert(id.clone(), Exemption::UncommittedPartition).is_none() {
                     let detail = format!("the state of {id} at offset {} was lost", entry.base);
-                    let cause = "a coordinator loaded it before it was committed".to_owned();
-                    report.loss(&partition.name, detail, cause);
+                    report.loss(Exemption::UncommittedPartition, &partition.name, detail);
                 }
             }
         }
@@ -175,11 +201,10 @@ impl Transactions {
         if partition.txns.open.contains_key(&entry.producer_id)
             && self.exemptions.repeated.contains(entry, marker)
             && let Some(id) = self.states.id_of(entry.producer_id)
-            && self.exemptions.lost_states.insert(id.clone())
+            && self.exemptions.lost_states.insert(id.clone(), Exemption::RepeatedMarkers).is_none()
         {
             let detail = format!("the marker at offset {} ends a transaction of {id} early", entry.base);
-            let cause = "a restarted coordinator repeated the previous transaction's markers".to_owned();
-            report.loss(&partition.name, detail, cause);
+            report.loss(Exemption::RepeatedMarkers, &partition.name, detail);
         }
     }
 
@@ -205,11 +230,7 @@ impl Transactions {
                 "offset {offset} of transaction {number} of client {client} is in transaction {}",
                 previous.1
             );
-            report.loss(
-                &partition.name,
-                detail,
-                "a stale coordinator accepted AddPartitionsToTxn".to_owned(),
-            );
+            report.loss(Exemption::StaleCoordinatorAddsPartition, &partition.name, detail);
         }
         true
     }
@@ -228,7 +249,9 @@ impl Transactions {
 
     /// Excludes transactions from the record counts if compaction removed one of their batches in
     /// `offsets` before it was observed as committed. `kept` are the leader's batches there.
-    pub(super) fn skip_compacted(&mut self, index: usize, offsets: Range<i64>, kept: &[Entry]) {
+    /// Returns `true` if there was such a batch.
+    pub(super) fn skip_compacted(&mut self, index: usize, offsets: Range<i64>, kept: &[Entry]) -> bool {
+        let mut is_skipped = false;
         let range = (index, offsets.start, 0)..(index, offsets.end, 0);
         for ((_, base, _), observed) in self.contents.range(range) {
             let next = kept.get(kept.partition_point(|entry| entry.last < *base));
@@ -236,8 +259,10 @@ impl Transactions {
                 && next.is_none_or(|entry| entry.base > *base)
             {
                 self.tags.uncounted(tag);
+                is_skipped = true;
             }
         }
+        is_skipped
     }
 
     /// Skips the records below `log_start`, which a leader deleted before they were observed as
@@ -274,10 +299,8 @@ impl Transactions {
     /// Also excludes transactions with records that a stale leader committed in a partition that
     /// has had no leader since. The model applies such records only when the next leader has them.
     /// A transaction with a marker whose decision was never committed may have either outcome.
-    pub(crate) fn exclude_unresolved(&mut self, partitions: &[Partition]) {
-        for tag in self.in_doubt().collect::<Vec<_>>() {
-            self.tags.torn(tag);
-        }
+    pub(crate) fn exclude_unresolved(&mut self, partitions: &[Partition], report: &mut Report) {
+        self.tags.in_doubt = self.in_doubt().collect();
         for open in partitions.iter().flat_map(|partition| partition.txns.open.values()) {
             if let Some(tag) = open.tag {
                 self.tags.uncounted(tag);
@@ -289,6 +312,7 @@ impl Transactions {
                 && partition.current_leader().is_none()
                 && (partition.txns.applied..partition.led_hw).contains(base)
             {
+                report.exempt(Exemption::RemovedByStaleLeader, &partition.name);
                 self.tags.uncounted(tag);
             }
         }
@@ -348,8 +372,7 @@ mod tests {
                 all.check_across_partitions(std::slice::from_ref(&partition), report);
             });
             assert_eq!(found, expected, "producer {producer_id} lost its state");
-            assert_eq!(all.may_stay_open(&partition, &[]), expected.is_empty());
-            assert_eq!((all.is_disabled(), all.exemptions.isolated_losses()), (false, 1));
+            assert_eq!(all.may_stay_open(&partition, &[]).is_some(), expected.is_empty());
         }
     }
 
@@ -363,7 +386,7 @@ mod tests {
             all.exemptions.started_by_stale.insert(started_by_stale);
             open_previous_transaction(&mut partition, open_epoch);
             assert_eq!(violations(|report| all.apply_committed(0, &mut partition, report)), expected);
-            assert_eq!(all.exemptions.isolated_losses(), usize::from(expected.is_empty()));
+            assert_eq!(all.exemptions.joined_previous.len(), usize::from(expected.is_empty()));
         }
     }
 
@@ -441,7 +464,7 @@ mod tests {
             })
         };
         assert_eq!(check_outcomes(&all), ["T4"]);
-        all.exclude_unresolved(&[partition]);
+        all.exclude_unresolved(&[partition], &mut Report::default());
         assert!(check_outcomes(&all).is_empty());
     }
 
@@ -452,7 +475,7 @@ mod tests {
             let mut all = transactional(&mut partition);
             registration(&mut partition).leader_epoch = leader_epoch;
             partition.led_hw = led_hw;
-            all.exclude_unresolved(&[partition]);
+            all.exclude_unresolved(&[partition], &mut Report::default());
             let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
             violations(|report| {
                 all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report)
@@ -464,14 +487,22 @@ mod tests {
     }
 
     #[test]
-    fn expected_loss_allows_transactions_to_stay_open() {
-        let named = |index| Partition { name: TopicPartition::new("t", index), ..healthy() };
-        let (data, other) = (named(0), named(1));
-        let mut all = Transactions::default();
-        assert!(!all.is_disabled() && !all.may_stay_open(&data, &[]));
-        all.disable_after_loss(&data.name);
-        assert!(all.is_disabled() && all.may_stay_open(&data, &[]) && !all.may_stay_open(&other, &[]));
-        all.disable_after_loss(&TopicPartition::new(STATE_TOPIC, 1));
-        assert!(all.may_stay_open(&data, &[]) && all.may_stay_open(&other, &[]));
+    fn loss_affects_only_its_partition_and_the_transactions_that_wrote_to_it() {
+        for (lost_index, expected) in [(0, vec![]), (1, vec!["T5", "T4"])] {
+            let mut partitions = [healthy(), Partition { name: TopicPartition::new("t", 1), ..healthy() }];
+            let mut all = transactional(&mut partitions[0]);
+            let mut report = Report::default();
+            all.on_loss(lost_index, &mut partitions[lost_index], &mut report);
+            assert_eq!(report.exemptions.contains(&Exemption::TransactionsAfterLoss), expected.is_empty());
+            assert_eq!(all.may_stay_open(&partitions[0], &[]).is_some(), expected.is_empty());
+            // The acknowledged transaction has no marker, and no coordinator knows it.
+            let found = violations(|report| {
+                all.apply_committed(0, &mut partitions[0], report);
+                all.check_across_partitions(&partitions, report);
+                let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
+                all.tags.check_outcomes(1, &TransactionalReport { outcomes, fenced: 0, expired: 0 }, report);
+            });
+            assert_eq!(found, expected, "partition {lost_index} lost records");
+        }
     }
 }

@@ -427,6 +427,27 @@ public final class Steps {
   }
 
   /**
+   * Raises the level of a feature, as {@code kafka-features.sh upgrade} does.
+   *
+   * @param feature a string
+   * @param level a non-negative integer
+   * @return the line
+   */
+  public static UpgradeFeature upgradeFeature(String feature, long level) {
+    return new UpgradeFeature(feature, level);
+  }
+
+  /**
+   * Removes a controller from the voters of the metadata quorum (KIP-853). This requires {@code kraft.version} 1.
+   *
+   * @param controller a node id
+   * @return the line
+   */
+  public static RemoveVoter removeVoter(int controller) {
+    return new RemoveVoter(controller);
+  }
+
+  /**
    * Applies the block only to runs whose Kafka version matches one of the conditions, such as "3.6", "&gt;=3.7" or
    * "&lt;4.0".
    *
@@ -3276,6 +3297,42 @@ public final class Steps {
      * @return this line
      */
     public Unregister error(String value) {
+      put("error", value);
+      return this;
+    }
+  }
+
+  /** A {@code upgrade-feature} line, with methods to set its options. */
+  public static final class UpgradeFeature extends Step {
+    private UpgradeFeature(Object... args) {
+      super("upgrade-feature", args);
+    }
+
+    /**
+     * The expected error (default: NONE).
+     *
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
+     * @return this line
+     */
+    public UpgradeFeature error(String value) {
+      put("error", value);
+      return this;
+    }
+  }
+
+  /** A {@code remove-voter} line, with methods to set its options. */
+  public static final class RemoveVoter extends Step {
+    private RemoveVoter(Object... args) {
+      super("remove-voter", args);
+    }
+
+    /**
+     * The expected error (default: NONE).
+     *
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
+     * @return this line
+     */
+    public RemoveVoter error(String value) {
       put("error", value);
       return this;
     }

@@ -18,7 +18,9 @@ pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
             let send = &known.sends[value];
             let up_to = known.read_up_to.get(send.to).copied().unwrap_or(0);
             let passed = known.offset(*value).is_some_and(|offset| offset < up_to);
-            send.outcome != Outcome::Failed && (passed || known.ends.contains_key(send.to))
+            send.outcome != Outcome::Failed
+                && !known.compacted.contains(send.to)
+                && (passed || known.ends.contains_key(send.to))
         };
         let missing: Vec<_> = unseen.into_iter().filter(must_be_there).collect();
         if !missing.is_empty() {

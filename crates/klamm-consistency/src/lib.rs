@@ -1,7 +1,7 @@
-//! A consistency checker for the sends and polls of real clients, modeled on Jepsen's
+//! A consistency checker for the sends and polls of real or simulated clients, modeled on Jepsen's
 //! `jepsen.tests.kafka`.
 //!
-//! A [`History`] is the ordered event log written by client programs. [`check`] returns its
+//! A [`History`] is the ordered event log of the clients. [`check`] returns its
 //! [`Anomaly`]s, each marked with whether Kafka allows it. Every value is sent once, so a value
 //! identifies its send. See [`Kind`] for the anomalies; each check has its own module.
 
@@ -13,7 +13,6 @@ mod inconsistent_offset;
 mod index;
 mod lost_write;
 mod nonmonotonic_send;
-mod parse;
 mod poll_order;
 mod precommitted_read;
 #[cfg(test)]

@@ -5,7 +5,7 @@ mod random;
 
 use std::collections::BTreeMap;
 
-use super::{Anomaly, End, Event, History, Kind, Outcome, Record, check, count};
+use super::{Anomaly, End, Event, History, Kind, Outcome, Record, check};
 
 const LOG: &str = "orders-0";
 const OTHER: &str = "orders-1";
@@ -243,41 +243,4 @@ fn detects_nonmonotonic_send() {
     assert_eq!(found(events.clone(), []), [(Kind::NonmonotonicSend, false)]);
     events[0] = Event::Producer { client: "p".into(), acks_all: true, idempotent: false };
     assert_eq!(found(events, []), [(Kind::NonmonotonicSend, true)]);
-}
-
-#[test]
-fn parses_history_from_json_lines() {
-    let text = r#"{"who":"p","did":"produce","acks":"all","idempotent":true}
-{"who":"c","did":"consume","isolation":"read_committed"}
-{"who":"p","did":"send","value":1,"to":"orders-0","transaction":"t"}
-{"who":"p","did":"sent","value":1,"outcome":"ok","offset":0}
-{"who":"p","did":"send","value":2,"to":"orders-1","transaction":"t"}
-{"who":"p","did":"sent","value":2,"outcome":"ok","offset":0}
-{"who":"p","did":"commit","transaction":"t"}
-{"who":"p","did":"ended","transaction":"t","outcome":"committed"}
-{"who":"c","did":"poll","records":{"orders-0":[[0,1]]}}
-{"who":"c","did":"move","to":["orders-0"]}
-{"who":"c","did":"read-all","ends":{"orders-0":2,"orders-1":2}}
-"#;
-    let mut events = transaction(true, End::Committed);
-    events.extend([polled("c", LOG, &[(0, 1)]), moved("c"), read_all("c", &[(LOG, 2), (OTHER, 2)])]);
-    let history = History::parse(text).unwrap();
-    assert_eq!(history.events, events);
-    let counts = count(&history);
-    assert_eq!((counts.sent, counts.acked, counts.polled, counts.committed), (2, 2, 1, 1));
-    let torn = check(&history);
-    assert_eq!(torn[0].to_string(), "torn transaction: of t, [1] can be seen and [2] cannot");
-}
-
-#[test]
-fn parse_error_includes_line_number() {
-    for invalid in [
-        r#"{"who":"p","did":"guess"}"#,
-        r#"{"did":"poll"}"#,
-        "{",
-        r#"{"who":"p","did":"send","value":-1,"to":"o"}"#,
-    ] {
-        let error = History::parse(invalid).unwrap_err();
-        assert!(error.to_string().starts_with("line 1: "), "{error}");
-    }
 }

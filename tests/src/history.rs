@@ -16,21 +16,18 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use klamm_consistency::{End, Event, History, Outcome, Record};
 use serde_json::Value;
 
-use super::event::{End, Event, History, Outcome, Record};
-
-impl History {
-    /// Parses the output of client programs.
-    ///
-    /// # Errors
-    ///
-    /// Fails if a line is malformed. The error includes the line.
-    pub fn parse(text: &str) -> Result<Self> {
-        let event = |(n, line): (usize, &str)| event(line).with_context(|| format!("line {}: {line}", n + 1));
-        let events = text.lines().enumerate().map(event).collect::<Result<_>>()?;
-        Ok(Self { events })
-    }
+/// Parses the output of client programs.
+///
+/// # Errors
+///
+/// Fails if a line is malformed. The error includes the line.
+pub fn parse(text: &str) -> Result<History> {
+    let event = |(n, line): (usize, &str)| event(line).with_context(|| format!("line {}: {line}", n + 1));
+    let events = text.lines().enumerate().map(event).collect::<Result<_>>()?;
+    Ok(History { events })
 }
 
 fn event(line: &str) -> Result<Event> {
@@ -106,4 +103,65 @@ fn records(list: &Value) -> Result<Vec<Record>> {
         Ok(Record { offset, value: number(&pair[1])? })
     };
     list.as_array().context("records must be a list")?.iter().map(record).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_consistency::{check, count};
+
+    use super::*;
+
+    #[test]
+    fn parses_history_from_json_lines() {
+        let text = r#"{"who":"p","did":"produce","acks":"all","idempotent":true}
+{"who":"c","did":"consume","isolation":"read_committed"}
+{"who":"p","did":"send","value":1,"to":"orders-0","transaction":"t"}
+{"who":"p","did":"sent","value":1,"outcome":"ok","offset":0}
+{"who":"p","did":"send","value":2,"to":"orders-1","transaction":"t"}
+{"who":"p","did":"sent","value":2,"outcome":"ok","offset":0}
+{"who":"p","did":"commit","transaction":"t"}
+{"who":"p","did":"ended","transaction":"t","outcome":"committed"}
+{"who":"c","did":"poll","records":{"orders-0":[[0,1]]}}
+{"who":"c","did":"move","to":["orders-0"]}
+{"who":"c","did":"read-all","ends":{"orders-0":2,"orders-1":2}}
+"#;
+        let (first, second) = (|| "orders-0".to_owned(), || "orders-1".to_owned());
+        let send = |value, to| Event::Send { client: "p".into(), value, to, transaction: Some("t".into()) };
+        let acked = |value| Event::Sent { value, outcome: Outcome::Acked { offset: Some(0) } };
+        let events = [
+            Event::Producer { client: "p".into(), acks_all: true, idempotent: true },
+            Event::Consumer { client: "c".into(), read_committed: true },
+            send(1, first()),
+            acked(1),
+            send(2, second()),
+            acked(2),
+            Event::EndRequested { transaction: "t".into(), commit: true },
+            Event::Ended { transaction: "t".into(), end: End::Committed },
+            Event::Polled {
+                client: "c".into(),
+                records: [(first(), vec![Record { offset: 0, value: 1 }])].into(),
+            },
+            Event::PositionReset { client: "c".into(), partitions: vec![first()] },
+            Event::ReadAll { client: "c".into(), ends: [(first(), 2), (second(), 2)].into() },
+        ];
+        let history = parse(text).unwrap();
+        assert_eq!(history.events, events);
+        let counts = count(&history);
+        assert_eq!((counts.sent, counts.acked, counts.polled, counts.committed), (2, 2, 1, 1));
+        let torn = check(&history);
+        assert_eq!(torn[0].to_string(), "torn transaction: of t, [1] can be seen and [2] cannot");
+    }
+
+    #[test]
+    fn parse_error_includes_line_number() {
+        for invalid in [
+            r#"{"who":"p","did":"guess"}"#,
+            r#"{"did":"poll"}"#,
+            "{",
+            r#"{"who":"p","did":"send","value":-1,"to":"o"}"#,
+        ] {
+            let error = parse(invalid).unwrap_err();
+            assert!(error.to_string().starts_with("line 1: "), "{error}");
+        }
+    }
 }

@@ -22,6 +22,8 @@ pub(super) struct HistoryIndex<'a> {
     pub(super) read_up_to: BTreeMap<&'a str, i64>,
     /// The end offsets of the partitions that the final read covered.
     pub(super) ends: BTreeMap<&'a str, i64>,
+    /// The partitions in which a missing value is not an anomaly.
+    pub(super) compacted: BTreeSet<&'a str>,
     producers: BTreeMap<&'a str, Producer>,
     /// The producer and event index of each epoch bump.
     bumps: Vec<(&'a str, usize)>,
@@ -98,6 +100,7 @@ impl<'a> HistoryIndex<'a> {
             seen_committed: BTreeSet::new(),
             read_up_to: BTreeMap::new(),
             ends: BTreeMap::new(),
+            compacted: BTreeSet::new(),
             producers: BTreeMap::new(),
             bumps: Vec::new(),
             committed_readers: BTreeSet::new(),
@@ -135,6 +138,7 @@ impl<'a> HistoryIndex<'a> {
                     self.locations.entry(*value).or_default().insert(location);
                 }
             }
+            Event::Compacted { partition } => _ = self.compacted.insert(partition),
             Event::Bumped { client } => self.bumps.push((client, at)),
             Event::EndRequested { transaction, commit } => {
                 let transaction = self.transaction(transaction);

@@ -69,7 +69,7 @@ fn visible<'a>(known: &HistoryIndex<'a>) -> Visible<'a> {
             known.visibility(send) == Visibility::Committed && known.may_lose(send.client).is_none()
         });
         if committed || known.seen_committed.contains(value) {
-            for (partition, offset) in locations {
+            for (partition, offset) in locations.iter().filter(|(to, _)| !known.compacted.contains(to)) {
                 visible.entry(partition).or_default().insert(*offset);
             }
         }

@@ -7,7 +7,10 @@ use super::anomaly::{Anomaly, Kind};
 use super::index::{HistoryIndex, Visibility};
 
 pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
-    let missing = known.sends.iter().filter(|(value, _)| !known.seen_committed.contains(value));
+    let missing = known
+        .sends
+        .iter()
+        .filter(|(value, send)| !known.seen_committed.contains(value) && !known.compacted.contains(send.to));
     for (value, send) in missing {
         if known.visibility(send) != Visibility::Committed || is_torn(known, send.transaction) {
             continue;

@@ -27,6 +27,8 @@ pub enum Event {
         /// Whether its isolation level is `read_committed`.
         read_committed: bool,
     },
+    /// Compaction may remove records from a partition before a consumer reads them.
+    Compacted { partition: String },
     /// A producer is about to send a value.
     Send {
         /// The producer.

@@ -151,7 +151,7 @@ impl<'a> Runner<'a> {
         let mut world = World::new(settings, SortedMap::new());
         let mut checker = Checker::new(&mut world);
         if options.profile == Profile::Strict {
-            checker.set_strict();
+            checker.set_strict(&mut world);
         }
         Self {
             plan,

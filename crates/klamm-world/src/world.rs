@@ -75,6 +75,8 @@ pub struct World {
     previous_metadata_end: i64,
     /// The tapped requests and responses, while a tap is attached.
     pub(crate) tap: Option<Vec<Tapped>>,
+    /// Whether new clients keep what they send and receive, for the history check.
+    pub(crate) keeps_observations: bool,
     /// The captured messages, while capture is enabled.
     pub(crate) capture: Option<Box<MessageCapture>>,
     /// The node that took the last step.
@@ -124,6 +126,7 @@ impl World {
             failed_handshakes: Vec::new(),
             previous_metadata_end: 0,
             tap: None,
+            keeps_observations: false,
             capture: None,
             stepped: None,
             handling: None,

@@ -162,3 +162,28 @@ fn invalid_shard_or_conflicting_option_is_rejected() {
         assert!(code == Some(2) && stderr.contains(message), "{arguments:?}: {stderr}");
     }
 }
+
+/// Runs a seed that has a discarded ISR proposal. Returns the exit code and all output.
+fn strict(arguments: &[&str]) -> (Option<i32>, String) {
+    let directory = tempfile::tempdir().unwrap();
+    let mut sim = Command::new(env!("CARGO_BIN_EXE_klamm"));
+    sim.args(["sim", "--seeds", "31", "--minutes", "1", "--brief", "--max-shrink-runs", "0"]);
+    let ran = sim.args(arguments).current_dir(&directory).output().unwrap();
+    (ran.status.code(), String::from_utf8([ran.stdout, ran.stderr].concat()).unwrap())
+}
+
+#[test]
+fn strict_seed_fails_only_without_its_repair() {
+    let (code, output) = strict(&["--profile", "strict"]);
+    assert!(code == Some(0) && output.contains("checks switched off in 0 runs"), "{output}");
+    let (code, output) = strict(&["--profile", "strict", "--without-repair", "isr.proposal"]);
+    assert!(code == Some(1) && output.contains("DiscardedIsrProposal"), "{output}");
+}
+
+#[test]
+fn without_repair_needs_the_strict_profile_and_a_known_name() {
+    let (code, output) = strict(&["--without-repair", "isr.proposal"]);
+    assert!(code == Some(2) && output.contains("requires --profile strict"), "{output}");
+    let (code, output) = strict(&["--profile", "strict", "--without-repair", "isr"]);
+    assert!(code == Some(2) && output.contains("expected one of isr.proposal, "), "{output}");
+}

@@ -42,3 +42,19 @@ fn discarded_isr_proposal_is_a_violation_without_its_repair() {
 fn write_before_registration_is_a_violation_without_its_repair() {
     assert_fails_only_without(repair::UNREGISTERED_LEADER.name(), 4, "UnregisteredLeaderWrite");
 }
+
+fn assert_passes(seed: u64) {
+    let outcome = run_until_recovered(&plan(seed, Vec::new()));
+    assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
+    assert!(outcome.committed > 0 && !outcome.truncated);
+}
+
+#[test]
+fn member_may_commit_in_an_old_generation_that_a_new_coordinator_restored() {
+    assert_passes(163);
+}
+
+#[test]
+fn member_of_a_group_that_cannot_be_written_does_not_stop_time() {
+    assert_passes(1363);
+}

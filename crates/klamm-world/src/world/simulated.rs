@@ -22,7 +22,7 @@ impl World {
     pub(super) fn add_client(&mut self, spec: ClientSpec) {
         let id = ClientId(u32::try_from(self.clients.len()).unwrap_or(u32::MAX));
         let mut client = Client::new(id, self.settings.seed, spec);
-        if self.tap.is_some() {
+        if self.keeps_observations {
             client.keep_observations();
         }
         self.clients.push(client);

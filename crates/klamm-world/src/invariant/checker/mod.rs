@@ -137,8 +137,10 @@ impl Checker {
     }
 
     /// Treats every loss as a violation, and likewise every exemption that a cluster with
-    /// production settings and repaired defects does not need.
-    pub const fn set_strict(&mut self) {
+    /// production settings and repaired defects does not need. The history check covers the
+    /// clients that are added from now on.
+    pub const fn set_strict(&mut self, world: &mut World) {
+        world.keeps_observations = true;
         self.report.is_strict = true;
     }
 

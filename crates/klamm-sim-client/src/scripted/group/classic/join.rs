@@ -102,7 +102,13 @@ impl ClassicMember {
             }
             ErrorCode::UnknownMemberId => {
                 self.reset_generation(true);
-                self.rejoin();
+                // Kafka's client rejoins immediately, for as long as the coordinator cannot write a
+                // new group. On links without latency, that would stop virtual time.
+                if self.unknown_member_at.replace(ctx.now) == Some(ctx.now) {
+                    self.retry_join(ctx, base);
+                } else {
+                    self.rejoin();
+                }
             }
             ErrorCode::RebalanceInProgress => self.rejoin(),
             error if errors::is_invalid_coordinator(error) => {

@@ -50,6 +50,8 @@ pub(in super::super) struct ClassicMember {
     in_flight: Option<i32>,
     rejoin_needed: bool,
     rejoin_at: Timestamp,
+    /// The time at which a JoinGroup request last failed with `UNKNOWN_MEMBER_ID`.
+    unknown_member_at: Option<Timestamp>,
     /// Whether partitions must be revoked before the next join.
     needs_prepare: bool,
     heartbeat: Heartbeat,
@@ -75,6 +77,7 @@ impl ClassicMember {
             in_flight: None,
             rejoin_needed: false,
             rejoin_at: Timestamp::ZERO,
+            unknown_member_at: None,
             needs_prepare: true,
             heartbeat: Heartbeat::default(),
             is_leader: false,

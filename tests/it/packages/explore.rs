@@ -72,6 +72,27 @@ def test_order(acks):
 }
 
 #[test]
+fn pytest_rerunfailures_neither_hides_a_failure_nor_prevents_forking() {
+    const TESTS: &str = r#"
+import os, subprocess, pytest
+
+COLLECTOR = os.getpid()
+
+@pytest.mark.flaky(reruns=2)
+@pytest.mark.parametrize("acks", ["all", "1"])
+def test_order(acks):
+    found = subprocess.check_output(["sh", "write.sh", acks], text=True)
+    assert found == "a", f"found {found}, forked: {os.getpid() != COLLECTOR}"
+"#;
+    if !toolchain::skip("explore: pytest", &["python3"]) {
+        let pytest = packages::python().unwrap().join("bin/pytest");
+        let (files, command) = ([("test_shop.py", TESTS)], [pytest.to_str().unwrap()]);
+        let message = if cfg!(target_os = "linux") { "found aa, forked: True" } else { "found aa" };
+        assert_finds(&files, &command, "test_shop.py::test_order[1]", message);
+    }
+}
+
+#[test]
 fn go_subtests_are_rerun_alone() {
     const TESTS: &str = r#"package shop
 
@@ -96,7 +117,7 @@ func TestOrder(t *testing.T) {
 }
 
 /// Explores the same suite with Jest or Vitest, which `npm test` starts with these arguments.
-fn assert_finds_in_javascript(runner: &str, arguments: &str, message: &str) {
+fn assert_finds_in_javascript(runner: &str, arguments: &str, preamble: &str, message: &str) {
     const TESTS: &str = r#"
 const { execFileSync } = require("node:child_process");
 
@@ -110,17 +131,28 @@ describe("order (paid)", () => {
     if !toolchain::skip(&format!("explore: {runner}"), &["node", "npm"]) {
         let program = packages::javascript().unwrap().join("node_modules/.bin").join(runner);
         let manifest = json!({ "scripts": { "test": format!("{} {arguments}", program.display()) } });
-        let files = [("package.json", &*manifest.to_string()), ("shop.test.js", TESTS)];
+        let files =
+            [("package.json", &*manifest.to_string()), ("shop.test.js", &format!("{preamble}{TESTS}"))];
         assert_finds(&files, &["npm", "test"], "shop.test.js > order (paid) > acks 1", message);
     }
 }
 
 #[test]
 fn jest_tests_are_rerun_alone() {
-    assert_finds_in_javascript("jest", "--coverage=false", r#"Received: \"aa\""#);
+    assert_finds_in_javascript("jest", "--coverage=false", "", r#"Received: \"aa\""#);
 }
 
 #[test]
 fn vitest_tests_are_rerun_alone() {
-    assert_finds_in_javascript("vitest", "run --globals", "expected 'aa' to be 'a'");
+    assert_finds_in_javascript("vitest", "run --globals", "", "expected 'aa' to be 'a'");
+}
+
+#[test]
+fn retry_of_jest_does_not_hide_a_failure() {
+    assert_finds_in_javascript("jest", "", "jest.retryTimes(2);", "passed only when it was retried");
+}
+
+#[test]
+fn retry_of_vitest_does_not_hide_a_failure() {
+    assert_finds_in_javascript("vitest", "run --globals --retry 2", "", "expected 'aa' to be 'a'");
 }

@@ -111,9 +111,12 @@ impl<'a> CommandRunner<'a> {
         self.has_service_connected.fetch_or(deployment.journal.startup.is_some(), Ordering::Relaxed);
         let mut result = self.framework.read(job.dir, &deployment.home.join(TEST_LOG))?;
         let reported = result.tests.iter().find_map(|test| test.failure.clone());
+        // A runner's retry gets no fault, so it would hide every failure. Only a run of everything
+        // without faults may need one.
+        let may_retry = job.test.is_none() && !deployment.has_faults()?;
         result.ending = match exit {
             None => Ending::TimedOut,
-            Some(Exit::Code(0)) => Ending::Passed,
+            Some(Exit::Code(0)) if reported.is_none() || may_retry => Ending::Passed,
             Some(exit) => Ending::Failed(
                 reported
                     .or_else(|| excerpt::failure_message(&result.output))

@@ -159,6 +159,11 @@ impl<'a> Deployment<'a> {
         Ok(true)
     }
 
+    /// Returns whether the run's plan has a fault.
+    pub(super) fn has_faults(&self) -> io::Result<bool> {
+        Ok(fs::metadata(self.job.dir.join(run_dir::PLAN))?.len() > 0)
+    }
+
     /// Returns whether a fault has fired whose end has not been carried out.
     pub(super) const fn has_active_fault(&self) -> bool {
         self.steps_done.1 < self.journal.fired.len()
@@ -224,8 +229,7 @@ impl<'a> Deployment<'a> {
         command.env(run_dir::VARIABLE, self.job.dir).env(SCRATCH_VARIABLE, self.home.join("scratch"));
         // The packages would write a report for every failed run, each replacing the last.
         command.env("KLAMM_REPORT", "0").stdin(Stdio::null());
-        let has_faults = fs::metadata(self.job.dir.join(run_dir::PLAN))?.len() > 0;
-        if self.context.arguments.replay.is_none() || !has_faults {
+        if self.context.arguments.replay.is_none() || !self.has_faults()? {
             let log = File::options().append(true).open(self.home.join(log))?;
             command.stdout(log.try_clone()?).stderr(log);
         }

@@ -116,14 +116,21 @@ fn tests(report: &Value, root: &Path) -> Vec<TestCase> {
                 prefix = format!("{prefix}{group}{SEPARATOR}");
                 parents.insert(0, format!("{prefix}*"));
             }
-            let message = list(&test["failureMessages"]).find_map(Value::as_str).unwrap_or("it failed");
+            // Vitest keeps the messages of attempts that it retried, and Jest counts the attempts.
+            let mut messages = list(&test["failureMessages"]).chain(list(&test["retryReasons"]));
+            let message = messages.find_map(Value::as_str).or_else(|| {
+                let is_retried = test["invocations"].as_u64() > Some(1);
+                (test["status"] == "failed")
+                    .then_some("it failed")
+                    .or_else(|| is_retried.then_some("it passed only when it was retried"))
+            });
             tests.push(TestCase {
                 id: prefix + test["title"].as_str().unwrap_or_default(),
                 parents,
                 // Only a file's times are known, so each of its tests is tried alone.
                 started_ms: millis(&file["startTime"]).unwrap_or(0),
                 ended_ms: millis(&file["endTime"]).map_or(u64::MAX, |end| end + 1),
-                failure: (test["status"] == "failed").then(|| excerpt::without_stack(message)),
+                failure: message.map(excerpt::without_stack),
             });
         }
     }

@@ -14,6 +14,7 @@ import math
 import os
 import signal
 import sys
+import threading
 import time
 from collections.abc import Generator, Iterator
 from pathlib import Path
@@ -30,6 +31,8 @@ CLIENT_METHODS = {
     "producer": {"produce", "send", "send_and_wait"},
     "consumer": {"assign", "consume", "getmany", "getone", "poll", "subscribe"},
 }
+#: The plugins whose thread only waits for pytest-xdist's workers, of which one test has none.
+IDLE_THREAD_MODULES = {"pytest_rerunfailures"}
 
 # pytest replaces stdin after it has imported this module.
 requests = os.fdopen(os.dup(0), "rb") if os.environ.pop("KLAMM_EXPLORE_SERVE", None) else None
@@ -77,8 +80,10 @@ def pytest_runtestloop(session: pytest.Session) -> None:
 
 
 def _can_fork() -> bool:
-    """Returns whether this is the only thread. A child would lack the others."""
-    return sys.platform == "linux" and len(os.listdir("/proc/self/task")) == 1
+    """Returns whether no other thread is needed. A child would lack the others."""
+    targets = [getattr(thread, "_target", None) for thread in threading.enumerate()]
+    idle = sum(getattr(target, "__module__", None) in IDLE_THREAD_MODULES for target in targets)
+    return sys.platform == "linux" and len(os.listdir("/proc/self/task")) == 1 + idle
 
 
 def _wait_for_child() -> bool:

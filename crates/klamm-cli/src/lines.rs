@@ -2,6 +2,9 @@
 
 use std::io::{self, BufRead as _, BufReader, Read};
 
+/// The problem of input for which [`Lines::has_cr_endings`] is true, with its remedy.
+pub(crate) const CR_ENDINGS: &str = "its lines end with CR alone; convert them with tr '\\r' '\\n'";
+
 /// A reader that yields lines as bytes.
 ///
 /// Line endings (LF or CRLF) and a leading byte-order mark are removed. Input with a UTF-16
@@ -13,6 +16,7 @@ pub(crate) struct Lines<R> {
     count: u64,
     /// `None` unless the input is UTF-16.
     unit: Option<DecodeUnit>,
+    has_cr_endings: bool,
 }
 
 /// Decodes a UTF-16 code unit in the input's byte order.
@@ -21,7 +25,7 @@ type DecodeUnit = fn([u8; 2]) -> u16;
 impl<R: Read> Lines<R> {
     /// Creates a reader with a buffer of `capacity` bytes.
     pub(crate) fn new(capacity: usize, input: R) -> Self {
-        Self { input: BufReader::with_capacity(capacity, input), count: 0, unit: None }
+        Self { input: BufReader::with_capacity(capacity, input), count: 0, unit: None, has_cr_endings: false }
     }
 
     /// Reads the next line into `line`. Returns `false` at the end of the input.
@@ -50,8 +54,16 @@ impl<R: Read> Lines<R> {
             if line.last() == Some(&b'\r') {
                 line.pop();
             }
+        } else if self.count == 1 {
+            self.has_cr_endings = str::from_utf8(line).is_ok_and(|text| text.trim_end().contains('\r'));
         }
         Ok(true)
+    }
+
+    /// Returns whether the input was text with several lines that end with CR, and so has been read
+    /// as one line.
+    pub(crate) const fn has_cr_endings(&self) -> bool {
+        self.has_cr_endings
     }
 
     /// Returns the number of lines read, which is the 1-based number of the last line.

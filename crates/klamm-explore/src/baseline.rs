@@ -67,7 +67,8 @@ impl FromStr for Baseline {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim));
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let lines = (1..).zip(text.split(['\n', '\r']).map(str::trim));
         let entries = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#')).map(|(number, line)| {
             let invalid = |problem: &str| Error::new(format!("line {number}: {problem}"));
             let words: Vec<_> = line.split_whitespace().collect();
@@ -102,6 +103,12 @@ mod tests {
             "the sink # dedupes"
         );
         assert!(baseline.find(Class::Lost, "lose-response@Produce:t A#b c").is_none());
+    }
+
+    #[test]
+    fn comment_ends_at_a_carriage_return() {
+        let baseline: Baseline = "# Accepted\rlost failover@Produce:t # metrics\r".parse().unwrap();
+        assert!(baseline.find(Class::Lost, "failover@Produce:t").is_some());
     }
 
     #[test]

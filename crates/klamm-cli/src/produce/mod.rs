@@ -15,7 +15,7 @@ use klamm_wire::{BatchBuilder, Compression, ErrorCode};
 pub(crate) use self::format::Format;
 use crate::client::{ClientOptions, Cluster, Topic, check_error};
 use crate::errors::UsageError;
-use crate::lines::Lines;
+use crate::lines::{CR_ENDINGS, Lines};
 use crate::output;
 use crate::record::{Header, ProducerRecord};
 use crate::schemas::{Encoders, SubjectOptions};
@@ -169,6 +169,9 @@ impl Producer {
         let mut line = Vec::new();
         let mut batched = 0;
         while lines.next(&mut line)? {
+            if lines.has_cr_endings() {
+                output::warn(&format!("the input is one record, because {CR_ENDINGS}"));
+            }
             if format.skips(&line, &self.encoders) {
                 continue;
             }

@@ -13,7 +13,7 @@ use klamm_wire::BatchBuilder;
 use serde_json::{Map, Value};
 
 use crate::errors::UsageError;
-use crate::lines::Lines;
+use crate::lines::{CR_ENDINGS, Lines};
 use crate::produce::{BATCH_BYTES, Format};
 use crate::record::ProducerRecord;
 use crate::schemas::Encoders;
@@ -74,6 +74,9 @@ impl RecordsFile {
                 if !line.trim_ascii().is_empty() {
                     lines.push((input.count(), std::mem::take(&mut line)));
                 }
+            }
+            if input.has_cr_endings() {
+                return Err(io::Error::other(CR_ENDINGS));
             }
             if lines.is_empty() { Err(io::Error::other("it has no records")) } else { Ok(lines) }
         };

@@ -32,6 +32,15 @@ fn lines_are_values_even_if_they_have_a_field_named_value() {
 }
 
 #[test]
+fn lines_that_end_with_carriage_returns_are_not_silently_one_record() {
+    let files = [("f", &b"a\rb\r"[..])];
+    let error = run(&files, &["--records", "t=f"], "true").unwrap_err();
+    assert!(error.contains("f: its lines end with CR alone"), "{error}");
+    let output = run(&files, &[], r#""$KLAMM" produce t < f 2>&1"#).unwrap();
+    assert!(output.contains("the input is one record, because its lines end with CR alone"), "{output}");
+}
+
+#[test]
 fn dump_keeps_its_keys_partitions_and_tombstones() {
     let file = br#"{"topic":"x","partition":1,"offset":9,"key":"k","payload":null}"#;
     let output =

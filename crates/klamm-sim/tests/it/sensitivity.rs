@@ -33,7 +33,9 @@ fn search_starts_at_first_seed_of_range() {
 
 #[test]
 fn detects_truncation_to_high_watermark() {
-    assert_detected(Era::TruncateToHw, 1, "S16");
+    assert_detected(Era::TruncateToHw, 2, "S16");
+    // This loss follows the election of a last known leader. It lost no power, so that is not exempt.
+    assert_detected(Era::TruncateToHw, 1, "S2");
 }
 
 #[test]

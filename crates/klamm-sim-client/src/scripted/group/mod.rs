@@ -87,7 +87,6 @@ fn group_id(settings: &GroupSettings) -> GroupId {
 
 /// A member that uses either group protocol.
 #[derive(Debug, Clone)]
-#[expect(clippy::large_enum_variant, reason = "each client has one, and never moves it")]
 pub(super) enum Member {
     Classic(ClassicMember),
     Modern(ModernMember),

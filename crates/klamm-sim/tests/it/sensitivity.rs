@@ -34,7 +34,7 @@ fn search_starts_at_first_seed_of_range() {
 #[test]
 fn detects_truncation_to_high_watermark() {
     assert_detected(Era::TruncateToHw, 2, "S16");
-    // This loss follows the election of a last known leader. It lost no power, so that is not exempt.
+    // This loss follows the election of a last known leader, which is exempt only if it lost power.
     assert_detected(Era::TruncateToHw, 1, "S2");
 }
 

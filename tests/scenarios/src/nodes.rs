@@ -36,8 +36,8 @@ pub(crate) struct Nodes {
     addresses: BTreeMap<NodeId, String>,
     /// The addresses of the SASL listeners, if enabled.
     sasl_addresses: BTreeMap<NodeId, String>,
-    /// Each node's internal listener port.
-    listens: BTreeMap<NodeId, u16>,
+    /// The ports of each node's listeners.
+    listens: BTreeMap<NodeId, Vec<u16>>,
     /// The nodes that have not been seen listening since their last start.
     starting: BTreeSet<NodeId>,
     /// The number of processes started, used to name their output files.
@@ -107,7 +107,12 @@ impl Nodes {
         let elr = cluster.eras.on(Era::Elr);
         let elr = (elr != Eras::of(cluster.release).on(Era::Elr)).then_some(elr);
         format_storage(dir.path(), &class_path, elr, &controllers, &brokers)?;
-        let listens = ports.iter().map(|(node, ports)| (*node, ports.internal_port)).collect();
+        let listens = ports.iter().map(|(node, ports)| {
+            let for_clients = brokers.contains(node).then_some(ports.listens);
+            let all = [Some(ports.internal_port), for_clients, ports.sasl.map(|(port, _)| port)];
+            (*node, all.into_iter().flatten().collect())
+        });
+        let listens = listens.collect();
         Ok(Self {
             dir,
             class_path,
@@ -185,10 +190,10 @@ impl Nodes {
     }
 
     /// Returns whether the node has not listened since its last start. A broker opens its ports
-    /// only after the controller has unfenced it (`BrokerServer.startup`).
+    /// one at a time, and only after the controller has unfenced it (`BrokerServer.startup`).
     pub(crate) fn is_starting(&mut self, node: NodeId) -> bool {
-        let port = self.listens.get(&node).copied().unwrap_or_default();
-        if self.starting.contains(&node) && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok() {
+        let is_open = |port: &u16| TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).is_ok();
+        if self.starting.contains(&node) && self.listens[&node].iter().all(is_open) {
             self.starting.remove(&node);
         }
         self.starting.contains(&node)

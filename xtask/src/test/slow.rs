@@ -14,6 +14,7 @@ const SLOW_TESTS: &[&str] = &[
     "incorrect_expectation_fails",
     "mirror_maker::",
     "proxy::real::",
+    "settle_waits_for_a_restarted_broker",
     // This needs Docker Compose. The default run checks the same projects against fixed results.
     "specification::docker_compose",
     // These compile librdkafka, or all of klamm again for WebAssembly.
@@ -67,6 +68,7 @@ const SLOW_TESTS: &[&str] = &[
     // These start their test runner for each of a dozen runs. pytest forks instead.
     "explore::go_subtests",
     "explore::jest_tests",
+    "explore::retry_of_",
     "explore::vitest_tests",
     // These build and explore the example services, which takes minutes.
     "examples::all_java_and_go_bugs",

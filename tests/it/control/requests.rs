@@ -160,7 +160,9 @@ fn long_advance_logs_progress_and_is_cancelled_by_disconnect_or_signal() {
 fn old_and_standard_names_are_equivalent() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     api.post("/v1/clock/pause");
-    assert_eq!(api.text("/v1/rows"), api.text("/v1/timeline"));
+    // The timeline can still change just after the pause.
+    let are_equal = || (api.text("/v1/rows") == api.text("/v1/timeline")).then_some(());
+    wait_until(TIMEOUT, are_equal).expect("both routes return the same timeline");
     for name in ["keyword", "word"] {
         let steps = json!([{ name: "producer", "args": [name] }, { name: "produce", "args": [name, "a"] }]);
         assert_eq!(api.request_ok("POST /v1/steps", &json!({ "steps": steps }))["passed"], true);

@@ -31,9 +31,23 @@ fn role(plan: &Plan) -> Option<Role<'_>> {
     let role = match point.api {
         Api::Produce | Api::EndTxn | Api::TxnOffsetCommit => "producer",
         Api::Fetch | Api::JoinGroup | Api::OffsetCommit => "consumer",
+        Api::Metadata => "client",
         _ => "Schema Registry client",
     };
     Some((if point.client.text.is_empty() { "without an id" } else { &point.client.text }, role))
+}
+
+/// Returns a gap if more than a quarter of the runs, and more than one, failed before their fault.
+fn early_failures(tests: &[Test]) -> Option<String> {
+    let trials = || tests.iter().flat_map(|test| &test.trials);
+    let early = trials().filter(|trial| trial.verdict == Verdict::Flaky && !trial.run.has_fired(&trial.plan));
+    let (early, all) = (early.count(), trials().count());
+    (early > 1 && early * 4 > all).then(|| {
+        format!(
+            "{early} of {all} runs failed before their fault fired; fix the flaky test, or pass --jobs 1 if \
+             runs share a port or a database."
+        )
+    })
 }
 
 impl Coverage {
@@ -59,7 +73,7 @@ impl Coverage {
             }
             tried.extend(has_fired.into_keys());
             let is_application = |plan: &&Plan| {
-                let mut sightings = test.reference.journal.sightings.iter();
+                let mut sightings = test.reference.journal.points();
                 sightings
                     .any(|sighting| sighting.point == plan.0[0].point && !test.own_clients.sent(sighting))
             };
@@ -86,6 +100,7 @@ impl Coverage {
                 .gaps
                 .push(format!("{} got no fault, because {cancellation}.", count(cancelled.len(), "test")));
         }
+        coverage.gaps.extend(early_failures(tests));
         if coverage.fired == 0 && coverage.planned > 0 {
             coverage.gaps.insert(0, "No fault was tested.".to_owned());
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_points::{Journal, Plan};
+use klamm_points::Plan;
 
 use crate::own_clients::OwnClients;
 use crate::run::{Executor, Halt, Outcome, Run, Setup, one_line};
@@ -142,13 +142,19 @@ pub(crate) fn discover(executor: &Executor<'_>) -> Result<(Vec<Test>, Vec<Unexpl
         &whole.reference,
         executor.options.each_test && cases.iter().any(|case| case.failure.is_some()),
     )?;
-    let Journal { sightings, activity, .. } = &whole.reference.journal;
-    let requests = sightings.iter().map(|sighting| (sighting.at_ms, sighting.has_records()));
-    let requests: Vec<_> = requests.chain(activity.iter().map(|at_ms| (*at_ms, true))).collect();
+    let journal = &whole.reference.journal;
+    let requests = journal.points().map(|sighting| (sighting.at_ms, sighting.has_records()));
+    let requests: Vec<_> = requests.chain(journal.activity.iter().map(|at_ms| (*at_ms, true))).collect();
     let senders: Vec<_> = requests.iter().map(|(at_ms, _)| senders(&cases, *at_ms)).collect();
     let mut has_traffic = vec![false; cases.len()];
     senders.iter().flatten().for_each(|index| has_traffic[*index] = true);
-    let mut discovery = Discovery { executor, cases: &cases, tests: Vec::new(), unexplored: Vec::new() };
+    let mut discovery = Discovery {
+        executor,
+        cases: &cases,
+        tests: Vec::new(),
+        only_connecting: Vec::new(),
+        unexplored: Vec::new(),
+    };
     let mut pending = Vec::new();
     for (index, case) in cases.iter().enumerate().filter(|(index, _)| has_traffic[*index]) {
         match &case.failure {
@@ -188,6 +194,11 @@ pub(crate) fn discover(executor: &Executor<'_>) -> Result<(Vec<Test>, Vec<Unexpl
         }
         whole.members = in_whole.iter().map(|index| cases[*index].id.clone()).collect();
         discovery.tests.push(whole);
+    }
+    for test in discovery.only_connecting {
+        if !discovery.tests.iter().any(|known| known.members.iter().any(|id| test.members.contains(id))) {
+            discovery.tests.push(test);
+        }
     }
     Ok((discovery.tests, discovery.unexplored))
 }
@@ -244,6 +255,8 @@ struct Discovery<'a> {
     executor: &'a Executor<'a>,
     cases: &'a [TestCase],
     tests: Vec<Test>,
+    /// The tests whose clients only connect when they run alone.
+    only_connecting: Vec<Test>,
     unexplored: Vec<Unexplored>,
 }
 
@@ -288,6 +301,7 @@ impl Discovery<'_> {
             let (mut dependent, mut silent) = (Vec::new(), Vec::new());
             for (scope, test) in scopes.into_iter().zip(runs) {
                 scope.members.iter().for_each(|index| is_silent[*index] = false);
+                let members = Vec::from_iter(scope.members.iter().map(|index| cases[*index].id.clone()));
                 match test {
                     None => {
                         for index in scope.members {
@@ -298,10 +312,11 @@ impl Discovery<'_> {
                     Some(test) if test.reference.journal.sightings.is_empty() => {
                         scope.members.iter().for_each(|index| is_silent[*index] = true);
                         silent.push(scope);
+                        if !test.reference.journal.connections.is_empty() {
+                            self.only_connecting.push(Test { members, ..test });
+                        }
                     }
                     Some(test) => {
-                        let members: Vec<_> =
-                            scope.members.iter().map(|index| cases[*index].id.clone()).collect();
                         self.tests.retain(|smaller| !smaller.members.iter().any(|id| members.contains(id)));
                         self.tests.push(Test { members, ..test });
                     }

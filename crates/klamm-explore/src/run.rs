@@ -9,7 +9,7 @@ use std::sync::{PoisonError, RwLock};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use klamm_findings::{Analysis, Finding, FindingKind, Severity};
-use klamm_points::{Journal, Plan, run_dir};
+use klamm_points::{Api, Journal, Plan, run_dir};
 
 use crate::options::Options;
 use crate::runner::{Ending, Error, Job, Runner, TestResult};
@@ -246,7 +246,9 @@ impl<'a> Executor<'a> {
         };
         let fired = run.journal.fired.len();
         let is_affected = |cluster: &usize| {
-            journals[*cluster].fired.len() == fired && !journals[*cluster].sightings.is_empty()
+            journals[*cluster].fired.len() == fired
+                && (!journals[*cluster].sightings.is_empty()
+                    || journals[*cluster].fired.iter().any(|step| step.point.api == Api::Metadata))
         };
         let cluster = self.add_findings(&mut run, dir, (0..journals.len()).filter(is_affected))?;
         run.has_own_cluster = cluster >= run.result.hosted_clusters;

@@ -77,6 +77,8 @@ pub struct TestResult {
     pub service_failure: Option<String>,
     /// Produce or Fetch, if the test's own code is known to send those requests and not the others.
     pub own_requests: Option<Api>,
+    /// Whether the test had passed, and its cleanup was waiting for an admin client at the end.
+    pub is_in_admin_cleanup: bool,
     /// The number of clusters that the runner started before the test.
     pub hosted_clusters: usize,
     /// The class of the failure, if klamm is the test and has therefore seen what went wrong.

@@ -134,6 +134,9 @@ fn single_faults(options: &Options, tests: &[Test]) -> Result<Vec<Planned>, Erro
         let mut candidates =
             options.selection.candidates(sightings, |sighting| test.own_clients.sent(sighting));
         has_candidates |= candidates.iter().any(|candidate| !candidate.is_own);
+        if candidates.is_empty() && !options.selection.has_service {
+            candidates = options.selection.candidates(&test.reference.journal.connections, |_| false);
+        }
         let (shard, shards) = options.shard;
         candidates
             .retain(|candidate| candidate.shard(test.id.as_deref().unwrap_or_default(), shards) == shard);

@@ -156,6 +156,20 @@ fn client_whose_faults_never_fire_is_not_a_pass() {
 }
 
 #[test]
+fn many_failures_before_their_faults_are_not_a_pass() {
+    let explore = |affected: &'static str| {
+        run(Options::default(), move |run| {
+            match run.token.starts_with("lose") && affected.contains(run.test) {
+                true => (Vec::new(), Some("the port is in use")),
+                false => (writes(run.test), None),
+            }
+        })
+    };
+    assert_result(explore("a"), 0, &["FLAKY"]);
+    assert_result(explore("ab"), 2, &["INCOMPLETE", "2 of 6 runs failed before their fault fired"]);
+}
+
+#[test]
 fn test_whose_first_fault_never_fires_gets_its_next_one_first() {
     let order = Mutex::new(Vec::new());
     run(Options::default(), |run| {

@@ -155,6 +155,9 @@ fn qualification(Trial { verdict, failed_of: (failed, runs), controls, .. }: &Tr
     Some(match verdict {
         Verdict::Failed(diagnosis) => match diagnosis.blame {
             Blame::OwnClient => "The fault hit one of the test's own clients.".to_owned(),
+            Blame::AdminCleanup => {
+                "The test passed, and then its cleanup waited for an admin client.".to_owned()
+            }
             Blame::ShortWait(pause) => format!(
                 "The test also fails if the cluster only pauses for {:.1} s, so its wait is too short.",
                 pause.as_secs_f64()

@@ -45,6 +45,8 @@ pub enum Blame {
     Application,
     /// The fault hit one of the test's own clients.
     OwnClient,
+    /// The test passed, and then its cleanup waited for an admin client.
+    AdminCleanup,
     /// The test also fails if the cluster only pauses for this time.
     ShortWait(Duration),
     /// The test gave up before a client could have recovered from a lasting fault.
@@ -154,8 +156,9 @@ impl Judge<'_> {
             Some(class) => class != Class::Stuck,
             None => trial.run.breaks_guarantee || class::has_lost_records(&trial.run, reference),
         };
-        if is_proven {
-            // The recording or the output is proof, whether or not another run repeats it.
+        if is_proven || diagnosis.blame == Blame::AdminCleanup {
+            // The recording or the output is proof, whether or not another run repeats it. A hang in
+            // the test's cleanup fails nothing, so it is not worth another time limit.
             trial.verdict = Verdict::Failed(diagnosis);
             return self.shrink(trial, self.test.setup(self.worker));
         }
@@ -177,7 +180,7 @@ impl Judge<'_> {
             let limit = if is_alone { setup.limit * 2 } else { setup.limit };
             let run = self.run(Setup { is_alone, limit, ..setup }, &mut trial.plan)?;
             trial.failed_of.1 += usize::from(run.has_fired(&trial.plan));
-            if run.is_broken_by(&trial.plan) {
+            if run.is_broken_by(&trial.plan) && !run.result.is_in_admin_cleanup {
                 (trial.run, trial.failed_of.0) = (run, trial.failed_of.0 + 1);
             }
             if trial.failed_of == (2, 2) || (trial.failed_of.0 > 1 && repetition + 1 >= MAX_RUNS) {
@@ -202,6 +205,9 @@ impl Judge<'_> {
 
     fn diagnose(&self, Trial { run, is_own, .. }: &Trial) -> Diagnosis {
         let class = Class::of(run, &self.test.reference);
+        if run.result.is_in_admin_cleanup && class != Class::Lost && !run.breaks_guarantee {
+            return Diagnosis { class, blame: Blame::AdminCleanup };
+        }
         // A broker that crashes at one client's request also affects the others, so the findings
         // outrank the point. Duplicate input, however, causes the application's duplicates.
         let evidence =

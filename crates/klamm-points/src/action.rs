@@ -134,7 +134,7 @@ const RECIPES: [(&str, Action); 11] = [
 /// points are tried: 1 where client libraries usually hide the fault from the application.
 ///
 /// The lasting faults come first, so that the short ones run while they wait.
-pub const RANKING: [(Action, Api, usize); 65] = [
+pub const RANKING: [(Action, Api, usize); 66] = [
     (Action::Custom, Api::Fetch, 1),
     (Action::Custom, Api::Produce, 1),
     (Action::CrashWhileWritesFail, Api::Produce, 1),
@@ -200,6 +200,7 @@ pub const RANKING: [(Action, Api, usize); 65] = [
     (Action::BrokerOutage, Api::Produce, 1),
     (Action::BrokerOutage, Api::Fetch, 1),
     (Action::StorageError, Api::Produce, 1),
+    (Action::LoseResponse, Api::Metadata, 1),
 ];
 
 impl Action {

@@ -156,7 +156,10 @@ impl Entry {
 /// The summary of a journal's entries.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Journal {
+    /// The points, except those of [`Api::Metadata`].
     pub sightings: Vec<Sighting>,
+    /// The points of [`Api::Metadata`], which get faults only if no other point does.
+    pub connections: Vec<Sighting>,
     /// The times of [`Entry::Active`].
     pub activity: Vec<u64>,
     /// The steps that fired, with the names and positions of this run.
@@ -183,6 +186,7 @@ impl Journal {
     /// Applies an entry.
     pub fn push(&mut self, entry: Entry) {
         match entry {
+            Entry::Seen(sighting) if sighting.point.api == Api::Metadata => self.connections.push(sighting),
             Entry::Seen(sighting) => self.sightings.push(sighting),
             Entry::Fired(step, at_ms) => {
                 self.lengths.extend((!step.action.is_lasting()).then_some(Duration::ZERO));
@@ -200,6 +204,11 @@ impl Journal {
             Entry::Enlarged => self.is_enlarged = true,
             Entry::Died(reason) => self.death = Some(reason),
         }
+    }
+
+    /// Returns the sightings, and then the connections.
+    pub fn points(&self) -> impl Iterator<Item = &Sighting> {
+        self.sightings.iter().chain(&self.connections)
     }
 
     /// Returns whether a lasting fault has fired and not ended.
@@ -227,6 +236,7 @@ impl Journal {
                 merged = journal.clone();
             } else if journal.fired.len() == merged.fired.len() {
                 merged.sightings.extend_from_slice(journal.since_fault());
+                merged.connections.extend_from_slice(&journal.connections);
                 merged.activity.extend_from_slice(&journal.activity);
                 merged.rejection = merged.rejection.or_else(|| journal.rejection.clone());
             }

@@ -26,10 +26,12 @@ pub enum Api {
     FetchSchema,
     /// No request, but the moment before the service starts. Its point may have a topic.
     Start,
+    /// The first Metadata request on a connection.
+    Metadata,
 }
 
 impl Api {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::Produce,
         Self::Fetch,
         Self::JoinGroup,
@@ -39,6 +41,7 @@ impl Api {
         Self::RegisterSchema,
         Self::LookUpSchema,
         Self::FetchSchema,
+        Self::Metadata,
     ];
 
     /// Returns whether a point of this API has a group.
@@ -80,7 +83,8 @@ pub struct Point {
     pub topic: Name,
     pub partition: i32,
     /// The offset that is written, fetched or committed. For EndTxn, the number of the client's
-    /// transaction, from 1. For the Schema Registry, the number of the request, from 1.
+    /// transaction, from 1. For the Schema Registry, the number of the request, from 1. For
+    /// Metadata, 0.
     pub position: i64,
 }
 
@@ -166,6 +170,7 @@ impl Point {
             Api::RegisterSchema => format!("{http_request} to register a schema under {topic}"),
             Api::LookUpSchema => format!("{http_request} to look up a version of {topic}"),
             Api::FetchSchema => format!("{http_request} to fetch a schema by its id"),
+            Api::Metadata => format!("the first Metadata request of {client}"),
             Api::Start => "the start of the service".to_owned(),
         }
     }

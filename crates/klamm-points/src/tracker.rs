@@ -101,6 +101,10 @@ impl Tracker {
     /// Returns the journal entry for a sighting. One whose position has been reached before still
     /// shows that a test has traffic: it may have created its topic again.
     pub fn observe(&mut self, sighting: &Sighting) -> Option<Entry> {
+        if sighting.point.api == Api::Metadata {
+            // Each has its own connection, which a later test may have opened.
+            return Some(Entry::Seen(sighting.clone()));
+        }
         let key = (sighting.point.stream(), sighting.traits.from_service);
         let (furthest, count) = self.streams.entry(key).or_insert((i64::MIN, 0));
         if sighting.point.position <= *furthest || *count == MAX_SIGHTINGS {

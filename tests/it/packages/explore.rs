@@ -93,6 +93,80 @@ def test_order(acks):
 }
 
 #[test]
+fn hang_in_a_teardown_is_the_tests_only_while_it_waits_for_an_admin_client() {
+    const TESTS: &str = r#"
+import os, subprocess, threading, pytest
+from concurrent.futures import wait
+from confluent_kafka.admin import AdminClient
+
+def stop_application():
+    threading.Event().wait()
+
+@pytest.fixture(params=["admin", "application"])
+def found(request):
+    found = subprocess.check_output(["sh", "write.sh", "1"], text=True)
+    yield found
+    if found != "a":
+        # Without an address, the request is never sent.
+        admin = AdminClient({})
+        deleted = admin.delete_topics(["t"]).values()
+        wait(deleted) if request.param == "admin" else stop_application()
+
+def test_order(found):
+    pass
+"#;
+    if toolchain::skip("explore: pytest", &["python3"]) {
+        return;
+    }
+    let (dir, pytest) = (tempfile::tempdir().unwrap(), packages::python().unwrap().join("bin/pytest"));
+    fs::write(dir.path().join("test_shop.py"), TESTS).unwrap();
+    fs::write(dir.path().join("write.sh"), SCRIPT).unwrap();
+    let options = ["--json", "--faults", "lose-response", "--timeout", "10s"];
+    let (_, stdout) = klamm(dir.path(), &options, &[pytest.to_str().unwrap()]);
+    let result: Value = serde_json::from_str(&stdout).unwrap();
+    assert_eq!(
+        [&result["caused_by_test"][0]["test"], &result["failures"][0]["test"], &result["failures"][1]],
+        [
+            &json!("test_shop.py::test_order[admin]"),
+            &json!("test_shop.py::test_order[application]"),
+            &Value::Null
+        ],
+        "{}",
+        result["text"]
+    );
+}
+
+#[test]
+fn test_that_only_connects_gets_a_fault_at_its_metadata_request() {
+    const TESTS: &str = r#"
+import os, subprocess
+
+def test_without_kafka():
+    pass
+
+def test_order():
+    subprocess.check_call(["sh", "write.sh", "all"])
+
+def test_connect():
+    address = os.environ["KLAMM_BOOTSTRAP_SERVERS"]
+    subprocess.check_call([os.environ["KLAMM"], "topics", "--bootstrap-server", address, "list"])
+"#;
+    if toolchain::skip("explore: pytest", &["python3"]) {
+        return;
+    }
+    let (dir, pytest) = (tempfile::tempdir().unwrap(), packages::python().unwrap().join("bin/pytest"));
+    fs::write(dir.path().join("test_shop.py"), TESTS).unwrap();
+    fs::write(dir.path().join("write.sh"), SCRIPT).unwrap();
+    let (_, stdout) =
+        klamm(dir.path(), &["--json", "--faults", "lose-response"], &[pytest.to_str().unwrap()]);
+    let result: Value = serde_json::from_str(&stdout).unwrap();
+    assert_eq!(result["coverage"], json!({ "planned": 3, "fired": 3, "tests": 2, "reached": 2, "gaps": [] }));
+    let mut runs = result["runs"].as_array().unwrap().iter();
+    let run = runs.find(|run| run["token"].as_str().unwrap().starts_with("lose-response@Metadata:")).unwrap();
+    assert_eq!(run["test"], "test_shop.py::test_connect");
+}
+
+#[test]
 fn go_subtests_are_rerun_alone() {
     const TESTS: &str = r#"package shop
 

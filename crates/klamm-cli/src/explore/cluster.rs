@@ -118,6 +118,7 @@ impl Drop for ClusterProcess {
 pub(super) fn host(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let is_service_alone = arguments.is_service_alone();
     let Arguments { mut cluster, service, export, .. } = arguments;
+    let brokers = Some(cluster.brokers).filter(|brokers| *brokers < 3);
     let dir = PathBuf::from(std::env::var_os(run_dir::VARIABLE).unwrap_or_default());
     let is_on_main = dir.join(run_dir::SERVICE_ON_MAIN_LISTENER).exists();
     let listener = if is_on_main { run_dir::TEST_LISTENER } else { run_dir::SERVICE_LISTENER };
@@ -134,6 +135,8 @@ pub(super) fn host(arguments: Arguments) -> anyhow::Result<ExitCode> {
         let main = Environment::new(banner, &export)?.to_strings();
         let other = listener.map_or_else(|| Ok(main.clone()), |name| for_listener(banner, name, &main))?;
         let (for_test, for_service) = if is_on_main { (other, main) } else { (main, other) };
+        let [for_test, for_service] =
+            [for_test, for_service].map(|variables| without_added_brokers(variables, &export, brokers));
         let ports = Vec::from_iter(banner.server.brokers().iter().map(|broker| broker.port));
         output::line(&serde_json::to_string(&(for_test, for_service, ports))?).map(|()| feeder)
     })?;
@@ -144,6 +147,17 @@ pub(super) fn host(arguments: Arguments) -> anyhow::Result<ExitCode> {
         None => {}
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Limits the variables of `--export` to the brokers of `--brokers`. A test that asks for one broker
+/// may accept only one address.
+fn without_added_brokers(mut variables: Variables, export: &[String], brokers: Option<u16>) -> Variables {
+    for name in export {
+        if let (Some(Some(addresses)), Some(brokers)) = (variables.get_mut(name), brokers) {
+            *addresses = Vec::from_iter(addresses.split(',').take(brokers.into())).join(",");
+        }
+    }
+    variables
 }
 
 /// Returns the variables of the main listener, with the addresses and client files of another.

@@ -64,7 +64,7 @@ fn trial((test, trial): (&Test, &Trial)) -> Value {
         "class": trial.diagnosis().map(|diagnosis| diagnosis.class.name()),
         "caused_by": trial.diagnosis().map(|diagnosis| match diagnosis.blame {
             Blame::Application => "application",
-            Blame::OwnClient => "own-client",
+            Blame::OwnClient | Blame::AdminCleanup => "own-client",
             Blame::ShortWait(_) | Blame::ShorterThanFault => "short-wait",
         }),
         "failed_runs": failed_of.0,

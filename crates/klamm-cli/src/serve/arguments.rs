@@ -22,7 +22,7 @@ pub(crate) struct Arguments {
     /// Number of brokers
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=1000))]
     #[arg(default_value_if("from_env", "true", "1"))]
-    pub(super) brokers: u16,
+    pub(crate) brokers: u16,
     /// Number of controllers: 1, or 3 for a quorum that tolerates one failure
     #[arg(long, default_value_t = 1, value_parser = controllers)]
     pub(super) controllers: u16,

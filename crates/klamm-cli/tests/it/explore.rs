@@ -261,6 +261,14 @@ fn one_broker_and_one_replica_become_three() {
 }
 
 #[test]
+fn exported_variable_has_only_the_configured_broker() {
+    let script = r#"case "$ONE" in *,*) exit 1; esac; KLAMM_BOOTSTRAP_SERVERS=$ONE produce --acks 1"#;
+    let options =
+        ["--brokers", "1", "--export", "ONE", "--faults", "failover", "--guarantee", "at-least-once"];
+    explore_in(&options, script).assert(1, "Lost records:");
+}
+
+#[test]
 fn test_that_needs_its_one_broker_keeps_it() {
     let script =
         r#"produce --acks 1; check; case "$KLAMM_BOOTSTRAP_SERVERS" in *,*) echo too many; exit 1; esac"#;

@@ -31,6 +31,8 @@ pub(super) struct Clients {
     groups: BTreeMap<(StrBytes, bool), StrBytes>,
     /// The number of EndTxn requests that commit.
     transactions: BTreeMap<(StrBytes, bool), i64>,
+    /// The connections that have sent a Metadata request.
+    with_metadata: BTreeSet<ConnectionId>,
     /// The topics that each connection has fetched.
     fetched: BTreeSet<(ConnectionId, String)>,
     /// The topics that are known to have records.
@@ -100,6 +102,9 @@ impl Clients {
                 let count = self.transactions.entry(key).or_default();
                 *count += 1;
                 found.push(Point::new(Api::EndTxn, &client, *count), *count);
+            }
+            Request::Metadata(_) if self.with_metadata.insert(request.connection) => {
+                found.push(Point::new(Api::Metadata, &client, 0), 0);
             }
             _ => {}
         }

@@ -18,7 +18,7 @@ import threading
 import time
 from collections.abc import Generator, Iterator
 from pathlib import Path
-from types import CodeType
+from types import CodeType, FrameType
 from typing import Any
 
 import pytest
@@ -143,6 +143,37 @@ def pytest_runtest_makereport(call: pytest.CallInfo[None]) -> Generator[None, An
             # pytest appends a comparison of the values.
             message = message.splitlines()[0]
         outcome.setdefault("failure", message)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_teardown() -> Generator[None, None, None]:
+    """Keeps a file for as long as the teardown of a passed test waits for an admin client.
+
+    The wait lasts from a call of that client until other code than libraries runs. A hang while a
+    fixture stops the application is therefore still the application's.
+    """
+    marker, is_marked = directory / "admin-cleanup", False
+    libraries = CLIENT_MODULES | getattr(sys, "stdlib_module_names", set())
+
+    def follow(frame: FrameType, event: str, _: object) -> None:
+        nonlocal is_marked
+        if event != "call":
+            return
+        package, *modules = str(frame.f_globals.get("__name__")).split(".")
+        if not is_marked and package in CLIENT_MODULES and "admin" in modules:
+            is_marked = True
+            marker.touch()
+        elif is_marked and package not in libraries:
+            is_marked = False
+            marker.unlink(missing_ok=True)
+
+    profiler = sys.getprofile()
+    if profiler is None and "failure" not in outcome:
+        sys.setprofile(follow)
+    yield
+    if profiler is None:
+        sys.setprofile(None)
+    marker.unlink(missing_ok=True)
 
 
 def _own_client(item: pytest.Item) -> str | None:

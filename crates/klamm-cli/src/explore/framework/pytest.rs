@@ -20,6 +20,7 @@ const SERVE_VARIABLE: &str = "KLAMM_EXPLORE_SERVE";
 /// The files that the plugin writes into a run's directory.
 const TESTS: &str = "tests.jsonl";
 const EXIT_CODE: &str = "exit-code";
+const ADMIN_CLEANUP: &str = "admin-cleanup";
 
 pub(super) fn install(root: &Path) -> io::Result<()> {
     fs::create_dir(root.join("python"))?;
@@ -58,6 +59,8 @@ pub(super) fn read(dir: &Path, result: &mut TestResult) {
     let lines = fs::read_to_string(dir.join(TESTS)).unwrap_or_default();
     let tests: Vec<Value> = lines.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     result.tests = tests.iter().filter_map(protocol::test_case).collect();
+    result.is_in_admin_cleanup =
+        dir.join(ADMIN_CLEANUP).exists() && result.tests.iter().all(|test| test.failure.is_none());
     result.own_requests = match &tests[..] {
         [test] if test["own"] == "producer" => Some(Api::Produce),
         [test] if test["own"] == "consumer" => Some(Api::Fetch),

@@ -326,3 +326,11 @@ fn truncation_may_remove_epoch_that_was_cached_before_registration() {
         include_str!("plans/epoch-cached-before-registration.kdl"),
     );
 }
+
+#[test]
+fn classic_group_that_replaces_an_empty_one_may_repeat_its_generation() {
+    assert_passes_with(
+        Exemption::EmptyGroupReplaced,
+        include_str!("plans/group-replaced-in-same-generation.kdl"),
+    );
+}

@@ -139,7 +139,7 @@ impl Groups {
     ) -> bool {
         let group = self.group(name, generation);
         let mut is_replaced = false;
-        if let Some((_, last)) = group.assigned.filter(|(_, last)| generation < *last) {
+        if let Some((_, last)) = group.assigned.filter(|(_, last)| generation <= *last) {
             let joined_members = group.members.get(&last);
             if !members.any(|id| joined_members.is_some_and(|joined_members| joined_members.contains(id))) {
                 is_replaced = true;

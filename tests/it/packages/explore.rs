@@ -51,16 +51,20 @@ fn assert_finds(files: &[(&str, &str)], command: &[&str], buggy: &str, message: 
 #[test]
 fn pytest_tests_are_rerun_alone() {
     const TESTS: &str = r#"
-import os, subprocess, pytest
+import os, signal, subprocess, pytest
 
 # Each run must have the address that the import has read.
 ENVIRONMENT = dict(os.environ)
+# The process that waits for the next run must outlive the thread that started it.
+SIGNALS = []
+signal.signal(signal.SIGTERM, lambda number, _: SIGNALS.append(number))
 
 def test_without_kafka():
     pass
 
 @pytest.mark.parametrize("acks", ["all", "1"])
 def test_order(acks):
+    assert not SIGNALS
     found = subprocess.check_output(["sh", "write.sh", acks], env=ENVIRONMENT, text=True)
     assert found == "a", f"found {found}"
 "#;

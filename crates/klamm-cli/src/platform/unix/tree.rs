@@ -4,7 +4,7 @@ use std::io;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::process::{Child, Command};
 
-use super::system::{self, FileLimit, ProcessGroup};
+use super::system::ProcessGroup;
 use crate::run::Exit;
 
 /// A process group. Dropping it kills its processes.
@@ -18,8 +18,8 @@ impl ProcessTree {
     pub(crate) const HAS_SIGNALS: bool = true;
 
     pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
-        system::prepare(command.process_group(0), FileLimit::current()?, None);
-        let leader = command.spawn()?;
+        // It gets no parent-death signal, because Linux sends that when the calling thread exits.
+        let leader = command.process_group(0).spawn()?;
         Ok(Self { group: ProcessGroup::led_by(&leader), leader })
     }
 

@@ -232,7 +232,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
         && klamm_sim::PlanFile::is_plan_file(text)
     {
         return match klamm_sim::PlanFile::parse(text) {
-            Ok(file) => Ok(crate::sim::replay(name, &file, run.json)),
+            Ok(file) => Ok(crate::sim::replay(name, &file, run.json, run.trace)),
             Err(error) => {
                 report_failure(run.json, Some(name), &error.to_string())?;
                 Ok(ExitCode::from(EXIT_INVALID))

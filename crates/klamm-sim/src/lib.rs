@@ -30,7 +30,7 @@ pub use options::{Options, PlanParams, Profile, SeedRange, SeedRangeError, Topic
 pub use plan::{Action, Plan, PlannedFault};
 pub use plan_file::{PlanFile, PlanFileError};
 pub use request::{RequestEffect, RequestFaultSpec};
-pub use run::{Outcome, run, run_until_recovered, run_with_invariants};
+pub use run::{Outcome, run, run_until_recovered, run_with_full_trace, run_with_invariants};
 pub use sensitivity::{Sensitivity, first_violation, first_violation_without, sensitivity, sensitivity_in};
 pub use shrink::{ShrinkResult, shrink};
 pub use transactions::{

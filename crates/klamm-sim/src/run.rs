@@ -85,14 +85,19 @@ pub fn run(plan: &Plan) -> Outcome {
 /// Runs a plan until one of `invariants` is violated, ignoring all others. An empty list selects
 /// all invariants.
 pub fn run_with_invariants(plan: &Plan, invariants: &'static [&'static str]) -> Outcome {
-    Runner::new(plan, invariants, Recovery::Whole).run()
+    Runner::new(plan, invariants, Recovery::Whole, TRACE_CAPACITY).run()
+}
+
+/// Like [`run`], but keeps all trace events instead of the last ones.
+pub fn run_with_full_trace(plan: &Plan) -> Outcome {
+    Runner::new(plan, &[], Recovery::Whole, usize::MAX).run()
 }
 
 /// Like [`run`], but ends as soon as the cluster has recovered from its faults. Up to that point
 /// the runs are identical. On a violation, returns the outcome of [`run`], so that the plan can be
 /// shrunk and rerun like any other.
 pub fn run_until_recovered(plan: &Plan) -> Outcome {
-    let outcome = Runner::new(plan, &[], Recovery::Brief).run();
+    let outcome = Runner::new(plan, &[], Recovery::Brief, TRACE_CAPACITY).run();
     if outcome.violations.is_empty() { outcome } else { run(plan) }
 }
 
@@ -126,7 +131,12 @@ struct Runner<'a> {
 }
 
 impl<'a> Runner<'a> {
-    fn new(plan: &'a Plan, invariants: &'static [&'static str], recovery: Recovery) -> Self {
+    fn new(
+        plan: &'a Plan,
+        invariants: &'static [&'static str],
+        recovery: Recovery,
+        trace_capacity: usize,
+    ) -> Self {
         let options = &plan.options;
         let broker = |id: i32| BrokerSpec {
             node: NodeId(id),
@@ -143,7 +153,7 @@ impl<'a> Runner<'a> {
             config: options.config.clone(),
             link: options.link,
             wall_epoch: WallTime(1_700_000_000_000),
-            trace_capacity: TRACE_CAPACITY,
+            trace_capacity,
             client_history: CLIENT_HISTORY_CAPACITY,
             eras: options.eras,
             ..WorldSettings::default()

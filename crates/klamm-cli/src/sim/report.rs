@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context as _;
-use klamm_sim::{Outcome, Plan, PlanFile, ShrinkResult, run};
+use klamm_sim::{Outcome, Plan, PlanFile, ShrinkResult, run, run_with_full_trace};
 use serde_json::json;
 
 use super::Arguments;
@@ -85,11 +85,11 @@ fn write_case(arguments: &Arguments, plan: &Plan, violated: Option<&str>) -> any
 }
 
 /// Runs a file written by `klamm sim`. Returns exit code 0 if no invariant is violated, and 1
-/// otherwise.
-pub(crate) fn replay(name: &str, file: &PlanFile, json: bool) -> ExitCode {
-    let outcome = run(&file.plan);
+/// otherwise. Shows the last trace events, or all with `trace`.
+pub(crate) fn replay(name: &str, file: &PlanFile, json: bool, trace: bool) -> ExitCode {
+    let outcome = if trace { run_with_full_trace(&file.plan) } else { run(&file.plan) };
     let violated = outcome.violated_invariant();
-    let from = outcome.trace.len().saturating_sub(60);
+    let from = if trace { 0 } else { outcome.trace.len().saturating_sub(60) };
     if json {
         let texts = |all: &mut dyn Iterator<Item = String>| all.collect::<Vec<_>>();
         println!(

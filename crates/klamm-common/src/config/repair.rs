@@ -20,6 +20,9 @@ config_keys! {
         /// Whether a new transaction coordinator waits until its log is committed before it loads
         /// it. Kafka loads uncommitted records and acts on them.
         TRANSACTION_LOAD: bool = "klamm.repair.transaction.load", default "false", Valid::Any, Low, ReadOnly, internal true;
+        /// Whether a transaction coordinator loads its log again if a write fails after it was
+        /// appended. Kafka continues from the previous state.
+        TRANSACTION_WRITE: bool = "klamm.repair.transaction.write", default "false", Valid::Any, Low, ReadOnly, internal true;
         /// Whether a restarted broker leads no partition until the metadata has its new
         /// registration. Kafka resumes the leadership of its previous incarnation.
         UNREGISTERED_LEADER: bool = "klamm.repair.unregistered.leader", default "false", Valid::Any, Low, ReadOnly, internal true;

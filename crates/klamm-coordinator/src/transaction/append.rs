@@ -107,8 +107,13 @@ impl TransactionCoordinator {
             if has_enough_replicas {
                 self.on_committed(host, ctx, partition, change);
             } else {
-                let error = coordinator_error(ErrorCode::NotEnoughReplicasAfterAppend);
-                self.on_write_failed(host, ctx, partition, change, error);
+                self.on_failed_after_append(
+                    host,
+                    ctx,
+                    partition,
+                    change,
+                    ErrorCode::NotEnoughReplicasAfterAppend,
+                );
             }
         }
         if completed_any && let Some(log) = self.log(partition) {
@@ -120,11 +125,27 @@ impl TransactionCoordinator {
     /// only the next coordinator will see them.
     pub(super) fn on_write_timeout(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
         while let Some(change) = self.log(partition).and_then(|log| log.pop_expired(ctx.now)) {
-            let error = coordinator_error(ErrorCode::RequestTimedOut);
-            self.on_write_failed(host, ctx, partition, change, error);
+            self.on_failed_after_append(host, ctx, partition, change, ErrorCode::RequestTimedOut);
         }
         if let Some(log) = self.log(partition) {
             log.update_write_timer(host);
+        }
+    }
+
+    /// Fails a change whose records stay in the log. With the repair, the partition is then loaded
+    /// again, unless the change is a completion, which is retried.
+    fn on_failed_after_append(
+        &mut self,
+        host: &mut dyn Host,
+        ctx: &mut Ctx<'_>,
+        partition: i32,
+        change: PendingChange,
+        error: ErrorCode,
+    ) {
+        let reloads = self.config.repairs_write && !matches!(change.action, CompletionAction::Complete(_));
+        self.on_write_failed(host, ctx, partition, change, coordinator_error(error));
+        if reloads && let Some(epoch) = self.log(partition).map(|log| log.epoch()) {
+            self.on_election(host, ctx, partition, epoch);
         }
     }
 

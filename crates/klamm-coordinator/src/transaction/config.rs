@@ -22,6 +22,8 @@ pub(crate) struct TransactionConfig {
     pub(crate) remove_expired_interval: Duration,
     /// `klamm.repair.transaction.load`
     pub(crate) repairs_load: bool,
+    /// `klamm.repair.transaction.write`
+    pub(crate) repairs_write: bool,
 }
 
 impl TransactionConfig {
@@ -40,6 +42,7 @@ impl TransactionConfig {
             abort_timed_out_interval: millis(transaction::TRANSACTION_ABORT_TIMED_OUT_CLEANUP_INTERVAL_MS),
             remove_expired_interval: millis(transaction::TRANSACTION_REMOVE_EXPIRED_CLEANUP_INTERVAL_MS),
             repairs_load: config.get(repair::TRANSACTION_LOAD),
+            repairs_write: config.get(repair::TRANSACTION_WRITE),
         }
     }
 }

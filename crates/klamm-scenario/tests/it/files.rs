@@ -89,6 +89,7 @@ fn repairs_prevent_the_defects_of_their_scenarios() {
         ("TXN-16", "transaction.load"),
         ("TXN-21", "transaction.load"),
         ("TXN-22", "transaction.load"),
+        ("TXN-23", "transaction.write"),
         ("STO-11", "unregistered.leader"),
         ("TXN-18", "unregistered.leader"),
         ("GRP-15", "member.session"),

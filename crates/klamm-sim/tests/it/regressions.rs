@@ -334,3 +334,19 @@ fn classic_group_that_replaces_an_empty_one_may_repeat_its_generation() {
         include_str!("plans/group-replaced-in-same-generation.kdl"),
     );
 }
+
+#[test]
+fn late_heartbeat_may_get_a_stopped_broker_elected() {
+    assert_passes_with(Exemption::UnfencedDuringShutdown, include_str!("plans/heartbeat-after-shutdown.kdl"));
+}
+
+#[test]
+fn timed_out_write_leaves_a_transaction_open_only_without_its_repair() {
+    let plan = include_str!("plans/partition-added-by-timed-out-write.kdl");
+    assert_eq!(run(&PlanFile::parse(plan).unwrap().plan).violated_invariant(), Some("T5"));
+    run_without_violation(&plan.replacen(
+        "    config ",
+        "    config \"klamm.repair.transaction.write\" \"true\"\n    config ",
+        1,
+    ));
+}

@@ -43,8 +43,11 @@ fn write_before_registration_is_a_violation_without_its_repair() {
     assert_fails_only_without(repair::UNREGISTERED_LEADER.name(), 4, "UnregisteredLeaderWrite");
 }
 
+/// Checks a seed that needs the timing of a coordinator without `klamm.repair.transaction.write`.
 fn assert_passes(seed: u64) {
-    let outcome = run_until_recovered(&plan(seed, Vec::new()));
+    let mut plan = plan(seed, vec![repair::TRANSACTION_WRITE.name()]);
+    plan.options.profile = Profile::Transactions;
+    let outcome = run_until_recovered(&plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
     assert!(outcome.committed > 0 && !outcome.truncated);
 }

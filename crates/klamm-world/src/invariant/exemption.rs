@@ -139,6 +139,11 @@ exemptions! {
     /// such as heartbeats (`QuorumController.ControllerWriteEvent`).
     StaleController: "a response from a deposed controller",
         Request, ["S18"], Counted;
+    /// A heartbeat from before a controlled shutdown arrives after the broker was fenced, and
+    /// unfences it (`BrokerHeartbeatManager.calculateNextBrokerState`). The controller then elects
+    /// it for partitions without a leader (`ReplicationControlManager.handleBrokerUnfenced`).
+    UnfencedDuringShutdown: "a broker that was unfenced after its controlled shutdown",
+        Replica, ["S15"], Counted;
     /// The removal takes effect when it is appended
     /// (`RemoveVoterHandler.handleRemoveVoterRequest`). If the leader restarts before the other
     /// voter has the record, it never starts an election (`KafkaRaftClient.pollUnattached`), and
@@ -242,9 +247,12 @@ exemptions! {
         Partition, ["T3", "L7"], Excluded,
         scenario "txn/TXN-20-marker-deleted-before-replication";
     /// The coordinator continues from the previous state, although the record stays in its log
-    /// (`TransactionStateManager.appendTransactionToLog`). A retry can add the record twice.
+    /// (`TransactionStateManager.appendTransactionToLog`). A retry can add the record twice. If the
+    /// record added a partition, another coordinator can confirm that partition, and a decision of
+    /// the first leaves its transaction open. That is still reported as a violation.
     TimedOutStateWrite: "a transaction state that was committed after its write timed out",
-        TransactionalId, ["T6", "T5", "T7"], Counted;
+        TransactionalId, ["T6", "T5", "T7"], Repaired(repair::TRANSACTION_WRITE),
+        scenario "txn/TXN-23-partition-added-by-a-timed-out-write";
     /// A new coordinator acts on its whole log (`TransactionStateManager.loadTransactionMetadata`),
     /// and its successor can decide differently. An acknowledged commit then stays aborted, which
     /// counts as a loss. For a producer that uses the old protocol, the partition also rejects the

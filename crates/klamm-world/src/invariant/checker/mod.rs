@@ -19,7 +19,7 @@ use klamm_common::era::{Era, Eras};
 use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::MetadataPublisher;
 use klamm_sim_client::DELIVERY_TIMEOUT;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 
 use self::coordinators::Coordinators;
@@ -88,6 +88,8 @@ pub struct Checker {
     quorum: k01_quorum::Quorum,
     stability: k11_stable_leadership::Stability,
     broker_epochs: s18_broker_identity::BrokerEpochs,
+    /// The brokers that were unfenced after their controlled shutdown had begun.
+    unfenced_in_shutdown: SortedSet<NodeId>,
     groups: g01_groups::Groups,
     coordinators: Coordinators,
     waiting: s20_purgatory::ResponseDeadlines,
@@ -111,6 +113,7 @@ impl Checker {
         let config = BrokerConfig::new(settings.config.clone()).unwrap_or_default();
         let mut transactions = Transactions::default();
         transactions.exemptions.is_load_repaired = config.get(repair::TRANSACTION_LOAD);
+        transactions.states.is_write_repaired = config.get(repair::TRANSACTION_WRITE);
         Self {
             partitions: Vec::new(),
             index: SortedMap::new(),
@@ -122,6 +125,7 @@ impl Checker {
             quorum: k01_quorum::Quorum::default(),
             stability: k11_stable_leadership::Stability::default(),
             broker_epochs: s18_broker_identity::BrokerEpochs::default(),
+            unfenced_in_shutdown: SortedSet::new(),
             groups: g01_groups::Groups::default(),
             coordinators: Coordinators::default(),
             waiting: s20_purgatory::ResponseDeadlines::default(),

@@ -167,6 +167,7 @@ impl Checker {
             s15_registration::check(
                 &self.partitions[index],
                 &self.metadata.image().cluster,
+                &self.unfenced_in_shutdown,
                 &mut self.report,
             );
         }
@@ -223,6 +224,9 @@ impl Checker {
         }
         // A record that cannot be replayed would already have failed on the controller.
         let _ = self.metadata.load(offset, epoch, record);
+        let cluster = &self.metadata.image().cluster;
+        self.unfenced_in_shutdown.extend(unfenced);
+        self.unfenced_in_shutdown.retain(|id| cluster.is_unfenced(*id) && !cluster.is_active(*id));
         if let (Some(key), Some(before)) = (change, before)
             && let Some(after) = registration(self, key)
             && before != after

@@ -1,6 +1,8 @@
 //! S15: the partition registrations that the controller commits are valid.
 
+use klamm_common::NodeId;
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, NO_LEADER};
+use klamm_sorted::SortedSet;
 
 use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Partition;
@@ -18,10 +20,17 @@ pub(crate) const S15: Invariant = Invariant {
     when: When::Event,
 };
 
-pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut Report) {
+/// Checks a registration. `unfenced_in_shutdown` has the brokers that were unfenced after their
+/// controlled shutdown had begun.
+pub(crate) fn check(
+    partition: &Partition,
+    cluster: &ClusterImage,
+    unfenced_in_shutdown: &SortedSet<NodeId>,
+    report: &mut Report,
+) {
     let Some(registration) = &partition.registration else { return };
     let r = &**registration;
-    let subset = |ids: &[klamm_common::NodeId]| {
+    let subset = |ids: &[NodeId]| {
         ids.iter().enumerate().all(|(i, id)| r.replicas.contains(id) && !ids[..i].contains(id))
     };
     let last_without_leader = !partition.elr_enabled && r.isr.len() == 1 && r.leader == NO_LEADER;
@@ -53,7 +62,11 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
         r.leader_recovery_state == LeaderRecoveryState::Recovered || r.isr.len() <= 1,
         "a recovering leader is not the only ISR member",
     );
-    let inactive = r.isr.iter().find(|id| !cluster.is_active(**id));
+    let is_elected_in_shutdown = r.isr == [r.leader] && unfenced_in_shutdown.contains(&r.leader);
+    if is_elected_in_shutdown {
+        report.exempt(Exemption::UnfencedDuringShutdown, &partition.name);
+    }
+    let inactive = r.isr.iter().find(|id| !cluster.is_active(**id) && !is_elected_in_shutdown);
     require(inactive.is_none() || last_without_leader, "an ISR member is fenced or shutting down");
     for problem in problems {
         let detail = format!(
@@ -66,7 +79,6 @@ pub(crate) fn check(partition: &Partition, cluster: &ClusterImage, report: &mut 
 
 #[cfg(test)]
 mod tests {
-    use klamm_common::NodeId;
     use klamm_metadata::{MetadataPublisher, PartitionRegistration, record::RegisterBrokerRecord};
 
     use super::*;
@@ -98,28 +110,45 @@ mod tests {
             |r| (r.isr, r.elr) = (vec![LEADER, FOLLOWER], vec![OTHER]),
         ];
         let image = cluster(None);
-        assert!(violations(|report| check(&healthy(), &image.image().cluster, report)).is_empty());
+        assert!(
+            violations(|report| check(&healthy(), &image.image().cluster, &SortedSet::new(), report))
+                .is_empty()
+        );
         for (i, break_it) in breaks.into_iter().enumerate() {
             let mut partition = healthy();
             break_it(registration(&mut partition));
             assert_eq!(
-                violations(|report| check(&partition, &image.image().cluster, report)),
+                violations(|report| check(&partition, &image.image().cluster, &SortedSet::new(), report)),
                 ["S15"],
                 "case {i}"
             );
         }
         let mut partition = healthy();
         assert_eq!(
-            violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)),
+            violations(|report| check(
+                &partition,
+                &cluster(Some(OTHER)).image().cluster,
+                &SortedSet::new(),
+                report
+            )),
             ["S15"]
         );
         partition.elr_enabled = false;
         let r = registration(&mut partition);
         (r.isr, r.leader) = (Vec::new(), NO_LEADER);
-        assert_eq!(violations(|report| check(&partition, &image.image().cluster, report)), ["S15"]);
+        assert_eq!(
+            violations(|report| check(&partition, &image.image().cluster, &SortedSet::new(), report)),
+            ["S15"]
+        );
         registration(&mut partition).isr = vec![OTHER];
         assert!(
-            violations(|report| check(&partition, &cluster(Some(OTHER)).image().cluster, report)).is_empty()
+            violations(|report| check(
+                &partition,
+                &cluster(Some(OTHER)).image().cluster,
+                &SortedSet::new(),
+                report
+            ))
+            .is_empty()
         );
     }
 }

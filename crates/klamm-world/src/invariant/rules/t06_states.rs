@@ -67,6 +67,8 @@ pub(crate) struct DecisionId {
 /// The checker's model of all transactional ids.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct States {
+    /// Whether coordinators load their log again after a write has timed out.
+    pub(crate) is_write_repaired: bool,
     ids: SortedMap<StrBytes, State>,
     /// For each consecutive state that was not committed in time, the state before it.
     ///
@@ -238,7 +240,7 @@ impl States {
             );
             report.violation(if is_flip(next, before) { T7 } else { T6 }, id, detail);
         }
-        if waited >= state.timeout {
+        if waited >= state.timeout && !self.is_write_repaired {
             report.exempt(Exemption::TimedOutStateWrite, id);
             let known = self.ids.get(id).cloned();
             self.before_late.entry(id.clone()).or_default().push(known);

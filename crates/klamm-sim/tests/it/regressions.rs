@@ -350,3 +350,13 @@ fn timed_out_write_leaves_a_transaction_open_only_without_its_repair() {
         1,
     ));
 }
+
+#[test]
+fn retry_may_be_acknowledged_after_its_verification() {
+    assert_passes_with(Exemption::SlowVerification, include_str!("plans/retry-waits-for-verification.kdl"));
+}
+
+#[test]
+fn stale_coordinator_may_downgrade_a_group() {
+    assert_passes_without_exemption(include_str!("plans/downgrade-by-stale-coordinator.kdl"));
+}

@@ -15,6 +15,8 @@ pub(super) struct Coordinators {
     pub(super) epochs: SortedMap<StrBytes, Epochs>,
     /// Each group's type when it was last observed.
     pub(super) kinds: SortedMap<StrBytes, &'static str>,
+    /// The same for each group and leader epoch of a stale coordinator.
+    pub(super) stale_kinds: SortedMap<(StrBytes, i32), &'static str>,
     pub(super) commits: Commits,
     pub(super) sessions: Sessions,
     pub(super) deliveries: Deliveries,

@@ -9,6 +9,7 @@ use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse};
 use klamm_wire::{Request, StrBytes};
 
 use super::Checker;
+use super::coordinators::Coordinators;
 use super::in_flight::InFlightCommit;
 use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{OFFSETS_TOPIC, Partition, STATE_TOPIC};
@@ -95,23 +96,31 @@ impl Checker {
         Some((node, leader.view.leader_epoch, self.inspect(world, node, group)?))
     }
 
-    /// Records a group's type if `node` is its coordinator.
+    /// Records a group's type at `node`. Returns the group only if `node` is not a stale
+    /// coordinator.
     fn track_group_type(
         &mut self,
         world: &World,
         node: NodeId,
         group: &StrBytes,
     ) -> Option<(i32, GroupInspection)> {
-        let (_, coordinator, inspection) =
-            self.inspect_current(world, group).filter(|(current, _, _)| *current == node)?;
-        let kind = self.coordinators.kinds.insert(group.clone(), inspection.kind);
+        let (inspection, coordinator) = (self.inspect(world, node, group)?, self.coordinator(node, group));
+        let is_current = self.is_current_coordinator(node, group, false);
+        let Coordinators { kinds, stale_kinds, .. } = &mut self.coordinators;
+        let kind = if is_current {
+            kinds.insert(group.clone(), inspection.kind)
+        } else {
+            stale_kinds
+                .insert((group.clone(), coordinator), inspection.kind)
+                .or_else(|| kinds.get(group).copied())
+        };
         if inspection.kind == "classic" && kind == Some("consumer") {
             let members = inspection.members.iter().map(|member| &member.id);
             if self.groups.became_classic(group, inspection.epoch, members) {
                 self.report.exempt(Exemption::EmptyGroupReplaced, group);
             }
         }
-        Some((coordinator, inspection))
+        is_current.then_some((coordinator, inspection))
     }
 
     /// Checks a group when a request for it reaches a node, or when the response is sent.

@@ -159,7 +159,12 @@ impl Checker {
 
     /// Returns `true` if `node` is the current (not stale) coordinator of a group or transactional
     /// id.
-    fn is_current_coordinator(&self, node: NodeId, key: &StrBytes, is_transactional_id: bool) -> bool {
+    pub(super) fn is_current_coordinator(
+        &self,
+        node: NodeId,
+        key: &StrBytes,
+        is_transactional_id: bool,
+    ) -> bool {
         let topic = if is_transactional_id { STATE_TOPIC } else { OFFSETS_TOPIC };
         let index = self.partition_of(topic, key).map(|(index, _)| index);
         let leader = index.and_then(|index| self.partitions[index].current_leader());
@@ -421,7 +426,9 @@ impl Checker {
             return;
         }
         let last = base_offset + (sent.last - sent.base);
-        if level == -1 && has_deadline && !produce_result.immediate {
+        // Another attempt can be committed while this one waits for its transaction's verification.
+        let may_be_duplicate = sent.transactional && self.sends.is_retried(index, &sent);
+        if level == -1 && has_deadline && !produce_result.immediate && !may_be_duplicate {
             s20_purgatory::check_prompt_ack(partition, by, last, before, &mut self.report);
         }
         partition.acked.push(Ack { entry: Entry { base: base_offset, last, ..sent }, level, by });

@@ -52,6 +52,11 @@ impl Sends {
         self.0.entry(key(partition, entry)).or_default().sent += 1;
     }
 
+    /// Returns `true` if a batch has reached brokers more than once.
+    pub(crate) fn is_retried(&self, partition: usize, entry: &Entry) -> bool {
+        self.0.get(&key(partition, entry)).is_some_and(|attempts| attempts.sent > 1)
+    }
+
     /// Records the response to a batch.
     pub(crate) fn on_response(&mut self, partition: usize, entry: &Entry, error: ErrorCode) {
         let attempts = self.0.entry(key(partition, entry)).or_default();

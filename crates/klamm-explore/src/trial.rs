@@ -157,8 +157,8 @@ impl Judge<'_> {
             None => trial.run.breaks_guarantee || class::has_lost_records(&trial.run, reference),
         };
         if is_proven || diagnosis.blame == Blame::AdminCleanup {
-            // The recording or the output is proof, whether or not another run repeats it. A hang in
-            // the test's cleanup fails nothing, so it is not worth another time limit.
+            // The recording or the output is proof, whether or not another run repeats it. A hang
+            // in the test's cleanup fails nothing, so it is not worth another time limit.
             trial.verdict = Verdict::Failed(diagnosis);
             return self.shrink(trial, self.test.setup(self.worker));
         }

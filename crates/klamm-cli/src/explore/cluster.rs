@@ -149,8 +149,8 @@ pub(super) fn host(arguments: Arguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Limits the variables of `--export` to the brokers of `--brokers`. A test that asks for one broker
-/// may accept only one address.
+/// Limits the variables of `--export` to the brokers of `--brokers`. A test that asks for one
+/// broker may accept only one address.
 fn without_added_brokers(mut variables: Variables, export: &[String], brokers: Option<u16>) -> Variables {
     for name in export {
         if let (Some(Some(addresses)), Some(brokers)) = (variables.get_mut(name), brokers) {

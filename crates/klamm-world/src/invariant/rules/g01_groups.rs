@@ -139,7 +139,8 @@ impl Groups {
     ) -> bool {
         let group = self.group(name, generation);
         let mut is_replaced = false;
-        if let Some((_, last)) = group.assigned.filter(|(_, last)| generation <= *last) {
+        // A new group may have completed its first rebalance already.
+        if let Some((_, last)) = group.assigned.filter(|(_, last)| generation < *last || generation == 1) {
             let joined_members = group.members.get(&last);
             if !members.any(|id| joined_members.is_some_and(|joined_members| joined_members.contains(id))) {
                 is_replaced = true;

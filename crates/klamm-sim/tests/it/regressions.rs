@@ -360,3 +360,11 @@ fn retry_may_be_acknowledged_after_its_verification() {
 fn stale_coordinator_may_downgrade_a_group() {
     assert_passes_without_exemption(include_str!("plans/downgrade-by-stale-coordinator.kdl"));
 }
+
+#[test]
+fn transaction_may_stay_stable_after_the_high_watermark_is_lowered() {
+    assert_passes_with(
+        Exemption::CompletedBeforeSnapshot,
+        include_str!("plans/stable-above-lowered-high-watermark.kdl"),
+    );
+}

@@ -233,7 +233,7 @@ exemptions! {
         scenario "idempotence/IDM-10-retry-without-producer-state";
     /// A producer snapshot has only ongoing transactions (`ProducerStateManager.loadFromSnapshot`).
     /// After a restart or a truncation, a transaction counts as stable although its marker is above
-    /// the high watermark.
+    /// the high watermark. So does one that was stable before the high watermark was lowered.
     CompletedBeforeSnapshot: "a transaction that was complete when a snapshot was taken",
         Transaction, ["T3", "T2"], Counted;
     /// The transaction stays open on a running leader

@@ -223,10 +223,10 @@ impl Replica {
     /// (`ProducerStateManager.loadFromSnapshot`), and one is written at every offset up to which a
     /// log is recovered or rebuilt (`LogLoader.recoverSegment`, `UnifiedLog.rebuildProducerState`).
     /// A transaction completed below the replica's own high watermark is also stable there, even on
-    /// a stale leader.
+    /// a stale leader, and stays so if that is lowered (`removeUnreplicatedTransactions`).
     pub(crate) fn treats_as_stable(&self, producer_id: i64, first: i64) -> bool {
         let marks = |entry: &Entry| entry.control && entry.transactional && entry.producer_id == producer_id;
-        let end = self.reloaded.unwrap_or(0).max(self.view.high_watermark);
+        let end = self.reloaded.unwrap_or(0).max(self.view.high_watermark).max(self.highest_watermark);
         self.log.range(first, end).iter().any(marks)
     }
 }

@@ -187,3 +187,17 @@ fn without_repair_needs_the_strict_profile_and_a_known_name() {
     let (code, output) = strict(&["--profile", "strict", "--without-repair", "isr"]);
     assert!(code == Some(2) && output.contains("expected one of isr.proposal, "), "{output}");
 }
+
+#[test]
+fn trace_shows_a_plan_from_its_first_event() {
+    let plan = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../klamm-sim/tests/it/plans/downgrade-by-stale-coordinator.kdl"
+    );
+    let shows_startup = |options: &[&str]| {
+        let mut run = Command::new(env!("CARGO_BIN_EXE_klamm"));
+        let stdout = run.args(["scenario", "run", plan]).args(options).output().unwrap().stdout;
+        String::from_utf8(stdout).unwrap().contains("topic created")
+    };
+    assert_eq!((shows_startup(&[]), shows_startup(&["--trace"])), (false, true));
+}

@@ -149,8 +149,8 @@ def pytest_runtest_makereport(call: pytest.CallInfo[None]) -> Generator[None, An
 def pytest_runtest_teardown() -> Generator[None, None, None]:
     """Keeps a file for as long as the teardown of a passed test waits for an admin client.
 
-    The wait lasts from a call of that client until other code than libraries runs. A hang while a
-    fixture stops the application is therefore still the application's.
+    The wait lasts from a call of that client until a function outside the Kafka clients and the
+    standard library is called. A hang while a fixture stops the application is the application's.
     """
     marker, is_marked = directory / "admin-cleanup", False
     libraries = CLIENT_MODULES | getattr(sys, "stdlib_module_names", set())

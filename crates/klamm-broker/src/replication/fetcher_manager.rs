@@ -72,11 +72,11 @@ impl ReplicaFetcher {
 
     /// Includes a previously throttled partition in fetches again.
     pub(super) fn unthrottle(&mut self, slot: Slot) {
-        if let Some(fetch_state) = self.partitions.get(&slot)
+        if let Some(fetch_state) = self.partitions.get_mut(&slot)
             && fetch_state.delayed_until.is_none()
             && !fetch_state.resetting
         {
-            self.to_forget.remove(&fetch_state.key);
+            fetch_state.in_session |= self.to_forget.remove(&fetch_state.key);
             self.to_send.insert(slot);
         }
     }
@@ -155,10 +155,13 @@ impl ReplicaFetcherManager {
             self.remove_from_fetcher(old, slot);
         }
         let fetcher = self.by_leader.entry(leader).or_default();
+        // A partition whose removal has not been sent is still in the leader's session.
+        let in_session = fetcher.to_forget.remove(&key)
+            || fetcher.partitions.get(&slot).is_some_and(|before| before.in_session);
         let fetch_state = PartitionFetchState {
             key,
             leader_epoch,
-            in_session: fetcher.partitions.get(&slot).is_some_and(|before| before.in_session),
+            in_session,
             delayed_until: None,
             requested_position: None,
             resetting: false,
@@ -167,7 +170,6 @@ impl ReplicaFetcherManager {
             lag: None,
         };
         fetcher.partitions.insert(slot, fetch_state);
-        fetcher.to_forget.remove(&key);
         fetcher.to_send.insert(slot);
         self.ready.insert(leader);
     }

@@ -5,6 +5,8 @@
 //! whose offset or epoch changed since they were last sent, and the response only those that
 //! changed on the leader.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use klamm_common::breakpoint::PausePoint;
 use klamm_common::{CallId, Ctx, Era, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind};
@@ -24,6 +26,10 @@ use crate::services::BrokerServices;
 
 /// The ListOffsets version that followers use.
 const LIST_OFFSETS_VERSION: i16 = 9;
+
+/// The delay before a rejected full fetch is sent again. Kafka has none
+/// (`RemoteLeaderEndPoint.fetch`), but on a link without latency that would stop the clock.
+const REJECTED_FETCH_DELAY: Duration = Duration::from_millis(1);
 
 /// One partition's data in a leader's fetch response.
 #[derive(Debug, Clone, Copy)]
@@ -180,6 +186,7 @@ impl ReplicaManager {
         let Some(fetcher) = self.fetchers.by_leader.get_mut(&leader) else { return };
         fetcher.in_flight = false;
         let closing_session = fetcher.session_epoch == FINAL_EPOCH;
+        let was_full = fetcher.session_epoch == INITIAL_EPOCH;
         let Ok(Response::Fetch(response)) = result else {
             if fetcher.partitions.is_empty() {
                 // No partitions remain, and the leader is unreachable, so skip closing the session.
@@ -198,7 +205,13 @@ impl ReplicaManager {
         if closing_session {
             fetcher.restart_session(INVALID_SESSION_ID);
         } else if !fetcher.update_session(&response) {
-            self.fetchers.ready.insert(leader);
+            if was_full {
+                let until = ctx.now + REJECTED_FETCH_DELAY;
+                fetcher.backoff_until = Some(until);
+                self.timers.set(Timer::FetcherBackoff(leader), until);
+            } else {
+                self.fetchers.ready.insert(leader);
+            }
             return;
         }
         for topic in response.topics {
@@ -553,7 +566,7 @@ impl ReplicaManager {
             if fetch_state.delayed_until.is_some_and(|until| until <= ctx.now) {
                 fetch_state.delayed_until = None;
                 fetcher.to_send.insert(*slot);
-                fetcher.to_forget.remove(&fetch_state.key);
+                fetch_state.in_session |= fetcher.to_forget.remove(&fetch_state.key);
             }
         }
         if let Some(next) = fetcher.next_delay() {

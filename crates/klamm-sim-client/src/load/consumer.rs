@@ -232,7 +232,13 @@ impl Consumer {
             Some(offset) => {
                 Err(format!("offset {offset} was returned although the high watermark is {high_watermark}"))
             }
-            None => read.map_err(|error| error.to_string()),
+            None => {
+                read.map_err(|error| error.to_string())?;
+                // Compaction can remove a batch's last records, or all of them
+                // (`CompletedFetch.nextFetchedRecord`).
+                *position = fetched.batch.header.next_offset().max(*position);
+                Ok(())
+            }
         }
     }
 }

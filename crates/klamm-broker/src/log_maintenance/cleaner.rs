@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use klamm_common::config::broker;
+use klamm_common::config::{broker, repair};
 use klamm_common::{Ctx, TopicPartition, TraceKind};
 use klamm_log::{CleanReport, CleanerSettings, LogError};
 
@@ -211,5 +211,13 @@ fn cleaner_settings(config: &BrokerConfig) -> (usize, CleanerSettings) {
     let share = u64::try_from(config.get(broker::LOG_CLEANER_DEDUPE_BUFFER_SIZE)).unwrap_or(0)
         / threads.max(1) as u64;
     let load_factor = config.get(broker::LOG_CLEANER_IO_BUFFER_LOAD_FACTOR);
-    (threads, CleanerSettings { dedupe_buffer_bytes: share.min(i32::MAX as u64), load_factor })
+    let retains_epoch_starts = config.get(repair::COMPACTED_EPOCH);
+    (
+        threads,
+        CleanerSettings {
+            dedupe_buffer_bytes: share.min(i32::MAX as u64),
+            load_factor,
+            retains_epoch_starts,
+        },
+    )
 }

@@ -20,6 +20,8 @@ pub(crate) struct GroupConfig {
     pub(crate) partitions: i32,
     /// `klamm.repair.member.session`.
     pub(crate) repairs_member_session: bool,
+    /// `klamm.repair.offset.fetch`.
+    pub(crate) repairs_offset_fetch: bool,
     /// `group.min.session.timeout.ms`.
     pub(crate) min_session_timeout_ms: i32,
     /// `group.max.session.timeout.ms`.
@@ -200,6 +202,7 @@ impl GroupConfig {
         Self {
             partitions: config.get(group::OFFSETS_TOPIC_NUM_PARTITIONS),
             repairs_member_session: config.get(repair::MEMBER_SESSION),
+            repairs_offset_fetch: config.get(repair::OFFSET_FETCH),
             min_session_timeout_ms: config.get(group::GROUP_MIN_SESSION_TIMEOUT_MS),
             max_session_timeout_ms: config.get(group::GROUP_MAX_SESSION_TIMEOUT_MS),
             initial_rebalance_delay_ms: config.get(group::GROUP_INITIAL_REBALANCE_DELAY_MS).max(0),

@@ -18,6 +18,7 @@ use crate::read::check_size;
 pub(super) struct RecordFilter<'a> {
     pub(super) config: &'a LogConfig,
     pub(super) map: &'a OffsetMap,
+    pub(super) epoch_starts: &'a [i64],
     pub(super) now_ms: i64,
     pub(super) high_watermark: i64,
     pub(super) producers: &'a SortedMap<i64, ProducerEntry>,
@@ -57,9 +58,11 @@ impl RecordFilter<'_> {
         // read the transaction's records but not yet the marker.
         let horizon_passed = header.delete_horizon_ms().is_some_and(|at| at <= self.now_ms);
         let discard_records = discard && (!header.is_control() || horizon_passed);
-        // Retain an empty batch in two cases: a producer's last batch preserves its sequence and
-        // epoch, and the last batch below the high watermark preserves the end offset.
-        let keep_empty = self.is_last_of_producer(&header) || header.next_offset() == self.high_watermark;
+        // Kafka retains an empty batch in two cases: a producer's last batch preserves its sequence
+        // and epoch, and the last batch below the high watermark preserves the end offset.
+        let keep_empty = self.is_last_of_producer(&header)
+            || header.next_offset() == self.high_watermark
+            || self.epoch_starts.contains(&header.base_offset);
         if discard_records {
             return Ok(keep_empty.then(|| empty(&header)));
         }

@@ -15,6 +15,8 @@ pub(crate) struct CleaningJob {
     pub(super) limit: i64,
     /// Start time of the compaction. Delete horizons are compared with it.
     pub(super) now_ms: i64,
+    /// The base offsets of the batches that are retained because they start a leader epoch.
+    pub(super) epoch_starts: Vec<i64>,
     pub(super) map: OffsetMap,
     pub(super) transactions: CleanedTransactions,
     pub(super) phase: CleaningPhase,

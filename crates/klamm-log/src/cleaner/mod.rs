@@ -21,11 +21,14 @@ pub struct CleanerSettings {
     pub dedupe_buffer_bytes: u64,
     /// `log.cleaner.io.buffer.load.factor`: the maximum load factor of the dedupe buffer.
     pub load_factor: f64,
+    /// `klamm.repair.compacted.epoch`: whether to retain the header of each leader epoch's first
+    /// batch.
+    pub retains_epoch_starts: bool,
 }
 
 impl Default for CleanerSettings {
     fn default() -> Self {
-        Self { dedupe_buffer_bytes: 128 * 1024 * 1024, load_factor: 0.9 }
+        Self { dedupe_buffer_bytes: 128 * 1024 * 1024, load_factor: 0.9, retains_epoch_starts: false }
     }
 }
 

@@ -62,6 +62,10 @@ impl Log {
             return false;
         }
         self.cleaning = Some(Box::new(CleaningJob {
+            epoch_starts: match settings.retains_epoch_starts {
+                true => self.leader_epochs.entries().iter().map(|entry| entry.start_offset).collect(),
+                false => Vec::new(),
+            },
             start,
             limit,
             now_ms,
@@ -301,6 +305,7 @@ impl Log {
         let mut filter = RecordFilter {
             config: &self.config,
             map: &job.map,
+            epoch_starts: &job.epoch_starts,
             now_ms: job.now_ms,
             high_watermark: self.high_watermark,
             producers: self.producers.producers(),

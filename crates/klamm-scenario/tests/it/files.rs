@@ -90,6 +90,8 @@ fn repairs_prevent_the_defects_of_their_scenarios() {
         ("TXN-21", "transaction.load"),
         ("TXN-22", "transaction.load"),
         ("TXN-23", "transaction.write"),
+        ("TXN-24", "offset.fetch"),
+        ("LOG-16", "compacted.epoch"),
         ("STO-11", "unregistered.leader"),
         ("TXN-18", "unregistered.leader"),
         ("GRP-15", "member.session"),

@@ -21,6 +21,14 @@ fn assert_passes_without_exemption(plan: &str) {
     assert_eq!(run_without_violation(plan).exemptions, []);
 }
 
+/// Checks a plan that shows a defect of Kafka, and does not set `klamm.repair.{repair}`.
+fn assert_violates_unless_repaired(invariant: &str, repair: &str, plan: &str) {
+    let unrepaired = run(&PlanFile::parse(plan).expect("a valid plan file").plan);
+    assert_eq!(unrepaired.violated_invariant(), Some(invariant));
+    let config = format!("    config \"klamm.repair.{repair}\" \"true\"\n    config ");
+    run_without_violation(&plan.replacen("    config ", &config, 1));
+}
+
 #[test]
 fn stale_leader_may_commit_transactions_that_no_later_leader_exposes() {
     assert_passes_with(
@@ -343,12 +351,7 @@ fn late_heartbeat_may_get_a_stopped_broker_elected() {
 #[test]
 fn timed_out_write_leaves_a_transaction_open_only_without_its_repair() {
     let plan = include_str!("plans/partition-added-by-timed-out-write.kdl");
-    assert_eq!(run(&PlanFile::parse(plan).unwrap().plan).violated_invariant(), Some("T5"));
-    run_without_violation(&plan.replacen(
-        "    config ",
-        "    config \"klamm.repair.transaction.write\" \"true\"\n    config ",
-        1,
-    ));
+    assert_violates_unless_repaired("T5", "transaction.write", plan);
 }
 
 #[test]
@@ -367,4 +370,59 @@ fn transaction_may_stay_stable_after_the_high_watermark_is_lowered() {
         Exemption::CompletedBeforeSnapshot,
         include_str!("plans/stable-above-lowered-high-watermark.kdl"),
     );
+}
+
+#[test]
+fn group_may_be_downgraded_and_emptied_between_two_requests() {
+    assert_passes_with(
+        Exemption::EmptyGroupReplaced,
+        include_str!("plans/group-replaced-after-downgrade.kdl"),
+    );
+}
+
+#[test]
+fn stale_coordinator_may_replace_an_empty_group() {
+    assert_passes_with(
+        Exemption::EmptyGroupReplaced,
+        include_str!("plans/group-replaced-by-stale-coordinator.kdl"),
+    );
+}
+
+#[test]
+fn stale_offsets_duplicate_output_only_without_their_repair() {
+    assert_violates_unless_repaired(
+        "T9",
+        "offset.fetch",
+        include_str!("plans/offsets-from-stale-coordinator.kdl"),
+    );
+}
+
+#[test]
+fn follower_diverges_in_a_compacted_gap_only_without_its_repair() {
+    assert_violates_unless_repaired(
+        "S1",
+        "compacted.epoch",
+        include_str!("plans/compacted-divergent-batch.kdl"),
+    );
+}
+
+#[test]
+fn divergent_batch_is_still_recognized_after_its_compaction() {
+    let plan = include_str!("plans/compacted-divergent-batch.kdl").replace("strict", "transactions");
+    assert_passes_with(Exemption::DivergenceInCompactedGap, &plan);
+}
+
+#[test]
+fn follower_whose_fetches_are_rejected_does_not_stop_time() {
+    assert_passes_without_exemption(include_str!("plans/rejected-follower-fetch.kdl"));
+}
+
+#[test]
+fn consumer_advances_past_an_empty_batch() {
+    assert_passes_without_exemption(include_str!("plans/fetch-ends-with-empty-batch.kdl"));
+}
+
+#[test]
+fn partition_that_is_removed_twice_during_one_fetch_leaves_the_session() {
+    assert_passes_without_exemption(include_str!("plans/partition-left-in-fetch-session.kdl"));
 }

@@ -39,13 +39,16 @@ fn discarded_isr_proposal_is_a_violation_without_its_repair() {
 }
 
 #[test]
-fn write_before_registration_is_a_violation_without_its_repair() {
-    assert_fails_only_without(repair::UNREGISTERED_LEADER.name(), 4, "UnregisteredLeaderWrite");
+fn leading_before_registration_is_a_violation_without_its_repair() {
+    assert_fails_only_without(repair::UNREGISTERED_LEADER.name(), 28, "UnregisteredLeaderEpoch");
 }
 
-/// Checks a seed that needs the timing of a coordinator without `klamm.repair.transaction.write`.
+/// Checks a seed that needs the timing of a cluster without three of the repairs.
 fn assert_passes(seed: u64) {
-    let mut plan = plan(seed, vec![repair::TRANSACTION_WRITE.name()]);
+    let mut plan = plan(
+        seed,
+        vec![repair::TRANSACTION_WRITE.name(), repair::OFFSET_FETCH.name(), repair::COMPACTED_EPOCH.name()],
+    );
     plan.options.profile = Profile::Transactions;
     let outcome = run_until_recovered(&plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);

@@ -193,7 +193,8 @@ exemptions! {
     /// there. A follower with a divergent record in that gap does not truncate. Electing it exposes
     /// the record, which counts as a loss.
     DivergenceInCompactedGap: "a broker that kept uncommitted records in a gap of its leader's compacted log",
-        Batch, ["S1", "S3", "S7", "S2"], Counted;
+        Batch, ["S1", "S3", "S7", "S2"], Repaired(repair::COMPACTED_EPOCH),
+        scenario "log/LOG-16-divergence-in-a-compacted-gap";
 
     // Compaction and retention
     /// A replica compacts up to the last stable offset that it knows, even as a stale leader or
@@ -295,8 +296,9 @@ exemptions! {
     MemberWithoutSession: "a classic member whose join to a consumer group timed out",
         Member, ["G8", "L8"], Repaired(repair::MEMBER_SESSION),
         scenario "group/GRP-15-member-without-a-session";
-    /// The generation restarts at 1 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`).
-    EmptyGroupReplaced: "an empty consumer group that a classic group replaced",
+    /// Its generation or epoch restarts (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`,
+    /// `maybeDeleteEmptyClassicGroup`). The checker treats it as another group.
+    EmptyGroupReplaced: "an empty group that a group of the other protocol replaced",
         Group, ["G2"], Counted;
 }
 

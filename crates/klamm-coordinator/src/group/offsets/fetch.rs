@@ -12,6 +12,7 @@ use super::store::{OffsetAndMetadata, View};
 use crate::group::aggregate::ResponseId;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
+use crate::group::records::Record;
 use crate::group::shard::Shard;
 
 /// One group's entry in an OffsetFetch request.
@@ -92,7 +93,18 @@ impl Shard {
         topics.extend(fetch.rejected);
         let group =
             OffsetFetchResponseGroup::default().with_group_id(GroupId::from(fetch.group)).with_topics(topics);
-        if require_stable {
+        if require_stable && env.config.repairs_offset_fetch {
+            // A replaced coordinator cannot commit a record. This tombstone changes nothing,
+            // because no topic has an empty name.
+            let id = group.group_id.0.clone();
+            let barrier = Record::Offset { group: id, topic: StrBytes::default(), partition: 0, value: None };
+            let _ = self.write(
+                env,
+                vec![barrier],
+                false,
+                DeferredEvent::Fetch { response_id, slot, version, group },
+            );
+        } else if require_stable {
             self.after_writes(env, DeferredEvent::Fetch { response_id, slot, version, group });
         } else {
             env.aggregator.set_fetch_result(env.ctx, response_id, slot, group);

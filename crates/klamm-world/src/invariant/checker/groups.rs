@@ -2,19 +2,15 @@
 //! that group.
 
 use klamm_broker::{GroupInspection, TransactionView, partition_for_group};
-use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_common::NodeId;
 use klamm_sim_client::scripted::HistoryEvent;
-use klamm_sorted::SortedMap;
-use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse};
-use klamm_wire::{Request, StrBytes};
+use klamm_wire::StrBytes;
 
 use super::Checker;
-use super::coordinators::Coordinators;
-use super::in_flight::InFlightCommit;
 use crate::invariant::exemption::Exemption;
-use crate::invariant::model::{OFFSETS_TOPIC, Partition, STATE_TOPIC};
+use crate::invariant::model::{GroupChange, Incarnation, OFFSETS_TOPIC, Partition, STATE_TOPIC};
 use crate::invariant::report::Report;
-use crate::invariant::rules::{g04_consumer_groups, l06_transactions, l08_groups};
+use crate::invariant::rules::{l06_transactions, l08_groups};
 use crate::world::World;
 
 impl Checker {
@@ -96,36 +92,36 @@ impl Checker {
         Some((node, leader.view.leader_epoch, self.inspect(world, node, group)?))
     }
 
-    /// Records a group's type at `node`. Returns the group only if `node` is not a stale
-    /// coordinator.
-    fn track_group_type(
-        &mut self,
-        world: &World,
-        node: NodeId,
-        group: &StrBytes,
-    ) -> Option<(i32, GroupInspection)> {
-        let (inspection, coordinator) = (self.inspect(world, node, group)?, self.coordinator(node, group));
-        let is_current = self.is_current_coordinator(node, group, false);
-        let Coordinators { kinds, stale_kinds, .. } = &mut self.coordinators;
-        let kind = if is_current {
-            kinds.insert(group.clone(), inspection.kind)
-        } else {
-            stale_kinds
-                .insert((group.clone(), coordinator), inspection.kind)
-                .or_else(|| kinds.get(group).copied())
-        };
-        if inspection.kind == "classic" && kind == Some("consumer") {
-            let members = inspection.members.iter().map(|member| &member.id);
-            if self.groups.became_classic(group, inspection.epoch, members) {
-                self.report.exempt(Exemption::EmptyGroupReplaced, group);
+    /// Returns the incarnation of a group in the log of `node`.
+    pub(super) fn incarnation(&self, node: NodeId, group: &StrBytes) -> Incarnation {
+        let replica =
+            self.offsets_partition(group).and_then(|(index, _)| self.partitions[index].replicas.get(&node));
+        replica.map_or(0, |replica| self.coordinators.deletions.incarnation(group, &replica.log))
+    }
+
+    /// Applies the deletions and downgrades of groups that `node` appended in this step.
+    pub(super) fn apply_group_changes(&mut self, node: NodeId) {
+        for (group, change, batch) in std::mem::take(&mut self.coordinators.changes) {
+            match change {
+                GroupChange::Deleted => {
+                    self.report.exempt(Exemption::EmptyGroupReplaced, &group);
+                    self.coordinators.deletions.push(group, batch);
+                }
+                GroupChange::Downgraded { generation } => {
+                    self.groups.downgraded(&group, self.incarnation(node, &group), generation);
+                }
             }
         }
-        is_current.then_some((coordinator, inspection))
     }
 
     /// Checks a group when a request for it reaches a node, or when the response is sent.
     pub(super) fn check_group(&mut self, world: &World, node: NodeId, group: &StrBytes) {
-        let Some((coordinator, inspection)) = self.track_group_type(world, node, group) else { return };
+        if !self.is_current_coordinator(node, group, false) {
+            return;
+        }
+        let Some(inspection) = self.inspect(world, node, group) else { return };
+        let (coordinator, incarnation) = (self.coordinator(node, group), self.incarnation(node, group));
+        self.coordinators.known.insert(group.clone());
         let topics = &self.metadata.image().topics;
         let topic_name = |id| Some(StrBytes::from(topics.by_id(id)?.name.to_string()));
         let partitions = |topic: &StrBytes, known: i64| {
@@ -136,110 +132,9 @@ impl Checker {
             let is_known = |index: &usize| self.partitions[*index].since <= known;
             keys.filter(|key| self.index.get(key).is_some_and(is_known)).collect()
         };
-        let epochs = self.coordinators.epochs.entry(group.clone()).or_default();
+        let epochs = self.coordinators.epochs.entry((group.clone(), incarnation)).or_default();
         epochs.check(group, coordinator, &inspection, (topic_name, partitions), &mut self.report);
         self.coordinators.commits.check(group, coordinator, &inspection.offsets, &mut self.report);
-    }
-
-    /// Records the member activity that a request implies, and checks the group.
-    pub(super) fn on_group_request(&mut self, world: &World, node: NodeId, at: Timestamp, request: &Request) {
-        let (group, members) = match request {
-            Request::ConsumerGroupHeartbeat(request) => (&request.group_id, vec![&request.member_id]),
-            Request::Heartbeat(request) => (&request.group_id, vec![&request.member_id]),
-            Request::JoinGroup(request) => (&request.group_id, vec![&request.member_id]),
-            Request::SyncGroup(request) => (&request.group_id, vec![&request.member_id]),
-            Request::OffsetCommit(request) => (&request.group_id, vec![&request.member_id]),
-            Request::TxnOffsetCommit(request) => (&request.group_id, vec![&request.member_id]),
-            Request::LeaveGroup(request) => {
-                let members = request.members.iter().map(|member| &member.member_id);
-                (&request.group_id, members.chain([&request.member_id]).collect())
-            }
-            _ => return,
-        };
-        for member in members {
-            self.coordinators.sessions.last_active(&group.0, member, at);
-        }
-        if matches!(request, Request::OffsetCommit(_)) {
-            // The offsets may already be applied, so the commit must be recorded before the group
-            // is checked.
-            self.track_group_type(world, node, &group.0);
-        } else {
-            self.check_group(world, node, &group.0);
-        }
-        if let Request::TxnOffsetCommit(request) = request {
-            let topics = &self.metadata.image().topics;
-            let names = request.topics.iter().flat_map(|topic| {
-                let by_id = topics.by_id(topic.topic_id).map(|topic| StrBytes::from(topic.name.to_string()));
-                let name = by_id.unwrap_or_else(|| topic.name.0.clone());
-                topic.partitions.iter().map(move |p| TopicPartition::new(name.clone(), p.partition_index))
-            });
-            self.coordinators.commits.transactional(&group.0, names);
-        }
-    }
-
-    /// Records activity for a member that joined, which may not have known its member id before.
-    pub(super) fn on_member_joined(&mut self, group: &StrBytes, member: &StrBytes, at: Timestamp) {
-        self.coordinators.sessions.joined(group, member, at);
-    }
-
-    /// Records the member epoch that a heartbeat response returned.
-    pub(super) fn on_member_epoch(&mut self, coordinator: i32, group: &StrBytes, epoch: i32) {
-        if epoch > 0 {
-            self.coordinators.epochs.entry(group.clone()).or_default().returned_epoch(coordinator, epoch);
-        }
-    }
-
-    /// Records an OffsetCommit request that reached a node.
-    pub(super) fn on_commit_request(
-        &mut self,
-        world: &World,
-        node: NodeId,
-        request: &OffsetCommitRequest,
-        violation_if_accepted: impl FnOnce(&Self) -> Option<String>,
-    ) -> InFlightCommit {
-        let group = request.group_id.0.clone();
-        let coordinator = self.coordinator(node, &group);
-        let topics = &self.metadata.image().topics;
-        let mut offsets = SortedMap::new();
-        let mut partitions = Vec::new();
-        for topic in &request.topics {
-            let by_id = topics.by_id(topic.topic_id).map(|topic| StrBytes::from(topic.name.to_string()));
-            let name = by_id.unwrap_or_else(|| topic.name.0.clone());
-            for partition in &topic.partitions {
-                let name = TopicPartition::new(name.clone(), partition.partition_index);
-                partitions.push((name.clone(), topics.id(&name.topic)));
-                offsets.insert(name, partition.committed_offset);
-            }
-        }
-        let inspection = self.inspect(world, node, &group).filter(|group| group.kind == "consumer");
-        let violation_if_accepted = match inspection {
-            Some(inspection) => g04_consumer_groups::violation_if_accepted(
-                &inspection,
-                (&request.member_id, request.generation_id_or_member_epoch),
-                world.settings().kafka_version,
-                &partitions,
-            ),
-            None => violation_if_accepted(self),
-        };
-        let requested: Vec<_> = offsets.iter().map(|(name, offset)| (name.clone(), *offset)).collect();
-        let sequence = self.coordinators.commits.on_request(coordinator, &group, &requested);
-        InFlightCommit { group, order: (coordinator, sequence), offsets, violation_if_accepted }
-    }
-
-    /// Records the offsets that an OffsetCommit response acknowledged.
-    pub(super) fn on_commit_response(&mut self, requested: &InFlightCommit, response: &OffsetCommitResponse) {
-        let InFlightCommit { group, order, offsets, .. } = requested;
-        let topics = &self.metadata.image().topics;
-        let mut acked = Vec::new();
-        for topic in &response.topics {
-            let by_id = topics.by_id(topic.topic_id).map(|topic| StrBytes::from(topic.name.to_string()));
-            let name = by_id.unwrap_or_else(|| topic.name.0.clone());
-            for partition in topic.partitions.iter().filter(|partition| partition.error_code == 0) {
-                let name = TopicPartition::new(name.clone(), partition.partition_index);
-                acked.extend(offsets.get(&name).map(|offset| (name, *offset)));
-            }
-        }
-        self.coordinators.commits.on_response(*order, group, acked);
     }
 
     /// Processes the records that members consumed and the offsets that they committed since the
@@ -277,7 +172,7 @@ impl Checker {
 
     /// Checks all known groups.
     pub(super) fn scan_groups(&mut self, world: &World) {
-        let known: Vec<_> = self.coordinators.kinds.keys().cloned().collect();
+        let known: Vec<_> = self.coordinators.known.iter().cloned().collect();
         for group in known {
             let Some((node, coordinator, inspection)) = self.inspect_current(world, &group) else { continue };
             self.check_group(world, node, &group);
@@ -317,7 +212,7 @@ impl Checker {
         if self.is_quorum_deadlocked(world) {
             return report;
         }
-        let known: Vec<_> = self.coordinators.kinds.keys().cloned().collect();
+        let known: Vec<_> = self.coordinators.known.iter().cloned().collect();
         for group in known {
             let available = self.offsets_partition(&group).is_some_and(|(index, _)| {
                 self.partitions[index].registration.as_ref().is_some_and(|r| r.has_leader())

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 
 use super::transactions::Transactions;
 use crate::invariant::exemption::Exemption;
-use crate::invariant::model::Entry;
+use crate::invariant::model::{Entry, Incarnation};
 use crate::invariant::report::Report;
 use crate::invariant::rules::g01_groups::Member;
 use crate::invariant::rules::s19_fencing::FollowerFetch;
@@ -54,6 +54,8 @@ pub(super) enum InFlightRequest {
     /// `coordinator` is the leader epoch of the group's `__consumer_offsets` partition on the
     /// broker that received the request.
     Join {
+        /// Whether the member joined a consumer group, in which each member has its own epoch.
+        is_consumer_group: bool,
         coordinator: i32,
         member: Box<Member>,
     },
@@ -66,6 +68,7 @@ pub(super) enum InFlightRequest {
     Heartbeat {
         coordinator: i32,
         group: StrBytes,
+        incarnation: Incarnation,
     },
     /// `current` is set if the request reached the current coordinator.
     Transaction {

@@ -1,10 +1,12 @@
 //! The checker: tracks a world step by step, updates the model and runs the rules.
 //!
 //! After each step it processes, in order: nodes that started or stopped, the step's requests, the
-//! node that stepped, the rules for the changed partitions, and the step's responses. This is the
-//! only layer that accesses the world, through `world/checker_view.rs` and the public API.
+//! node that stepped, the requests of group members, the rules for the changed partitions, and the
+//! step's responses. This is the only layer that accesses the world, through
+//! `world/checker_view.rs` and the public API.
 
 mod coordinators;
+mod group_requests;
 mod groups;
 mod in_flight;
 mod nodes;
@@ -84,6 +86,8 @@ pub struct Checker {
     /// Whether a legacy behavior switch disabled eligible leader replicas in a release that has
     /// them. Data loss then counts as a violation, not as an expected loss.
     elr_disabled: bool,
+    /// `klamm.repair.compacted.epoch`.
+    retains_epoch_starts: bool,
     metadata: MetadataPublisher,
     quorum: k01_quorum::Quorum,
     stability: k11_stable_leadership::Stability,
@@ -119,6 +123,7 @@ impl Checker {
             index: SortedMap::new(),
             lifecycle_changes: 0,
             nodes: SortedMap::new(),
+            retains_epoch_starts: config.get(repair::COMPACTED_EPOCH),
             config,
             elr_disabled: Eras::of(settings.kafka_version).on(Era::Elr) && !settings.eras.on(Era::Elr),
             metadata: MetadataPublisher::new(),
@@ -156,10 +161,11 @@ impl Checker {
         let mut tapped = std::mem::take(&mut self.tapped);
         world.take_tapped(&mut tapped);
         self.track_node_lifecycles(world, out);
-        self.record_requests(world, &tapped);
+        self.record_requests(&tapped);
         if let Some(node) = world.stepped() {
             self.track_node(world, node);
         }
+        self.record_group_requests(world, &tapped);
         self.check_changed_partitions();
         self.check_responses(world, &tapped);
         self.tapped = tapped;

@@ -85,6 +85,7 @@ impl Checker {
     pub(super) fn track_node(&mut self, world: &World, node: NodeId) {
         if let Some(broker) = world.broker(node) {
             self.track_broker(world, node, broker);
+            self.apply_group_changes(node);
         } else if let Some(controller) = world.controller(node) {
             self.track_controller(world, node, controller);
         }
@@ -405,7 +406,13 @@ impl Checker {
             // A new incarnation, or a replica seen for the first time: read the whole log.
             let mut log = LogModel::default();
             inspection.headers(0).iter().for_each(|header| log.push(Entry::from(header)));
-            self.transactions.observe_batches(index, inspection, log.entries(), &mut self.report);
+            self.transactions.observe_batches(
+                index,
+                inspection,
+                log.entries(),
+                &mut self.coordinators,
+                &mut self.report,
+            );
             let old = partition.replicas.remove(&node);
             let known = known_producers(inspection, log.entries());
             let mut replica = Replica::rebuild(old.as_ref(), running, lost_power, view, log, known);
@@ -460,10 +467,12 @@ impl Checker {
         self.previous.insert((index, node), replica.update(view, applied_metadata));
         replica.running = running;
         if !new.is_empty() {
-            partition.track_kept_in_gap(node, end);
+            if !self.retains_epoch_starts {
+                partition.track_kept_in_gap(node, end);
+            }
             partition.track_restored_offsets(node);
         }
-        self.transactions.observe_batches(index, inspection, &new, &mut self.report);
+        self.transactions.observe_batches(index, inspection, &new, &mut self.coordinators, &mut self.report);
         if leads {
             s13_single_writer::wrote(partition, node, &new, &mut self.report);
         }

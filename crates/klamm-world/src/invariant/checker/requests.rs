@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_broker::assigned_partitions;
 use klamm_common::{ConnectionId, NodeId, ReplyTo};
 use klamm_wire::messages::{
     DeleteRecordsRequest, FetchRequest, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest, ResponseKind,
@@ -16,7 +15,6 @@ use super::Checker;
 use super::in_flight::{InFlightRequest, InFlightTransactionRequest};
 use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{Ack, Entry, OFFSETS_TOPIC, STATE_TOPIC};
-use crate::invariant::rules::g01_groups::{G3, Member};
 use crate::invariant::rules::s11_ack_justified::ProduceResult;
 use crate::invariant::rules::s19_fencing::FollowerFetch;
 use crate::invariant::rules::{
@@ -34,13 +32,12 @@ impl Checker {
     }
 
     /// Records the requests of this step. This runs before the node's new state is read.
-    pub(super) fn record_requests(&mut self, world: &World, tapped: &[Tapped]) {
+    pub(super) fn record_requests(&mut self, tapped: &[Tapped]) {
         self.in_flight.new.clear();
         self.in_flight.fetched.clear();
         for Tapped { at, node, peer, traffic } in tapped {
             let Traffic::Request { request, .. } = traffic else { continue };
             let is_client = matches!(peer, ReplyTo::Client { .. });
-            self.on_group_request(world, *node, *at, request);
             let requested = match request {
                 Request::Produce(request) => {
                     self.waiting.on_request(*node, *peer, *at, timeout(request.timeout_ms));
@@ -83,47 +80,6 @@ impl Checker {
                     let (id, epoch) = (NodeId(request.broker_id.0), request.broker_epoch);
                     let newer = self.broker_epochs.newer(id, epoch);
                     InFlightRequest::Broker { id, newer, epoch, api_name: "an AlterPartition request" }
-                }
-                Request::OffsetCommit(request) => {
-                    let generation = request.generation_id_or_member_epoch;
-                    let commit = self.on_commit_request(world, *node, request, |checker| {
-                        let member = Member {
-                            group: request.group_id.0.clone(),
-                            id: request.member_id.clone(),
-                            instance: request.group_instance_id.clone(),
-                        };
-                        let coordinator = checker.coordinator(*node, &member.group);
-                        checker.groups.violation_if_accepted(coordinator, generation, &member)
-                    });
-                    InFlightRequest::Commit(commit.into())
-                }
-                Request::ConsumerGroupHeartbeat(request) => InFlightRequest::Heartbeat {
-                    coordinator: self.coordinator(*node, &request.group_id.0),
-                    group: request.group_id.0.clone(),
-                },
-                Request::JoinGroup(request) => {
-                    let member = Member {
-                        group: request.group_id.0.clone(),
-                        id: request.member_id.clone(),
-                        instance: request.group_instance_id.clone(),
-                    };
-                    InFlightRequest::Join {
-                        coordinator: self.coordinator(*node, &member.group),
-                        member: member.into(),
-                    }
-                }
-                Request::SyncGroup(request) => {
-                    let member = Member {
-                        group: request.group_id.0.clone(),
-                        id: request.member_id.clone(),
-                        instance: request.group_instance_id.clone(),
-                    };
-                    let coordinator = self.coordinator(*node, &member.group);
-                    InFlightRequest::Sync {
-                        coordinator,
-                        generation: request.generation_id,
-                        member: member.into(),
-                    }
                 }
                 Request::Vote(_)
                 | Request::BeginQuorumEpoch(_)
@@ -373,44 +329,7 @@ impl Checker {
                 ) if response.error_code == 0 => {
                     s18_broker_identity::accepted(id, newer, epoch, api_name, &mut self.report);
                 }
-                (InFlightRequest::Join { coordinator, member }, ResponseKind::JoinGroup(response))
-                    if response.error_code == 0 =>
-                {
-                    let member = Member { id: response.member_id.clone(), ..*member };
-                    self.on_member_joined(&member.group, &member.id, self.report.at);
-                    // In a consumer group (KIP-848), each member has its own epoch.
-                    let kind = self.inspect(world, node, &member.group).map(|group| group.kind);
-                    if kind != Some("consumer") {
-                        self.groups.joined(coordinator, response.generation_id, &member, &mut self.report);
-                    }
-                    self.check_group(world, node, &member.group);
-                }
-                (
-                    InFlightRequest::Sync { coordinator, generation, member },
-                    ResponseKind::SyncGroup(response),
-                ) if response.error_code == 0 => {
-                    let partitions = assigned_partitions(&response.assignment);
-                    let partitions = partitions.into_iter().map(|at| (at.topic, at.partition));
-                    self.groups.assigned(coordinator, generation, &member, partitions, &mut self.report);
-                }
-                (
-                    InFlightRequest::Heartbeat { coordinator, group },
-                    ResponseKind::ConsumerGroupHeartbeat(response),
-                ) if response.error_code == 0 => {
-                    self.on_member_epoch(coordinator, &group, response.member_epoch);
-                    self.check_group(world, node, &group);
-                }
-                (InFlightRequest::Commit(requested), ResponseKind::OffsetCommit(response)) => {
-                    let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
-                    if results.any(|partition| partition.error_code == 0)
-                        && let Some(violation_if_accepted) = &requested.violation_if_accepted
-                    {
-                        self.report.violation(G3, &requested.group, violation_if_accepted.clone());
-                    }
-                    self.on_commit_response(&requested, response);
-                    self.check_group(world, node, &requested.group);
-                }
-                _ => {}
+                (requested, response) => self.check_group_response(world, node, requested, response),
             },
             _ => {}
         }

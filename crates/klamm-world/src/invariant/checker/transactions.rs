@@ -21,6 +21,7 @@ use klamm_wire::record::record::Record;
 use klamm_wire::{RecordBatch, StrBytes};
 
 use self::exemptions::Exemptions;
+use super::coordinators::Coordinators;
 use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{
     CompletedTxn, Entry, OFFSETS_TOPIC, OpenTxn, Partition, Replica, STATE_TOPIC, Tag,
@@ -78,12 +79,14 @@ pub(super) struct Transactions {
 }
 
 impl Transactions {
-    /// Decodes the new batches of a log that concern transactions.
+    /// Decodes the new batches of a log that concern transactions, and passes those of
+    /// `__consumer_offsets` to `coordinators`.
     pub(super) fn observe_batches(
         &mut self,
         index: usize,
         inspection: &ReplicaInspection<'_>,
         entries: &[Entry],
+        coordinators: &mut Coordinators,
         report: &mut Report,
     ) {
         let name = inspection.name();
@@ -105,8 +108,10 @@ impl Transactions {
                 from = from.max(batch.header.next_offset());
                 let key = content_key(index, &Entry::from(&batch.header));
                 if let Some(content) = read(topic, &batch).filter(|_| !self.contents.contains_key(&key)) {
-                    if let Content::States(states) = &content {
-                        self.states.appended(states);
+                    match &content {
+                        Content::States(states) => self.states.appended(states),
+                        Content::Offsets(_) => coordinators.observe_batch(&batch),
+                        _ => {}
                     }
                     let producer_id = batch.header.producer_id;
                     if let Content::Data { tag, .. } = content

@@ -55,7 +55,7 @@ impl From<&BatchHeader> for Entry {
 impl Entry {
     /// Returns `true` if one batch may be the compacted form of the other. Compaction preserves a
     /// batch's offsets and epoch, and the timestamp of a batch with a single record.
-    const fn may_be_compacted_form_of(&self, other: &Self) -> bool {
+    pub(crate) const fn may_be_compacted_form_of(&self, other: &Self) -> bool {
         self.base == other.base
             && self.last == other.last
             && self.epoch == other.epoch

@@ -39,12 +39,14 @@
 //! (`Partition::detect_divergent_leader`).
 
 mod divergence;
+mod group_changes;
 mod log;
 mod newest;
 mod partition;
 mod replica;
 mod transactions;
 
+pub(super) use self::group_changes::{GroupChange, GroupDeletions, Incarnation};
 pub(super) use self::log::{Entry, LogModel};
 pub(super) use self::newest::{NewestByKey, NewestRecord};
 pub(super) use self::partition::{Ack, Partition, Retention};

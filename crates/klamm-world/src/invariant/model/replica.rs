@@ -110,7 +110,8 @@ impl Replica {
         let log = &self.log;
         let is_there = |entry: &Entry| log.at(entry.base) == Some(entry);
         self.early_writes.retain(is_there);
-        self.kept_in_gap.retain(is_there);
+        self.kept_in_gap
+            .retain(|kept| log.at(kept.base).is_some_and(|entry| entry.may_be_compacted_form_of(kept)));
         self.kept_below_start.retain(is_there);
     }
 

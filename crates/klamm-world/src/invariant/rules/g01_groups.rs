@@ -3,6 +3,7 @@
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
+use crate::invariant::model::Incarnation;
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const G1: Invariant = Invariant {
@@ -34,6 +35,7 @@ pub(crate) const G3: Invariant = Invariant {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Member {
     pub(crate) group: StrBytes,
+    pub(crate) incarnation: Incarnation,
     pub(crate) id: StrBytes,
     /// The `group.instance.id` of a static member, which keeps its partitions when its member id
     /// changes.
@@ -44,7 +46,7 @@ pub(crate) struct Member {
 /// `__consumer_offsets` partition.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Groups {
-    groups: SortedMap<StrBytes, Group>,
+    groups: SortedMap<(StrBytes, Incarnation), Group>,
     /// Whether the model was ever reset, so that its history is incomplete.
     partial: bool,
 }
@@ -74,9 +76,11 @@ impl Groups {
         self.partial = true;
     }
 
-    fn group(&mut self, name: &StrBytes, generation: i32) -> &mut Group {
+    fn group(&mut self, name: &StrBytes, incarnation: Incarnation, generation: i32) -> &mut Group {
         let partial = self.partial.then_some(generation);
-        self.groups.entry(name.clone()).or_insert_with(|| Group { partial, ..Group::default() })
+        self.groups
+            .entry((name.clone(), incarnation))
+            .or_insert_with(|| Group { partial, ..Group::default() })
     }
 
     /// Checks the assignment that a coordinator returned to a member.
@@ -88,7 +92,7 @@ impl Groups {
         partitions: impl IntoIterator<Item = (StrBytes, i32)>,
         report: &mut Report,
     ) {
-        let group = self.group(&member.group, generation);
+        let group = self.group(&member.group, member.incarnation, generation);
         let owners = group.owners.entry(generation).or_default();
         let claimant = member.instance.as_ref().unwrap_or(&member.id);
         for partition in partitions {
@@ -108,7 +112,7 @@ impl Groups {
 
     /// Checks the generation that a coordinator returned in a JoinGroup response.
     pub(crate) fn joined(&mut self, coordinator: i32, generation: i32, member: &Member, report: &mut Report) {
-        let group = self.group(&member.group, generation);
+        let group = self.group(&member.group, member.incarnation, generation);
         let own = group.generations.get(&coordinator).copied();
         let loaded = group.assigned.filter(|(sent_by, _)| *sent_by < coordinator).map(|(_, last)| last);
         if let Some(last) = own.max(loaded).filter(|last| generation < *last) {
@@ -128,30 +132,10 @@ impl Groups {
     }
 
     /// Records that a consumer group was downgraded to a classic one. Its members are now in a
-    /// generation that they did not join. An empty group is instead replaced by a new one, which
-    /// starts at generation 0 (`GroupMetadataManager.maybeDeleteEmptyConsumerGroup`). Returns
-    /// `true` in that case.
-    pub(crate) fn became_classic<'a>(
-        &mut self,
-        name: &StrBytes,
-        generation: i32,
-        mut members: impl Iterator<Item = &'a StrBytes>,
-    ) -> bool {
-        let group = self.group(name, generation);
-        let mut is_replaced = false;
-        // A new group may have completed its first rebalance already.
-        if let Some((_, last)) = group.assigned.filter(|(_, last)| generation < *last || generation == 1) {
-            let joined_members = group.members.get(&last);
-            if !members.any(|id| joined_members.is_some_and(|joined_members| joined_members.contains(id))) {
-                is_replaced = true;
-                group.assigned = None;
-                group.owners.clear();
-                group.members.clear();
-            }
-        }
-        group.partial = Some(generation);
-        group.generations.clear();
-        is_replaced
+    /// generation that they did not join.
+    pub(crate) fn downgraded(&mut self, name: &StrBytes, incarnation: Incarnation, generation: i32) {
+        let group = self.group(name, incarnation, generation);
+        group.partial = group.partial.max(Some(generation));
     }
 
     /// Returns the violation to report if the coordinator accepts this member's commit. Returns
@@ -163,7 +147,8 @@ impl Groups {
         generation: i32,
         member: &Member,
     ) -> Option<String> {
-        let group = self.groups.get(&member.group).filter(|_| generation >= 0)?;
+        let group =
+            self.groups.get(&(member.group.clone(), member.incarnation)).filter(|_| generation >= 0)?;
         let id = &member.id;
         if group.partial.is_some_and(|first| generation <= first) {
             return None;
@@ -194,7 +179,7 @@ mod tests {
     }
 
     fn member(id: &'static str) -> Member {
-        Member { group: name("g"), id: name(id), instance: None }
+        Member { group: name("g"), incarnation: 0, id: name(id), instance: None }
     }
 
     #[test]
@@ -228,16 +213,15 @@ mod tests {
         assert_eq!(violations(|report| groups.clone().joined(3, 1, &a, report)), ["G2"]);
         assert!(violations(|report| groups.joined(1, 1, &a, report)).is_empty(), "a stale coordinator");
         let mut downgraded = groups.clone();
-        downgraded.became_classic(&name("g"), 1, [&a.id].into_iter());
+        downgraded.downgraded(&name("g"), 0, 1);
         assert_eq!(
             violations(|report| downgraded.joined(3, 1, &a, report)),
             ["G2"],
             "the downgraded group keeps its history"
         );
-        let mut replaced = groups.clone();
-        replaced.became_classic(&name("g"), 1, [&name("b")].into_iter());
+        let of_new_group = Member { incarnation: 1, ..member("b") };
         assert!(
-            violations(|report| replaced.joined(3, 1, &member("b"), report)).is_empty(),
+            violations(|report| groups.joined(3, 1, &of_new_group, report)).is_empty(),
             "the group was empty and was replaced"
         );
         groups.reset();
@@ -278,7 +262,7 @@ mod tests {
                 && groups.violation_if_accepted(1, 4, &new).is_none()
         );
         let mut downgraded = groups.clone();
-        downgraded.became_classic(&name("g"), 6, [&b.id].into_iter());
+        downgraded.downgraded(&name("g"), 0, 6);
         assert!(
             downgraded.violation_if_accepted(1, 6, &b).is_none()
                 && downgraded.violation_if_accepted(1, 7, &b).is_some()

@@ -185,7 +185,10 @@ fn without_repair_needs_the_strict_profile_and_a_known_name() {
     let (code, output) = strict(&["--without-repair", "isr.proposal"]);
     assert!(code == Some(2) && output.contains("requires --profile strict"), "{output}");
     let (code, output) = strict(&["--profile", "strict", "--without-repair", "isr"]);
-    assert!(code == Some(2) && output.contains("expected one of isr.proposal, "), "{output}");
+    assert!(
+        code == Some(2) && output.contains("expected one of compacted.epoch, isr.proposal, "),
+        "{output}"
+    );
 }
 
 #[test]

@@ -181,10 +181,9 @@ mod tests {
         assert_eq!(violated(false, exempt(Exemption::DiscardedIsrProposal)), (vec![], 1));
         assert_eq!(violated(true, exempt(Exemption::DiscardedIsrProposal)), (vec!["S4"], 0));
         assert_eq!(violated(true, exempt(Exemption::NoLeaderCandidate)), (vec!["L1"], 0));
-        assert_eq!(violated(true, exempt(Exemption::DivergenceInCompactedGap)), (vec![], 1));
-        let loss =
-            |report: &mut Report| report.loss(Exemption::DivergenceInCompactedGap, &"t-0", String::new());
+        assert_eq!(violated(true, exempt(Exemption::RemovedByStaleLeader)), (vec![], 1));
+        let loss = |report: &mut Report| report.loss(Exemption::RemovedByStaleLeader, &"t-0", String::new());
         assert_eq!(violated(false, loss), (vec![], 1));
-        assert_eq!(violated(true, loss), (vec!["S1"], 0));
+        assert_eq!(violated(true, loss), (vec!["S22"], 0));
     }
 }

@@ -66,6 +66,11 @@ func Racks(racks ...string) Option {
 	return option("racks", strings.Join(racks, ","))
 }
 
+// Fast shortens the clients' waits for pending fetches, heartbeats and members that were never closed.
+func Fast() Option {
+	return Option{"--fast"}
+}
+
 // KafkaVersion sets the Kafka version to emulate, such as 3.6. The default is the latest.
 func KafkaVersion(release string) Option {
 	return option("kafka-version", release)

@@ -92,3 +92,7 @@ func TestLegacyBehaviorReachesBinary(t *testing.T) {
 		wantError(t, err, `unknown legacy behavior "els"`)
 	}
 }
+
+func TestFastModeAllowsShortHeartbeatIntervals(t *testing.T) {
+	Start(t, Fast()).Run("alter-config group=g consumer.heartbeat.interval.ms=200 error=NONE")
+}

@@ -21,6 +21,7 @@ mod dump_coordinators;
 mod dump_log;
 mod engine;
 mod failover;
+mod fast;
 mod faults_clients;
 mod faults_harness;
 mod faults_unclean;

@@ -295,6 +295,7 @@ fn go() -> Result<()> {
         "./franz-serializers",
         "./franz-token",
         "./franz-transactions",
+        "./franz-typical",
         "./sarama",
     ]);
     build.current_dir(workspace::clients().join("go"));

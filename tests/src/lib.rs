@@ -19,6 +19,7 @@ pub mod serve;
 pub mod studio;
 pub mod toolchain;
 pub mod tools;
+pub mod typical;
 pub mod workspace;
 
 use std::time::{Duration, Instant};

@@ -167,6 +167,13 @@ impl Builder {
         self.with_flag("user", format_args!("{}:{}", name.into(), password.into()))
     }
 
+    /// Shortens the clients' waits for pending fetches, heartbeats and members that were never
+    /// closed, which can hide bugs that depend on them. `KLAMM_FAST` overrides this, and
+    /// explorations ignore it.
+    pub fn fast(self) -> Self {
+        self.arg("--fast")
+    }
+
     /// Sets the Kafka release to emulate, such as `3.6`, including its APIs, features, defaults and
     /// behavior. The default is the latest release.
     pub fn kafka_version(self, version: impl Into<String>) -> Self {

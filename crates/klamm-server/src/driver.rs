@@ -24,6 +24,7 @@ use tokio::sync::{Notify, broadcast, mpsc, watch};
 use crate::clock::Clock;
 use crate::explore::Explorer;
 use crate::explore::lasting::Lasting;
+use crate::fast::Waits;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
 use crate::net::listener::ListenerState;
@@ -84,6 +85,7 @@ pub(crate) struct State {
     pub(crate) explorer: Option<Box<Explorer>>,
     /// The channel to the task that ends an exploration's lasting faults.
     pub(crate) lasting_faults: Option<mpsc::UnboundedSender<Lasting>>,
+    pub(crate) waits: Waits,
     /// The open connections, each with its node.
     connections: FxHashMap<ConnectionId, (NodeId, Arc<Outbox>)>,
     /// The number of times that a fault has reset each node's client connections.
@@ -133,6 +135,7 @@ impl Driver {
             disk_errors: Arc::default(),
             explorer: None,
             lasting_faults: None,
+            waits: Waits::default(),
             connections: FxHashMap::default(),
             resets: SortedMap::new(),
             listening: Vec::new(),
@@ -172,7 +175,7 @@ impl Driver {
         state.publish_trace();
         state.lock_purpose = None;
         let wakes = std::mem::take(&mut state.wakes);
-        let rearm = state.world.next_deadline().is_some_and(|next| next < state.timer_deadline);
+        let rearm = state.next_deadline().is_some_and(|next| next < state.timer_deadline);
         drop(state);
 
         for outbox in wakes {
@@ -192,10 +195,13 @@ impl Driver {
         loop {
             let sleep = self.with("timer", |state| {
                 state.input(Input::Tick);
+                while let Some(input) = state.waits.pop_due(state.clock.now()) {
+                    state.input(input);
+                }
                 if let Some(recorder) = &mut state.recorder {
                     recorder.flush();
                 }
-                let next = state.world.next_deadline();
+                let next = state.next_deadline();
                 // Nothing becomes due while paused. Resuming or advancing the clock wakes this
                 // task.
                 let sleep = next.and_then(|at| state.clock.until(at));
@@ -361,6 +367,11 @@ impl Driver {
 }
 
 impl State {
+    /// Returns the time at which the timer task must next run.
+    fn next_deadline(&mut self) -> Option<Timestamp> {
+        self.world.next_deadline().into_iter().chain(self.waits.next_deadline()).min()
+    }
+
     /// Subscribes to the trace.
     pub(crate) fn subscribe_trace(&mut self) -> broadcast::Receiver<Arc<TraceEvent>> {
         self.world.listen_to_trace(true);

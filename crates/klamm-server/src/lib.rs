@@ -9,6 +9,7 @@ mod clock;
 mod config;
 mod driver;
 mod explore;
+mod fast;
 #[cfg(feature = "oauth")]
 mod jwks;
 mod memory;

@@ -89,6 +89,13 @@ pub enum DriverInput {
     SchemaRegistry(SchemaRegistryInput),
     /// A client's connection failed before its first request, for this reason.
     HandshakeFailed(StrBytes),
+    /// A group member has closed its connections, and its session ends early.
+    MemberDisconnected {
+        /// The group id.
+        group: StrBytes,
+        /// The member id.
+        member: StrBytes,
+    },
 }
 
 /// An event of the Schema Registry.
@@ -117,7 +124,7 @@ impl DriverInput {
     pub const fn as_basic(&self) -> Option<&Input> {
         match self {
             Self::Basic(input) => Some(input),
-            Self::Inject { .. } | Self::SchemaRegistry(_) | Self::HandshakeFailed(_) => None,
+            _ => None,
         }
     }
 }

@@ -157,6 +157,14 @@ impl Builder {
         self
     }
 
+    /// Shortens the clients' waits for pending fetches, heartbeats and members that were never
+    /// closed, which can hide bugs that depend on them. `KLAMM_FAST` overrides this, and
+    /// explorations ignore it.
+    pub const fn fast(mut self) -> Self {
+        self.settings.fast = true;
+        self
+    }
+
     /// Sets the Kafka release to emulate, such as `3.6`, including its APIs, features, defaults and
     /// behavior. The default is the latest release.
     ///

@@ -14,6 +14,8 @@ export interface Settings {
   records?: Record<string, string>;
   /** Kafka server properties, set on every node. */
   config?: Record<string, Scalar>;
+  /** Whether to shorten the clients' waits for pending fetches, heartbeats and unclosed members. */
+  fast?: boolean;
   /** The Kafka version to emulate, such as `"3.6"`. */
   kafkaVersion?: string;
   /** Legacy behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`. */
@@ -76,7 +78,7 @@ export type RunSettings = Settings & { [EXPLORE_DIR]?: string };
 
 /** Converts settings to command-line arguments. */
 export function settingsOf(settings: Settings): string[] {
-  const { topics = [], config = {}, legacyBehavior = [], era = [], users = {}, racks, ...rest } = settings;
+  const { topics = [], config = {}, legacyBehavior = [], era = [], users = {}, racks, fast, ...rest } = settings;
   const { listeners = [], args = [], publishedPorts = false, schemaRegistry = false, records = {}, ...others } = rest;
   const hasPort = publishedPorts || args.some((arg) => arg.split("=")[0] === "--port");
   const port = others.port ?? (hasPort ? undefined : 0);
@@ -91,6 +93,7 @@ export function settingsOf(settings: Settings): string[] {
     ...Object.entries(config).map(([key, value]) => `--config=${key}=${value}`),
     ...listeners.map((listener) => `--listener=${listener}`),
     ...(schemaRegistry ? ["--schema-registry=0"] : []),
+    ...(fast ? ["--fast"] : []),
     ...args,
   ];
 }

@@ -279,3 +279,8 @@ test("waitUntil ends if a check never settles, and rejects generators", { timeou
   );
   assert.throws(() => cluster.broker(null), /the partition has no leader/);
 });
+
+test("fast mode allows short heartbeat intervals", async (t) => {
+  const cluster = await Cluster.start({ fast: true }, t);
+  await cluster.run("alter-config group=g consumer.heartbeat.interval.ms=200 error=NONE");
+});

@@ -310,3 +310,8 @@ def test_wait_until_times_out_while_time_is_frozen(klamm, monkeypatch):
         patch.setattr("time.monotonic", lambda: 0.0)
         with pytest.raises(package.ExpectationError, match="not met within 20ms"):
             klamm.wait_until(lambda: next(checks) < 0, timeout="20ms")
+
+
+def test_fast_mode_allows_short_heartbeat_intervals():
+    with Cluster(fast=True) as cluster:
+        cluster.run("alter-config group=g consumer.heartbeat.interval.ms=200 error=NONE")

@@ -60,7 +60,14 @@ impl Broker {
     /// Expires the session of a member (by member ID) of a group that this broker coordinates.
     pub fn expire_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
         let (groups, host) = &mut self.components.groups();
-        groups.expire_member(host, ctx, group, member);
+        groups.expire_member(host, ctx, group, member, "session ended by a fault");
+        self.drain_actions(ctx);
+    }
+
+    /// Like [`Self::expire_member`], for a member whose client has closed its connections.
+    pub fn expire_disconnected_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
+        let (groups, host) = &mut self.components.groups();
+        groups.expire_member(host, ctx, group, member, "disconnected in fast mode");
         self.drain_actions(ctx);
     }
 

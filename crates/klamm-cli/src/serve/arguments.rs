@@ -103,6 +103,10 @@ pub(crate) struct Arguments {
     /// repeated
     #[arg(long, alias = "era", value_name = "NAME")]
     pub(super) legacy_behavior: Vec<String>,
+    /// Shorten the clients' waits for pending fetches, heartbeats and members that were never
+    /// closed. KLAMM_FAST=1 or KLAMM_FAST=0 overrides this
+    #[arg(long, conflicts_with = "control")]
+    pub(super) fast: bool,
     /// Store the logs in this directory, in Kafka's on-disk layout [default: in memory]
     #[arg(long, value_name = "DIR")]
     pub(super) data_dir: Option<PathBuf>,
@@ -194,6 +198,7 @@ impl Arguments {
             users: self.user,
             topics,
             kafka_version: self.kafka_version,
+            fast: self.fast,
             legacy_behaviors: self.legacy_behavior,
             data_dir: self.data_dir,
             cluster_id: self.cluster_id,

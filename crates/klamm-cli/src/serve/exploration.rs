@@ -7,8 +7,8 @@ use crate::errors::UsageError;
 
 impl Arguments {
     /// The ids of the options that `klamm explore` rejects.
-    pub(crate) const NOT_EXPLORABLE: [&str; 6] =
-        ["data_dir", "record", "trace", "trace_file", "control", "exit_with_stdin"];
+    pub(crate) const NOT_EXPLORABLE: [&str; 7] =
+        ["data_dir", "record", "trace", "trace_file", "control", "exit_with_stdin", "fast"];
 
     /// Rejects the options that apply to a single cluster.
     pub(crate) fn check_explorable(&self) -> Result<(), UsageError> {
@@ -20,6 +20,11 @@ impl Arguments {
             ("--scenario-port", self.control.is_some()),
             ("--exit-with-stdin", self.exit_with_stdin),
         ];
+        if self.fast {
+            let message =
+                "--fast cannot be used with klamm explore, because the waits expose bugs; remove it";
+            return Err(UsageError(message.to_owned()));
+        }
         if let Some(records) = self.records.iter().find(|it| it.path.exists() && !it.path.is_file()) {
             let path = records.path.display();
             return Err(UsageError(format!(

@@ -507,6 +507,7 @@ fn command_that_cannot_be_explored_exits_with_2() {
         (&["--ignore-client", "*"], "produce", "no selected fault applies"),
         (&["--budget", "0s"], "produce", "no fault was tested"),
         (&["--data-dir", "data"], "true", "--data-dir cannot be used with klamm explore"),
+        (&["--fast"], "true", "--fast cannot be used with klamm explore"),
         (&["--config", "nonsense"], "true", "invalid --config"),
         (&["--allow", "all"], "true", "unknown class \"all\""),
         (&["--baseline", "none"], "true", "cannot use the baseline file none"),

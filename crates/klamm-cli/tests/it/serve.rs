@@ -189,10 +189,8 @@ fn diverging_replay_reports_the_time_interval() {
     while let Some((now, recorded)) = reader.next_recorded().unwrap() {
         match recorded {
             Recorded::Input(input) => writer.input(now, &input).unwrap(),
-            Recorded::Inject { .. } | Recorded::SchemaRegistry(_) | Recorded::HandshakeFailed(_) => {
-                unreachable!("the run has only basic inputs")
-            }
             Recorded::Digest(digest) => writer.digest(now, digest).unwrap(),
+            _ => unreachable!("the run has only basic inputs"),
         }
     }
     std::fs::write(&file, writer.get_ref()).unwrap();

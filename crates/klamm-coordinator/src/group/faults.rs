@@ -26,12 +26,12 @@ impl GroupCoordinator {
         ctx: &mut Ctx<'_>,
         group: &StrBytes,
         member: &StrBytes,
+        cause: &'static str,
     ) {
-        if let Ok((shard, mut env)) = self.shard_of(host, ctx, group) {
-            let cause = "session ended by a fault";
-            if !shard.fence_timed_out(&mut env, group, member, cause) {
-                shard.expire_member(&mut env, group, member, cause);
-            }
+        if let Ok((shard, mut env)) = self.shard_of(host, ctx, group)
+            && !shard.fence_timed_out(&mut env, group, member, cause)
+        {
+            shard.expire_member(&mut env, group, member, cause);
         }
     }
 }

@@ -79,3 +79,10 @@ fn active_controller_crash_fails_over() -> Result<(), Error> {
     cluster.controller(active)?.restart()?;
     cluster.wait_until(|world| world.is_ready())
 }
+
+#[test]
+fn fast_mode_allows_short_heartbeat_intervals() -> Result<(), Error> {
+    let step = "alter-config group=g consumer.heartbeat.interval.ms=200";
+    assert!(local_binary::cluster().start_blocking()?.run(step).is_err());
+    local_binary::cluster().fast().start_blocking()?.run(step).map(drop)
+}

@@ -68,6 +68,8 @@ pub struct ServerSettings {
     pub config: SortedMap<String, String>,
     /// The Kafka release to emulate, such as `3.6`. Defaults to the latest.
     pub kafka_version: Option<String>,
+    /// Whether to shorten the waits of clients that the broker controls. `KLAMM_FAST` overrides it.
+    pub fast: bool,
     /// Overrides of that release's behavior: `NAME=on`, `NAME=off`, or `NAME` for the legacy
     /// behavior.
     pub legacy_behaviors: Vec<String>,
@@ -135,6 +137,7 @@ impl Default for ServerSettings {
             schema_registry: None,
             config: SortedMap::new(),
             kafka_version: None,
+            fast: false,
             legacy_behaviors: Vec::new(),
             racks: Vec::new(),
             data_dir: None,

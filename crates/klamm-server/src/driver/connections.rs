@@ -69,9 +69,11 @@ impl State {
 
     /// Reports that a connection's client has disconnected.
     pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
-        if self.connections.remove(&connection).is_some() {
+        let is_by_client = self.connections.remove(&connection).is_some();
+        if is_by_client {
             self.input(Input::Disconnect { connection });
         }
+        self.waits.on_close(&self.world, connection, is_by_client);
     }
 
     /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
@@ -99,7 +101,8 @@ impl State {
                 return None;
             }
             let batch = count.min(REQUESTS_PER_TIME_CHECK);
-            for request in requests.drain(..batch) {
+            for mut request in requests.drain(..batch) {
+                self.waits.on_request(&self.world, &self.clock, &mut request);
                 self.explored_request(connection, request);
             }
             count -= batch;

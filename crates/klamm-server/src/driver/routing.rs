@@ -1,6 +1,7 @@
 //! Routes the world's outputs to connections, listeners and the log.
 
 use klamm_common::{ConnectionId, NodeId};
+use klamm_wire::Response;
 use klamm_world::fault::RequestAction;
 use klamm_world::{Fault, FaultSpec, Output};
 
@@ -13,6 +14,9 @@ impl State {
     pub(super) fn route(&mut self, output: Output) {
         match output {
             Output::Response { connection, correlation_id, api_key, api_version, response } => {
+                if let Response::Fetch(fetch) = &response {
+                    self.waits.on_fetch_response(self.world.now(), connection, fetch);
+                }
                 self.send_reply(
                     connection,
                     Reply::Response { correlation_id, api_key, api_version, response },

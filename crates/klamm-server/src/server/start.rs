@@ -24,6 +24,7 @@ use crate::config::sasl_config;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::driver::{Driver, State};
 use crate::explore::{self, Explorer, RunDir};
+use crate::fast::{Mode, Waits};
 #[cfg(feature = "oauth")]
 use crate::jwks;
 use crate::memory::MemoryMonitor;
@@ -76,6 +77,8 @@ impl Server {
         let enlargement = run_dir.as_ref().and_then(|dir| dir.enlargement);
         let (kafka_version, eras) = profile(&settings)?;
         let mut config = properties(&settings, kafka_version)?;
+        let mode = Mode::resolve(&settings, run_dir.is_some())?;
+        mode.add_defaults(&mut config);
         sasl_config::prepare(&mut settings, &mut config)?;
         #[cfg(feature = "oauth")]
         let jwks_sources = sasl_config::jwks_sources(&settings, &config)?;
@@ -196,6 +199,7 @@ impl Server {
             state.memory_recorder = memory_recorder;
             state.publisher = publisher;
             state.explorer = run_dir.map(Explorer::for_run);
+            state.waits = Waits::new(mode);
             state.disk_errors = disk_errors;
             if settings.paused {
                 state.clock = Clock::paused();

@@ -29,6 +29,8 @@ const INJECT_SPEC: u64 = 14;
 const SCHEMA_REGISTRY: u64 = 10;
 /// The input tag of [`DriverInput::HandshakeFailed`].
 const HANDSHAKE_FAILED: u64 = 11;
+/// The input tag of [`DriverInput::MemberDisconnected`].
+const MEMBER_DISCONNECTED: u64 = 12;
 
 /// An encoder that builds one entry at a time.
 #[derive(Debug, Default)]
@@ -175,6 +177,11 @@ impl Encoder {
             DriverInput::SchemaRegistry(input) => {
                 self.varint(SCHEMA_REGISTRY);
                 input.put(self);
+            }
+            DriverInput::MemberDisconnected { group, member } => {
+                self.varint(MEMBER_DISCONNECTED);
+                group.put(self);
+                member.put(self);
             }
             DriverInput::HandshakeFailed(reason) => {
                 self.varint(HANDSHAKE_FAILED);
@@ -528,6 +535,9 @@ impl Decoder {
             },
             SCHEMA_REGISTRY => Value::take(self).map(Recorded::SchemaRegistry),
             HANDSHAKE_FAILED => Value::take(self).map(Recorded::HandshakeFailed),
+            MEMBER_DISCONNECTED => {
+                Ok(Recorded::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? })
+            }
             tag => self.input(tag).map(Recorded::Input),
         }
     }

@@ -224,6 +224,13 @@ pub enum Recorded {
     SchemaRegistry(SchemaRegistryInput),
     /// A [`DriverInput::HandshakeFailed`] that was passed to the world.
     HandshakeFailed(StrBytes),
+    /// A [`DriverInput::MemberDisconnected`] that was passed to the world.
+    MemberDisconnected {
+        /// The group id.
+        group: StrBytes,
+        /// The member id.
+        member: StrBytes,
+    },
     /// The digest of the trace at that time.
     Digest(u64),
 }
@@ -325,6 +332,9 @@ impl<R: Read> RecordingReader<R> {
                 }
                 Some((now, Recorded::SchemaRegistry(input))) => {
                     return Ok(Some((now, DriverInput::SchemaRegistry(input))));
+                }
+                Some((now, Recorded::MemberDisconnected { group, member })) => {
+                    return Ok(Some((now, DriverInput::MemberDisconnected { group, member })));
                 }
                 Some((now, Recorded::HandshakeFailed(reason))) => {
                     return Ok(Some((now, DriverInput::HandshakeFailed(reason))));

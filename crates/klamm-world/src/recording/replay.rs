@@ -141,6 +141,9 @@ impl<R: Read> Replay<R> {
             Recorded::SchemaRegistry(input) => {
                 self.world.drive(now, DriverInput::SchemaRegistry(input), &mut self.outputs)
             }
+            Recorded::MemberDisconnected { group, member } => {
+                self.world.drive(now, DriverInput::MemberDisconnected { group, member }, &mut self.outputs)
+            }
             Recorded::HandshakeFailed(reason) => {
                 self.world.drive(now, DriverInput::HandshakeFailed(reason), &mut self.outputs)
             }

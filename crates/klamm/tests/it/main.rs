@@ -10,6 +10,7 @@ mod data_dirs;
 mod disks;
 mod explore;
 mod fail_over;
+mod fast;
 mod faults;
 mod findings;
 mod many;

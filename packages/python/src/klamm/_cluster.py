@@ -61,6 +61,7 @@ class Cluster(Recipes):
     controllers: the number of controllers, which get IDs 100, 101, ...; use 3 for a quorum
     topics: topics to create: `"orders"`, `"orders:6"` (partitions) or `"orders:6:3"` (replicas)
     config: Kafka server properties, set on every node
+    fast: whether to shorten the clients' waits for pending fetches, heartbeats and unclosed members
     kafka_version: the Kafka version to emulate, such as `"3.6"`
     legacy_behavior: behaviors of older Kafka versions: `"NAME"`, `"NAME=on"` or `"NAME=off"`
     racks: the rack of each broker, in order
@@ -122,6 +123,7 @@ class Cluster(Recipes):
         schema_registry: bool = False,
         schemas: str | os.PathLike[str] | None = None,
         records: Mapping[str, str | os.PathLike[str]] | None = None,
+        fast: bool = False,
     ) -> None:
         lists = {"topics": topics, "legacy_behavior": legacy_behavior, "era": era}
         for name, value in (lists | {"listeners": listeners, "args": args}).items():
@@ -157,6 +159,7 @@ class Cluster(Recipes):
         given += [f"--user={name}:{password}" for name, password in (users or {}).items()]
         given += [f"--config={key}={_plain(value)}" for key, value in (config or {}).items()]
         given += [f"--listener={listener}" for listener in listeners]
+        given += ["--fast"] if fast else []
         self._arguments = [*given, *args]
         self._shared = shared
         # Client configuration files are in a directory that is removed on graceful shutdown.

@@ -124,6 +124,38 @@ impl World {
         })
     }
 
+    /// Returns whether a group has a member with this id and without a `group.instance.id`.
+    #[doc(hidden)]
+    pub fn has_dynamic_member(&self, group: &StrBytes, member: &StrBytes) -> bool {
+        let (Ok(status), Ok(stored_in)) = (self.check_group(group), self.partition_of_group(group)) else {
+            return false;
+        };
+        let instance = || {
+            let Some(Node::Broker(broker)) = &self.slots[self.slot(status.coordinator)?].node else {
+                return None;
+            };
+            broker.inspect_group(stored_in.partition, group)?.member(member)?.instance.clone()
+        };
+        status.group.members.contains_key(member) && instance().is_none()
+    }
+
+    /// Ends the session of a member that has disconnected, unless its coordinator is paused.
+    pub(crate) fn expire_disconnected_member(
+        &mut self,
+        group: &StrBytes,
+        member: &StrBytes,
+        out: &mut Vec<Output>,
+    ) {
+        let Ok(GroupStatus { coordinator, .. }) = self.check_group(group) else { return };
+        let can_step =
+            self.slot(coordinator).is_some_and(|slot| !self.slots[slot].inbox.is_blocked(self.now()));
+        if can_step && self.has_dynamic_member(group, member) {
+            self.step_broker(coordinator, out, |broker, ctx| {
+                broker.expire_disconnected_member(ctx, group, member)
+            });
+        }
+    }
+
     /// Returns the `__consumer_offsets` partition that stores a group.
     pub(super) fn partition_of_group(&self, group: &StrBytes) -> Result<TopicPartition, FaultError> {
         let topic = StrBytes::from_static_str(GROUP_METADATA_TOPIC);

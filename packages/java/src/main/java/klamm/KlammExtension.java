@@ -343,6 +343,9 @@ public final class KlammExtension
       if (!test.secure().isEmpty()) {
         options.secure(test.secure());
       }
+      if (test.fast()) {
+        options.fast();
+      }
       if (!test.kafkaVersion().isEmpty()) {
         options.kafkaVersion(test.kafkaVersion());
       }

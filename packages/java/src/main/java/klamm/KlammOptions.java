@@ -127,6 +127,15 @@ public final class KlammOptions {
   }
 
   /**
+   * Shortens the clients' waits for pending fetches, heartbeats and members that were never closed.
+   *
+   * @return these options
+   */
+  public KlammOptions fast() {
+    return args("--fast");
+  }
+
+  /**
    * Sets the Kafka version whose APIs, features, defaults and behavior are emulated. The default is
    * the latest.
    *

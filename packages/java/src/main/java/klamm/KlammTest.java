@@ -81,6 +81,13 @@ public @interface KlammTest {
   String kafkaVersion() default "";
 
   /**
+   * Whether to shorten the clients' waits for pending fetches, heartbeats and unclosed members.
+   *
+   * @return {@code true} for fast mode
+   */
+  boolean fast() default false;
+
+  /**
    * A Docker Compose file whose Kafka services to start, without Docker. The file determines the
    * brokers, the controllers and their IDs.
    *

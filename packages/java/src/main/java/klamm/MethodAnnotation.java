@@ -24,6 +24,7 @@ final class MethodAnnotation {
     require("users", List.of(ofClass.users()).containsAll(List.of(method.users())));
     require("secure", method.secure().isEmpty() || method.secure().equals(ofClass.secure()));
     require("kafkaVersion", method.kafkaVersion().isEmpty() || method.kafkaVersion().equals(ofClass.kafkaVersion()));
+    require("fast", !method.fast() || ofClass.fast());
     require("compose", method.compose().isEmpty() || method.compose().equals(ofClass.compose()));
     require("schemaRegistry", !method.schemaRegistry() || klamm.hasSchemaRegistry());
     require("schemas", method.schemas().isEmpty() || method.schemas().equals(ofClass.schemas()));

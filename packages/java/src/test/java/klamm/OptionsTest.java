@@ -33,6 +33,11 @@ class OptionsTest {
     assertEquals(klamm.clientConfig("alice"), klamm.clientConfig());
   }
 
+  @KlammTest(fast = true)
+  void fastModeAllowsShortHeartbeatIntervals(Klamm klamm) {
+    klamm.run("alter-config group=g consumer.heartbeat.interval.ms=200 error=NONE");
+  }
+
   @Test
   void usesPublishedPorts() throws Exception {
     int port;

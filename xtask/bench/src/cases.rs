@@ -2,6 +2,7 @@
 
 pub(crate) mod gaps;
 pub(crate) mod testing;
+pub(crate) mod waits;
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -219,6 +220,7 @@ fn memory(target: Target, running: &Running, scale: Scale, samples: &mut Samples
         Target::KlammFile | Target::Kafka => Some("has files"),
         Target::Mock => Some("keeps the last"),
         Target::Klamm
+        | Target::KlammFast
         | Target::KlammOneCopy
         | Target::KlammRecording
         | Target::KlammRegistry

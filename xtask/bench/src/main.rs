@@ -27,7 +27,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use clap::Parser;
 
-use cases::{Part, Scale, gaps, testing};
+use cases::{Part, Scale, gaps, testing, waits};
 use report::Samples;
 use target::{Peers, Target};
 
@@ -58,6 +58,9 @@ struct Arguments {
     /// Measure what klamm adds to a test: the start, the recording and `klamm explore`.
     #[arg(long, conflicts_with_all = ["parts", "sim", "instructions", "gaps"])]
     testing: bool,
+    /// Measure a typical test with real clients, with and without `klamm serve --fast`.
+    #[arg(long, conflicts_with_all = ["parts", "quick", "sim", "instructions", "gaps", "testing"])]
+    waits: bool,
     /// Run as the test that `--testing` explores, for this many milliseconds.
     #[arg(long, hide = true)]
     explored_test: Option<u64>,
@@ -85,6 +88,7 @@ fn main() -> Result<()> {
     let (all, command) = match (arguments.gaps, arguments.testing) {
         (true, _) => (&gaps::TARGETS[..], "--gaps --write"),
         (_, true) => (&testing::TARGETS[..], "--testing --write"),
+        _ if arguments.waits => (&waits::TARGETS[..], "--waits --write"),
         _ => (&Target::ALL[..], "--write"),
     };
     let targets = if arguments.only.is_empty() { all.to_vec() } else { arguments.only };
@@ -101,6 +105,7 @@ fn main() -> Result<()> {
             let measured = match (arguments.gaps, arguments.testing) {
                 (true, _) => gaps::round(*target, &peers, scale, &mut samples),
                 (_, true) => testing::round(*target, &peers, scale, &mut samples),
+                _ if arguments.waits => waits::round(*target, &peers, &mut samples),
                 _ => cases::round(*target, &peers, scale, &arguments.parts, &mut samples),
             };
             if let Err(error) = measured {

@@ -17,6 +17,8 @@ use crate::memory;
 pub(crate) enum Target {
     /// klamm, memory disk.
     Klamm,
+    /// klamm, memory disk, with `--fast`.
+    KlammFast,
     /// klamm, memory disk, with one replica of every log.
     KlammOneCopy,
     /// klamm, memory disk, with the recording that test clusters keep for findings and reports.
@@ -54,6 +56,7 @@ impl Target {
     pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Klamm => "klamm",
+            Self::KlammFast => "klamm --fast",
             Self::KlammOneCopy => "klamm, one copy",
             Self::KlammRecording => "klamm, recording",
             Self::KlammRegistry => "klamm, Schema Registry",
@@ -79,6 +82,7 @@ impl Target {
         let directory = tempfile::Builder::new().prefix("klamm-bench-").tempdir()?;
         let guard = match self {
             Self::Klamm
+            | Self::KlammFast
             | Self::KlammOneCopy
             | Self::KlammRecording
             | Self::KlammRegistry
@@ -90,6 +94,7 @@ impl Target {
                     Self::KlammOneCopy => {
                         command.args(ONE_COPY.iter().flat_map(|setting| ["--config", setting]))
                     }
+                    Self::KlammFast => command.arg("--fast"),
                     Self::KlammRecording => command.args(["--report", "--http", "0"]),
                     Self::KlammRegistry => command.args(["--schema-registry", "0"]),
                     _ => &mut command,

@@ -95,7 +95,7 @@ const COORDINATED: Topic = Topic { name: "bench-coordinated", partitions: PARTIT
 const GROUP: Topic = Topic { name: "bench-group", partitions: 1_000, replication: 1 };
 const TOPICS: [Topic; 9] = [FIRST, RF1, RF3, SMALL, BUSY, LATENCY, CONSUME, PERF, COORDINATED];
 
-const SMALL_BATCHES: Shape = Shape { value: 100, records: 1, acks: -1, window: 256 };
+pub(crate) const SMALL_BATCHES: Shape = Shape { value: 100, records: 1, acks: -1, window: 256 };
 const LARGE_BATCHES: Shape = Shape { value: 1024, records: 64, acks: -1, window: 32 };
 
 const fn one_kib(acks: i16) -> Shape {

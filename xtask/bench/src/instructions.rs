@@ -1,5 +1,5 @@
-//! `cargo xtask bench --instructions`: counts instructions per request, which unlike time barely
-//! depends on machine load.
+//! `cargo xtask bench --instructions`: compares instruction counts, which unlike time barely
+//! depend on machine load.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 
 use crate::callgrind::profile;
+use crate::cases::SMALL_BATCHES;
 use crate::cluster;
 use crate::coordinators::{commits, transactions};
 use crate::load::{self, Shape};
@@ -14,12 +15,16 @@ use crate::load::{self, Shape};
 const TOPIC: &str = "counted";
 /// The operation counts of two runs. Taking their difference removes the fixed cost.
 const TIMES: (usize, usize) = (300, 1_500);
+const SEQUENTIAL: Shape = Shape { value: 1024, records: 1, acks: -1, window: 1 };
 
-/// The workloads. Records come sequentially from one client, transactions from six producers and
+/// The workloads. Records come from one client, transactions from six producers and
 /// offset commits from six groups. One request creates all partitions.
-const WORKLOADS: [(&str, Workload); 5] = [
-    ("a record of 1 KiB, acks=all, 1 replica", |bootstrap, times| produce(bootstrap, 1, times)),
-    ("a record of 1 KiB, acks=all, 3 replicas", |bootstrap, times| produce(bootstrap, 3, times)),
+const WORKLOADS: [(&str, Workload); 6] = [
+    ("a record of 1 KiB, acks=all, 1 replica", |bootstrap, times| produce(bootstrap, 1, SEQUENTIAL, times)),
+    ("a record of 1 KiB, acks=all, 3 replicas", |bootstrap, times| produce(bootstrap, 3, SEQUENTIAL, times)),
+    ("a pipelined record of 100 B, acks=all, 3 replicas", |bootstrap, times| {
+        produce(bootstrap, 3, SMALL_BATCHES, times)
+    }),
     ("a transaction of one record", |bootstrap, times| {
         cluster::create_topic(bootstrap, TOPIC, 6, 3)?;
         transactions::commit(bootstrap, &cluster::leaders(bootstrap, TOPIC, 6)?, TOPIC, times)?;
@@ -30,7 +35,7 @@ const WORKLOADS: [(&str, Workload); 5] = [
         commits::commit(bootstrap, TOPIC, times)?;
         Ok(())
     }),
-    ("a partition of 3 replicas, from its making to an orderly stop", |bootstrap, times| {
+    ("a partition of 3 replicas, from its creation to a graceful shutdown", |bootstrap, times| {
         cluster::create_topic(bootstrap, TOPIC, i32::try_from(times)?, 3)?;
         cluster::leaders(bootstrap, TOPIC, times)?;
         Ok(())
@@ -39,21 +44,32 @@ const WORKLOADS: [(&str, Workload); 5] = [
 
 type Workload = fn(&str, usize) -> Result<()>;
 
-/// Returns a table of the process's user-space instructions per operation.
-pub(crate) fn count(klamm: &Path) -> Result<String> {
-    let mut table = String::from("| operation | instructions |\n|---|--:|\n");
-    for (what, workload) in WORKLOADS {
-        let run = |times| total(&profile(klamm, |bootstrap| workload(bootstrap, times))?);
-        let more = run(TIMES.1)?.saturating_sub(run(TIMES.0)?);
-        writeln!(table, "| {what} | {} |", more / (TIMES.1 - TIMES.0) as u64)?;
+/// Returns a table of both binaries' user-space instructions per operation.
+pub(crate) fn compare(current: &Path, baseline: &Path, revision: &str) -> Result<String> {
+    let mut table = format!("| Operation | Instructions | At {revision} | Change |\n|---|--:|--:|--:|\n");
+    for ((operation, now), (_, before)) in count(current)?.into_iter().zip(count(baseline)?) {
+        let percent = (now as f64 / before as f64 - 1.0) * 100.0;
+        writeln!(table, "| {operation} | {now} | {before} | {percent:+.0}% |")?;
     }
     Ok(table)
 }
 
-fn produce(bootstrap: &str, replicas: i16, times: usize) -> Result<()> {
+fn count(klamm: &Path) -> Result<Vec<(&'static str, u64)>> {
+    let start = total(&profile(klamm, |bootstrap| produce(bootstrap, 3, SEQUENTIAL, 1))?)?;
+    let mut counts = vec![("a start, the first record and a graceful shutdown", start)];
+    for (operation, workload) in WORKLOADS {
+        let run = |times| total(&profile(klamm, |bootstrap| workload(bootstrap, times))?);
+        let more =
+            run(TIMES.1)?.checked_sub(run(TIMES.0)?).context("the longer run had fewer instructions")?;
+        counts.push((operation, more / (TIMES.1 - TIMES.0) as u64));
+    }
+    Ok(counts)
+}
+
+fn produce(bootstrap: &str, replicas: i16, shape: Shape, times: usize) -> Result<()> {
     cluster::create_topic(bootstrap, TOPIC, 1, replicas)?;
     let leaders = cluster::leaders(bootstrap, TOPIC, 1)?;
-    load::produce(&leaders, TOPIC, Shape { value: 1024, records: 1, acks: -1, window: 1 }, times)?;
+    load::produce(&leaders, TOPIC, shape, times)?;
     Ok(())
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Started by `cargo xtask bench`, which builds this and `klamm` with optimizations.
 
+mod baseline;
 mod callgrind;
 mod cases;
 mod cluster;
@@ -49,9 +50,13 @@ struct Arguments {
     /// Benchmark only the simulator.
     #[arg(long, conflicts_with_all = ["only", "parts", "write"])]
     sim: bool,
-    /// Count the instructions that klamm runs for a request instead. Needs valgrind.
-    #[arg(long, conflicts_with_all = ["only", "parts", "write", "sim"])]
+    /// Compare the instruction counts of a start and of requests with the last release. Needs
+    /// valgrind.
+    #[arg(long, conflicts_with_all = ["only", "parts", "sim"])]
     instructions: bool,
+    /// The git revision that `--instructions` compares with.
+    #[arg(long, value_name = "REVISION", default_value = baseline::LAST_RELEASE, requires = "instructions")]
+    baseline: String,
     /// Analyze the cases where klamm is not the fastest.
     #[arg(long, conflicts_with_all = ["parts", "sim", "instructions"])]
     gaps: bool,
@@ -82,7 +87,12 @@ fn main() -> Result<()> {
     let root = klamm_tests::workspace::root();
     let klamm = std::env::current_exe()?.with_file_name("klamm");
     if arguments.instructions {
-        println!("{}", instructions::count(&klamm)?);
+        let baseline = baseline::binary(&root, &arguments.baseline)?;
+        let table = instructions::compare(&klamm, &baseline, &arguments.baseline)?;
+        if arguments.write {
+            write(&root.join("docs/reference/performance.md"), "--instructions --write", &table)?;
+        }
+        println!("{table}");
         return Ok(());
     }
     let (all, command) = match (arguments.gaps, arguments.testing) {

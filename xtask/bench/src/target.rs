@@ -168,7 +168,7 @@ impl Peers {
         let kfake = wanted.contains(&Target::Kfake).then(|| {
             let mut go = Command::new("go");
             go.args(["build", "-o"]).arg(&kfake).arg(".").current_dir(sources.join("kfake"));
-            run(go).map(|()| kfake)
+            run(go).map(|_| kfake)
         });
         let python = wanted.contains(&Target::Mock).then(|| {
             let venv = cache.join("mock-venv");
@@ -181,7 +181,7 @@ impl Peers {
             let mut pip = Command::new(&python);
             pip.args(["-m", "pip", "install", "-q", "--disable-pip-version-check", "-r"]);
             pip.arg(sources.join("mock/requirements.txt"));
-            run(pip).map(|()| python)
+            run(pip).map(|_| python)
         });
         Ok(Self {
             klamm,
@@ -202,10 +202,11 @@ fn available(name: &str, built: Option<Result<PathBuf>>) -> Option<PathBuf> {
     }
 }
 
-fn run(mut command: Command) -> Result<()> {
+/// Runs a command, and returns its trimmed output.
+pub(crate) fn run(mut command: Command) -> Result<String> {
     let output = command.output().with_context(|| format!("cannot run {command:?}"))?;
     ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    Ok(())
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }
 
 /// A target that listens; stops when dropped.

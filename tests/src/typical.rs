@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 
 use crate::clients;
 
-/// The topic that the programs use. It must exist.
+/// The topic that the programs use. It must exist. The Java program creates its own topics.
 pub const TOPIC: &str = "typical";
 /// The number of its partitions: one for each of two members.
 pub const PARTITIONS: i32 = 2;

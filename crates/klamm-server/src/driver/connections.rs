@@ -76,6 +76,12 @@ impl State {
         self.waits.on_close(&self.world, connection, is_by_client);
     }
 
+    /// Reports that the broker is about to close an idle or invalid connection, whose client may
+    /// well be running.
+    pub(crate) fn expect_reconnect(&mut self, connection: ConnectionId) {
+        self.waits.on_close(&self.world, connection, false);
+    }
+
     /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
     pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
         self.lock_holder = Some(connection);

@@ -123,6 +123,8 @@ struct Connection {
     closing: Option<CloseReason>,
     /// Whether reading has stopped, because the client closed its side or sent an invalid request.
     ended: bool,
+    /// Whether the connection ends because it was idle or had an invalid request.
+    is_closed_by_broker: bool,
     idle: IdleTimer,
     /// The time at which this task last yielded its thread.
     slice_start: Instant,
@@ -205,6 +207,7 @@ pub(crate) async fn serve(
         unsent_bytes: 0,
         closing: None,
         ended: false,
+        is_closed_by_broker: false,
         idle: IdleTimer::default(),
         slice_start: Instant::now(),
         is_bulk: false,
@@ -255,6 +258,9 @@ impl Connection {
     /// Serves the connection until it ends. Returns `None` if it must move to the bulk runtime.
     async fn run(&mut self) -> io::Result<Option<CloseReason>> {
         let ended = self.exchange_frames().await;
+        if self.is_closed_by_broker {
+            self.driver.inspect("disconnect", |state| state.expect_reconnect(self.id));
+        }
         if !matches!(ended, Ok(None)) {
             self.stream.end(self.outbox.ending());
         }
@@ -325,7 +331,10 @@ impl Connection {
                 Woken::Responded | Woken::Writable => {}
                 // This also closes clients that are waiting for a response
                 // (`Selector.maybeCloseOldestConnection`).
-                Woken::Idle => return Ok(Some(CloseReason::Dropped("idle for connections.max.idle.ms"))),
+                Woken::Idle => {
+                    self.is_closed_by_broker = true;
+                    return Ok(Some(CloseReason::Dropped("idle for connections.max.idle.ms")));
+                }
             }
         }
     }
@@ -475,7 +484,7 @@ impl Connection {
                 } else {
                     tracing::warn!(client, %error, "closing connection: invalid request");
                 }
-                self.ended = true;
+                (self.ended, self.is_closed_by_broker) = (true, true);
                 self.received.clear();
                 None
             }

@@ -92,6 +92,21 @@ fn only_a_dynamic_member_that_closed_its_last_connection_expires_early() {
 }
 
 #[test]
+fn member_whose_idle_connection_was_closed_keeps_its_session() {
+    let cluster = builder().config("connections.max.idle.ms", "1000").start_blocking().unwrap();
+    let join = |member| join(&cluster.bootstrap_servers(), member, None).0;
+    let mut idle = join("idle");
+    cluster.clock().pause();
+    let open = cluster.inspect(klamm::World::connections);
+    assert!(idle.is_closed());
+    cluster.wait_until(|world| world.connections() < open.max(1)).unwrap();
+    drop(join("gone"));
+    cluster.clock().resume();
+    cluster.wait_until(|world| !members(world).contains(&"gone".to_owned())).unwrap();
+    assert_eq!(cluster.inspect(members), ["idle"]);
+}
+
+#[test]
 fn heartbeat_interval_is_short_unless_it_or_a_bound_is_configured() {
     let interval =
         |builder: Builder| join(&builder.start_blocking().unwrap().bootstrap_servers(), "a", None).1;

@@ -158,8 +158,7 @@ impl HostedCluster {
     ) -> Result<T, ApiError> {
         let result = self.run_steps(request, end)?;
         let instance = self.instance.read().clone();
-        let recorded = instance.server.inspect(|world| world.trace().recorded());
-        instance.session_start.store(recorded, Ordering::Relaxed);
+        instance.session_start.store(instance.server.end_test().0, Ordering::Relaxed);
         Ok(result)
     }
 

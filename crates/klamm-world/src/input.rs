@@ -96,6 +96,8 @@ pub enum DriverInput {
         /// The member id.
         member: StrBytes,
     },
+    /// A test has ended, and another one may use the cluster next.
+    TestEnded,
 }
 
 /// An event of the Schema Registry.

@@ -170,6 +170,9 @@ impl World {
                 DriverInput::Inject { id, spec } => self.inject_fault(id, *spec, out),
                 DriverInput::SchemaRegistry(input) => self.on_schema_registry_input(input),
                 DriverInput::HandshakeFailed(reason) => self.failed_handshakes.push(reason),
+                DriverInput::TestEnded => {
+                    self.trace.record(self.now, None, klamm_common::TraceKind::TestEnded)
+                }
                 DriverInput::MemberDisconnected { group, member } => {
                     self.expire_disconnected_member(&group, &member, out)
                 }

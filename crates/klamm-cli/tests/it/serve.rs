@@ -188,9 +188,8 @@ fn diverging_replay_reports_the_time_interval() {
     let mut writer = RecordingWriter::start_with_digests(Vec::new(), &settings).unwrap();
     while let Some((now, recorded)) = reader.next_recorded().unwrap() {
         match recorded {
-            Recorded::Input(input) => writer.input(now, &input).unwrap(),
+            Recorded::Input(input) => writer.driver_input(now, &input).unwrap(),
             Recorded::Digest(digest) => writer.digest(now, digest).unwrap(),
-            _ => unreachable!("the run has only basic inputs"),
         }
     }
     std::fs::write(&file, writer.get_ref()).unwrap();

@@ -489,4 +489,6 @@ pub enum TraceKind {
         /// The unregistered controller.
         controller: NodeId,
     },
+    /// A test on a shared cluster ended. Later requests and events belong to the next test.
+    TestEnded,
 }

@@ -106,6 +106,7 @@ names! {
     ClientMetricsPushed,
     ControllerRegistered,
     ControllerUnregistered,
+    TestEnded,
     ;
     Client(ClientDid) {
         ClientSent,

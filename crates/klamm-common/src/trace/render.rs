@@ -189,6 +189,7 @@ impl fmt::Display for TraceKind {
                 write!(f, "topic {topic} not created: {error} {message}")
             }
             Self::Stalled { cause } => f.write_str(cause),
+            Self::TestEnded => f.write_str("test ended"),
             Self::IdleTimeSkipped { until } => write!(f, "idle time skipped until {until}"),
             Self::ClientMetricsPushed { client_id, instance, taken, left_out, first } => {
                 write!(f, "client {client_id} ({instance}) pushed {taken} metrics: {}", first.join(", "))?;

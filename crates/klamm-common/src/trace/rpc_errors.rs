@@ -26,7 +26,7 @@ impl TraceKind {
     /// Returns whether the event is only informational. The trace hash excludes such events, so
     /// that existing recordings keep their hash.
     pub const fn is_told_only(&self) -> bool {
-        matches!(self, Self::RequestRefused { .. })
+        matches!(self, Self::RequestRefused { .. } | Self::TestEnded)
     }
 }
 

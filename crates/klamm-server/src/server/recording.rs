@@ -41,11 +41,19 @@ impl Server {
         self.core.driver.recording()
     }
 
-    /// Moves [`Server::findings_start`] to the latest trace event.
+    /// Records the end of a test, and returns that trace event. The latest event before it would
+    /// not separate two tests, because most requests cause none.
+    pub fn end_test(&self) -> klamm_common::EventId {
+        self.core.driver.with("end of a test", |state| {
+            state.input(klamm_world::DriverInput::TestEnded);
+            klamm_common::EventId(state.world.trace().recorded())
+        })
+    }
+
+    /// Ends a test, and moves [`Server::findings_start`] there.
     pub fn clear_findings(&self) {
-        self.core.driver.inspect("findings", |state| {
-            state.findings_start = klamm_common::EventId(state.world.trace().recorded());
-        });
+        let end = self.end_test();
+        self.core.driver.inspect("findings", |state| state.findings_start = end);
     }
 
     /// Returns the trace event after which findings are reported.

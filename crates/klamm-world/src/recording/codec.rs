@@ -31,6 +31,8 @@ const SCHEMA_REGISTRY: u64 = 10;
 const HANDSHAKE_FAILED: u64 = 11;
 /// The input tag of [`DriverInput::MemberDisconnected`].
 const MEMBER_DISCONNECTED: u64 = 12;
+/// The input tag of [`DriverInput::TestEnded`].
+const TEST_ENDED: u64 = 13;
 
 /// An encoder that builds one entry at a time.
 #[derive(Debug, Default)]
@@ -183,6 +185,7 @@ impl Encoder {
                 group.put(self);
                 member.put(self);
             }
+            DriverInput::TestEnded => self.varint(TEST_ENDED),
             DriverInput::HandshakeFailed(reason) => {
                 self.varint(HANDSHAKE_FAILED);
                 reason.put(self);
@@ -527,19 +530,24 @@ impl Decoder {
                 Ok(digest) => Ok(Recorded::Digest(digest)),
                 Err(_) => invalid("digest is truncated"),
             },
-            COMMAND => match self.varint()? {
-                INJECT_SPEC => {
-                    Ok(Recorded::Inject { id: Value::take(self)?, spec: Box::new(Value::take(self)?) })
-                }
-                tag => self.command(tag).map(|command| Recorded::Input(Input::Command(command))),
-            },
-            SCHEMA_REGISTRY => Value::take(self).map(Recorded::SchemaRegistry),
-            HANDSHAKE_FAILED => Value::take(self).map(Recorded::HandshakeFailed),
-            MEMBER_DISCONNECTED => {
-                Ok(Recorded::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? })
-            }
-            tag => self.input(tag).map(Recorded::Input),
+            tag => self.driver_input(tag).map(Recorded::Input),
         }
+    }
+
+    fn driver_input(&mut self, tag: u64) -> Decoded<DriverInput> {
+        Ok(match tag {
+            COMMAND => match self.varint()? {
+                INJECT_SPEC => DriverInput::inject(Value::take(self)?, Value::take(self)?),
+                tag => Input::Command(self.command(tag)?).into(),
+            },
+            SCHEMA_REGISTRY => DriverInput::SchemaRegistry(Value::take(self)?),
+            HANDSHAKE_FAILED => DriverInput::HandshakeFailed(Value::take(self)?),
+            MEMBER_DISCONNECTED => {
+                DriverInput::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? }
+            }
+            TEST_ENDED => DriverInput::TestEnded,
+            tag => self.input(tag)?.into(),
+        })
     }
 
     fn input(&mut self, tag: u64) -> Decoded<Input> {

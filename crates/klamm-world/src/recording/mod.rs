@@ -27,12 +27,10 @@ use std::io::{self, Read, Write};
 
 use bytes::{Buf as _, BufMut as _, Bytes};
 use klamm_common::Timestamp;
-use klamm_wire::StrBytes;
 use klamm_wire::record::crc::crc32c_of_two;
 
 use self::codec::{Decoder, Encoder};
-use crate::fault::{FaultId, FaultSpec};
-use crate::input::{DriverInput, Input, SchemaRegistryInput};
+use crate::input::{DriverInput, Input};
 use crate::settings::WorldSettings;
 
 const MAGIC: &[u8; 8] = b"KLAMMREC";
@@ -212,25 +210,7 @@ impl<W: Write> RecordingWriter<W> {
 #[expect(clippy::large_enum_variant, reason = "nearly all of them are inputs")]
 pub enum Recorded {
     /// An input that was passed to the world.
-    Input(Input),
-    /// A [`DriverInput::Inject`] that was passed to the world.
-    Inject {
-        /// The fault's id.
-        id: FaultId,
-        /// The fault.
-        spec: Box<FaultSpec>,
-    },
-    /// A [`DriverInput::SchemaRegistry`] that was passed to the world.
-    SchemaRegistry(SchemaRegistryInput),
-    /// A [`DriverInput::HandshakeFailed`] that was passed to the world.
-    HandshakeFailed(StrBytes),
-    /// A [`DriverInput::MemberDisconnected`] that was passed to the world.
-    MemberDisconnected {
-        /// The group id.
-        group: StrBytes,
-        /// The member id.
-        member: StrBytes,
-    },
+    Input(DriverInput),
     /// The digest of the trace at that time.
     Digest(u64),
 }
@@ -326,19 +306,7 @@ impl<R: Read> RecordingReader<R> {
     pub fn next_input(&mut self) -> Result<Option<(Timestamp, DriverInput)>, RecordingError> {
         loop {
             match self.next_recorded()? {
-                Some((now, Recorded::Input(input))) => return Ok(Some((now, input.into()))),
-                Some((now, Recorded::Inject { id, spec })) => {
-                    return Ok(Some((now, DriverInput::inject(id, *spec))));
-                }
-                Some((now, Recorded::SchemaRegistry(input))) => {
-                    return Ok(Some((now, DriverInput::SchemaRegistry(input))));
-                }
-                Some((now, Recorded::MemberDisconnected { group, member })) => {
-                    return Ok(Some((now, DriverInput::MemberDisconnected { group, member })));
-                }
-                Some((now, Recorded::HandshakeFailed(reason))) => {
-                    return Ok(Some((now, DriverInput::HandshakeFailed(reason))));
-                }
+                Some((now, Recorded::Input(input))) => return Ok(Some((now, input))),
                 Some((_, Recorded::Digest(_))) => {}
                 None => return Ok(None),
             }

@@ -110,7 +110,7 @@ impl<R: Read> Replay<R> {
         self.outputs.clear();
         let until = match &recorded {
             // The time after `from` is skipped instead of being simulated.
-            Recorded::Input(Input::Pass { from }) => now.min(*from),
+            Recorded::Input(DriverInput::Basic(Input::Pass { from })) => now.min(*from),
             _ => now,
         };
         if let Some(at) = self.world.next_deadline().filter(|at| *at < until) {
@@ -118,7 +118,7 @@ impl<R: Read> Replay<R> {
             self.world.handle(at, Input::Tick, &mut self.outputs);
             return Ok(true);
         }
-        if let Recorded::Input(input) = &recorded {
+        if let Recorded::Input(DriverInput::Basic(input)) = &recorded {
             on_input(input);
         }
         self.apply(now, recorded);
@@ -134,19 +134,7 @@ impl<R: Read> Replay<R> {
 
     fn apply(&mut self, now: Timestamp, recorded: Recorded) {
         match recorded {
-            Recorded::Input(input) => self.world.handle(now, input, &mut self.outputs),
-            Recorded::Inject { id, spec } => {
-                self.world.drive(now, DriverInput::inject(id, *spec), &mut self.outputs)
-            }
-            Recorded::SchemaRegistry(input) => {
-                self.world.drive(now, DriverInput::SchemaRegistry(input), &mut self.outputs)
-            }
-            Recorded::MemberDisconnected { group, member } => {
-                self.world.drive(now, DriverInput::MemberDisconnected { group, member }, &mut self.outputs)
-            }
-            Recorded::HandshakeFailed(reason) => {
-                self.world.drive(now, DriverInput::HandshakeFailed(reason), &mut self.outputs)
-            }
+            Recorded::Input(input) => self.world.drive(now, input, &mut self.outputs),
             Recorded::Digest(digest) => {
                 self.world.handle(now, Input::Tick, &mut self.outputs);
                 self.compare(now, digest);

@@ -29,6 +29,18 @@ fn duplicate_fails_the_assertion_unless_allowed() {
 }
 
 #[test]
+fn request_without_a_trace_event_belongs_to_the_test_that_sent_it() {
+    let cluster = Cluster::builder().brokers(1).start_blocking().unwrap();
+    cluster.clock().pause();
+    let request = klamm_wire::messages::MetadataRequest::default().into();
+    Client::connect(&cluster.bootstrap_servers()).call(ApiKey::Metadata, 9, &request);
+    assert!(cluster.findings().unwrap().explanation().contains("clients: "));
+    cluster.clear_findings();
+    let explanation = cluster.findings().unwrap().explanation();
+    assert!(explanation.contains("no client connected"), "{explanation}");
+}
+
+#[test]
 fn discarded_recording_is_an_error_instead_of_no_findings() {
     let cluster = Cluster::builder().brokers(1).topic("t", 1, 1).start_blocking().unwrap();
     let (mut client, value) = (Client::connect(&cluster.bootstrap_servers()), "x".repeat(1_000_000));

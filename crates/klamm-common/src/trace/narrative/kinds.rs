@@ -256,6 +256,7 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
         TraceKind::Stalled { cause } => {
             format!("the cluster stalled: {}", cause.replace("an answer to", "a response to"))
         }
+        TraceKind::TestEnded => "a test ended".to_owned(),
         TraceKind::IdleTimeSkipped { until } => format!("the cluster was idle until {until}"),
         TraceKind::RequestRefused { api, by, error } => {
             format!("node {by} rejected the {api} request from {}: {error}", any())

@@ -17,15 +17,15 @@ test("each follower fetches from the leader at its own log end offset", () => {
 
 test("a fetch is blocked by a hold or by a cut link to the leader, and by no other fault", () => {
   for (const fault of [
-    "Fetch from node 3 to node 1: hold",
-    "Fetch from node 3 to node 1: hold the answer",
+    "hold every Fetch request from node 3 to node 1",
+    "hold the response to every Fetch request from node 3 to node 1",
     "cut 1 <-> 3",
     "cut 1 -> 3",
     "partition 1, 2 | 3",
   ]) {
     assert.deepEqual(requests(UP, [fault]), ["2>1 @2 ok", "3>1 @1 blocked"], fault);
   }
-  assert.deepEqual(requests(UP, ["cut 2 <-> 3", "Fetch from node 3 to node 1: delay 5 ms"]), requests(UP));
+  assert.deepEqual(requests(UP, ["cut 2 <-> 3", "delay every Fetch request from node 3 to node 1 by 5ms"]), requests(UP));
 });
 
 test("a leader that is down does not respond, and a follower that is down or paused sends nothing", () => {

@@ -195,7 +195,7 @@ async function duplicate(page) {
   await inspect(page, "requests");
   await page.getByLabel("Filter requests").fill("produce customer-2");
   await page.locator(".report-requests[aria-busy=false]").waitFor();
-  assert.deepEqual((await column(6)).map(text => text.replace(/\s+/g, " ").trim()), ["Connection closed fault: close after", "OK"]);
+  assert.deepEqual((await column(6)).map(text => text.replace(/\s+/g, " ").trim()), ["Connection closed fault: closed the connection after handling the request", "OK"]);
   assert.deepEqual(await column(7), ["", "orders-0 offset 2"]);
   await page.getByLabel("Filter requests").fill("no such text");
   await page.getByText("No request matches").waitFor();

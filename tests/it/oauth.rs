@@ -70,13 +70,13 @@ fn librdkafka_and_kafka_python_authenticate_with_tokens() {
     let served = Serve::start(&TOKENS).unwrap();
     authenticate(&served, &[]);
     let log = served.log();
-    assert!(log.contains("its token is refused: its claim sub names nobody"), "{log}");
+    assert!(log.contains("OAuth token rejected: JWT claim sub is missing or empty"), "{log}");
 
     let dir = tempfile::tempdir().unwrap();
     let (served, token) = start_with_jwks(dir.path());
     authenticate(&served, &[&token]);
     let log = served.log();
-    assert!(log.contains("its signature is wrong") && !log.contains(&token[..token.len() - 8]), "{log}");
+    assert!(log.contains("invalid JWT signature") && !log.contains(&token[..token.len() - 8]), "{log}");
 }
 
 #[test]
@@ -138,5 +138,5 @@ fn kafka_tools_authenticate_with_signed_tokens() {
     let response = tools.run(Tool::Topics, &["--command-config", &forger, "--list"]).unwrap();
     assert!(response.code == 1 && response.text.contains("invalid_token"), "{response:?}");
     let log = served.log();
-    assert!(log.contains("its signature is wrong"), "{log}");
+    assert!(log.contains("invalid JWT signature"), "{log}");
 }

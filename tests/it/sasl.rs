@@ -67,8 +67,8 @@ fn each_failed_authentication_logs_one_line() {
         ),
         // Some clients disconnect as soon as their token is rejected. Others acknowledge the error
         // first.
-        (rejected.to_vec(), "its token is refused: "),
-        ([&rejected[..], &[authenticate(b"\x01")]].concat(), "its token is refused: "),
+        (rejected.to_vec(), "OAuth token rejected: "),
+        ([&rejected[..], &[authenticate(b"\x01")]].concat(), "OAuth token rejected: "),
     ];
     for (frames, why) in cases {
         let before = served.log().lines().count();

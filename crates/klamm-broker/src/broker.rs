@@ -576,7 +576,9 @@ fn open_logs(
             let (id, now) = (Some(METADATA_TOPIC_ID), ctx.wall.millis());
             manager.create_log(disk, METADATA_TOPIC, 0, id, metadata_config(), now)?
         }
-        (None, None) => return Err(LogError::Invalid("the metadata log has no directory".to_owned())),
+        (None, None) => {
+            return Err(LogError::Invalid("the metadata log directory is not available".to_owned()));
+        }
     };
     dirs.cordon(&config.cordoned_log_dirs());
     let metadata = Metadata::open(metadata, disk, ctx.wall.millis())?;

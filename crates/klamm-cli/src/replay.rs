@@ -39,7 +39,15 @@ pub(crate) fn usage_error(file: &Path, error: &RecordingError) -> UsageError {
     UsageError(format!("cannot replay the recording {}: {error}{advice}", file.display()))
 }
 
+/// Prints the warnings of a replay to stderr.
+pub(crate) fn print_warnings() {
+    let warnings =
+        tracing_subscriber::fmt().with_max_level(tracing::Level::WARN).with_writer(std::io::stderr);
+    warnings.without_time().with_target(false).with_ansi(false).init();
+}
+
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    print_warnings();
     let file = &arguments.file;
     if !file.is_file() {
         return Err(UsageError(format!("recording not found: {}", file.display())).into());

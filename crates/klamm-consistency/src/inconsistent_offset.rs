@@ -14,7 +14,7 @@ pub(super) fn find(known: &HistoryIndex<'_>, found: &mut Vec<Anomaly>) {
     }
     for ((partition, offset), values) in values.into_iter().filter(|(_, values)| values.len() > 1) {
         let what = format!("at {partition}@{offset} there are {values:?}");
-        let client = |value: &u64| known.sends.get(value).map_or("nobody", |send| send.client);
+        let client = |value: &u64| known.sends.get(value).map_or("an unknown client", |send| send.client);
         // A record acknowledged only by the leader may be overwritten after a failover.
         let allowed = values.iter().find_map(|value| known.may_lose(client(value)));
         found.push(Anomaly::new(Kind::InconsistentOffset, what, allowed));

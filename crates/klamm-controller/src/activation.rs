@@ -68,7 +68,7 @@ impl Controller {
             let mut records = Vec::new();
             replication_control::broker_fenced(&self.state, id, &mut records);
             self.state.heartbeats.fence(id);
-            self.write(ctx, &records, "ended before the cluster was started again")
+            self.write(ctx, &records, "stopped before the cluster restarted")
                 .map_err(crate::raft::storage_error)?;
         }
         Ok(())
@@ -134,7 +134,7 @@ impl Controller {
                 }
             }
             if self.applied == before {
-                return Err(self.raft.corrupt(&"a read of what is committed found nothing"));
+                return Err(self.raft.corrupt(&"reading committed records returned no data"));
             }
         }
         Ok(())

@@ -310,7 +310,7 @@ impl Controller {
                 let more = token_control::sweep_expired(&self.state.image.tokens, now_ms, &mut records);
                 let interval = if more { IMMEDIATE_PERIOD } else { self.tokens_interval() };
                 self.timers.set(timer, ctx.now + interval);
-                self.write(ctx, &records, "delegation tokens ended").map_err(crate::raft::storage_error)
+                self.write(ctx, &records, "delegation tokens expired").map_err(crate::raft::storage_error)
             }
         }
     }
@@ -458,7 +458,7 @@ impl Controller {
 
     fn halt(&mut self, ctx: &mut Ctx<'_>, error: &str) {
         self.failed = true;
-        ctx.trace(TraceKind::NodeHalted { cause: format!("the metadata log cannot be written: {error}") });
+        ctx.trace(TraceKind::NodeHalted { cause: format!("failed to write the metadata log: {error}") });
         ctx.effects.push(Effect::Halt);
     }
 

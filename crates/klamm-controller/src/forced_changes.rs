@@ -86,7 +86,7 @@ impl Controller {
             let mut records = Vec::new();
             replication_control::broker_fenced(&self.state, broker, &mut records);
             self.state.heartbeats.fence(broker);
-            self.write_in_step(ctx, &records, "session ended by a fault");
+            self.write_in_step(ctx, &records, "session expired by a fault");
         }
     }
 

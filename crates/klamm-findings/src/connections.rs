@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId};
 use klamm_wire::api::api_of;
 use klamm_wire::{Request, StrBytes};
+use klamm_world::fault::FiredRequest;
 
 use crate::faults::FaultRef;
 use crate::observer::Moment;
@@ -98,11 +99,9 @@ impl Connections {
         pending.remove(pending.iter().position(|sent| sent.correlation_id == correlation_id)?)
     }
 
-    /// Attributes a request fault to its request. `text` is that of the `FaultFired` event, such as
-    /// `Produce over connection 7: close after`. Recordings hash it, so its format is fixed.
+    /// Attributes a request fault to its request. `text` is that of the `FaultFired` event.
     pub(crate) fn attribute(&mut self, text: &str, fault: FaultRef) -> Option<&Sent> {
-        let (api, rest) = text.split_once(" over connection ")?;
-        let id = ConnectionId(rest.split_once(':')?.0.parse().ok()?);
+        let FiredRequest { api, connection: id, .. } = FiredRequest::parse(text)?;
         let sent = self.0.get_mut(&id)?.pending.iter_mut().find(|sent| api_of(&sent.request).name == api)?;
         sent.fault = Some(fault);
         Some(sent)

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId, TopicPartition, TraceKind};
 use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
+use klamm_world::fault::FiredRequest;
 use klamm_world::{ClientRequest, Input, Output};
 use serde::Serialize;
 
@@ -206,14 +207,12 @@ impl Requests {
         }
     }
 
-    /// Attributes a fault to its request. `text` is that of the `FaultFired` event, such as
-    /// `Produce over connection 7: close after`.
+    /// Attributes a fault to its request. `text` is that of the `FaultFired` event.
     fn attribute(&mut self, text: &str) -> Option<()> {
-        let (api, rest) = text.split_once(" over connection ")?;
-        let (connection, effect) = rest.split_once(": ")?;
-        for (_, id) in &self.connections.get(&ConnectionId(connection.parse().ok()?))?.pending {
+        let FiredRequest { api, connection, effect } = FiredRequest::parse(text)?;
+        for (_, id) in &self.connections.get(&connection)?.pending {
             if let Some(exchange) = find(&mut self.kept, *id).filter(|exchange| exchange.row.api == api) {
-                exchange.row.fault = Some(effect.to_owned());
+                exchange.row.fault = Some(effect);
                 break;
             }
         }

@@ -48,7 +48,10 @@ impl Log {
             let batch = validate(&self.config, &self.dir, inspected, now_ms, origin)?;
             let header = BatchHeader { base_offset: info.last_offset + 1, ..batch.header };
             if header.last_offset_delta < 0 {
-                return Err(AppendError::new(ErrorCode::InvalidRecord, "Record batch holds no offset"));
+                return Err(AppendError::new(
+                    ErrorCode::InvalidRecord,
+                    "Record batch has a negative last offset delta",
+                ));
             }
             if header.has_producer_id() {
                 let batch = producer_batch(&header, || read_marker(&batch));

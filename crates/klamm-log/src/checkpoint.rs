@@ -33,7 +33,7 @@ fn corrupt(path: &str, message: impl Into<String>) -> LogError {
 /// Returns the entry lines of a checkpoint file, or `None` if the file does not exist.
 fn read_lines(disk: &dyn Disk, path: &str) -> Result<Option<Vec<String>>, LogError> {
     let Some(bytes) = disk.read_file(path)? else { return Ok(None) };
-    let text = String::from_utf8(bytes).map_err(|_| corrupt(path, "is not text"))?;
+    let text = String::from_utf8(bytes).map_err(|_| corrupt(path, "not valid UTF-8"))?;
     let mut lines = text.lines();
     // A crash right after the file was created can leave it empty.
     let Some(version) = lines.next() else { return Ok(Some(Vec::new())) };
@@ -132,7 +132,7 @@ pub(crate) fn read_topic_id(disk: &dyn Disk, dir: &str) -> Result<Option<Uuid>, 
     let id = text.lines().find_map(|line| line.strip_prefix("topic_id:"));
     match id.and_then(|id| decode_uuid(id.trim())) {
         Some(id) => Ok(Some(id)),
-        None => Err(corrupt(&path, "holds no topic id")),
+        None => Err(corrupt(&path, "missing or invalid topic_id")),
     }
 }
 
@@ -147,7 +147,7 @@ pub(crate) fn read_properties(
     path: &str,
 ) -> Result<Option<SortedMap<String, String>>, LogError> {
     let Some(bytes) = disk.read_file(path)? else { return Ok(None) };
-    let text = String::from_utf8(bytes).map_err(|_| corrupt(path, "is not text"))?;
+    let text = String::from_utf8(bytes).map_err(|_| corrupt(path, "not valid UTF-8"))?;
     let pairs = text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once('='));
     Ok(Some(pairs.map(|(k, v)| (k.trim().to_owned(), v.trim().to_owned())).collect()))
 }

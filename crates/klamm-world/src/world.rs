@@ -234,6 +234,10 @@ impl World {
         self.trace.listen(on);
     }
 
+    pub(crate) const fn trace_mut(&mut self) -> &mut Trace {
+        &mut self.trace
+    }
+
     /// Starts computing a digest of the trace. See [`Trace::begin_digest`].
     pub fn digest_trace(&mut self, counts: impl Fn(&str) -> bool) {
         self.trace.begin_digest(counts);
@@ -439,7 +443,7 @@ impl World {
             Event::ClosedByClient(connection) => self.close_connection(connection, out),
             Event::ToClient(client, event) => {
                 if let Some(index) = self.clients.iter().position(|other| other.id() == client)
-                    && self.count_step(out, || format!("an answer to client {}", client.0))
+                    && self.count_step(out, || format!("a response to client {}", client.0))
                 {
                     self.client_step(index, event);
                 }

@@ -16,7 +16,7 @@ export interface Fetch {
 
 /** Returns whether a fault holds the replica fetches of a broker. */
 export const holdsFetches = (faults: string[], broker: number): boolean =>
-  faults.some((text) => text.startsWith(`Fetch from node ${broker} `) && text.endsWith(": hold"));
+  faults.some((text) => text.startsWith(`hold every Fetch request from node ${broker} `));
 
 export function fetches({ leader, replicas }: Partition, { brokers }: State, faults: string[]): Fetch[] {
   const source = brokers.find(({ id }) => id === leader);
@@ -28,7 +28,8 @@ export function fetches({ leader, replicas }: Partition, { brokers }: State, fau
     const ends = [`node ${follower}`, `node ${source.id}`];
     const isCut = cuts(faults).some(({ from, to }) => ends.includes(from) && ends.includes(to));
     // A fault holds either the request or its response.
-    const isBlocked = isCut || faults.some((text) => text.startsWith(`Fetch from ${ends.join(" to ")}: hold`));
+    const request = ` every Fetch request from ${ends.join(" to ")}`;
+    const isBlocked = isCut || faults.some((text) => text.startsWith("hold ") && text.endsWith(request));
     const problem = isBlocked ? "blocked" : !source.up || source.paused ? "no response" : null;
     return [{ follower, leader: source.id, offset: log.end, problem }];
   });

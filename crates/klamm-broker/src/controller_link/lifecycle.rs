@@ -198,7 +198,7 @@ impl BrokerLifecycleManager {
         if acknowledged != Some(&false) {
             return ControllerEvent::None;
         }
-        let cause = "no controller could be told of the failed log directory".to_owned();
+        let cause = "the failed log directory could not be reported to a controller".to_owned();
         ctx.trace(TraceKind::NodeHalted { cause });
         ControllerEvent::MayStop
     }
@@ -410,7 +410,7 @@ impl BrokerLifecycleManager {
     pub(crate) fn halt(&mut self, ctx: &mut Ctx<'_>) {
         if self.shut_down() {
             ctx.trace(TraceKind::NodeHalted {
-                cause: "the log directory of the metadata log, or the last one, has failed".to_owned(),
+                cause: "the metadata log directory or the last online log directory has failed".to_owned(),
             });
             ctx.effects.push(Effect::Halt);
         }

@@ -60,7 +60,7 @@ impl Broker {
     /// Expires the session of a member (by member ID) of a group that this broker coordinates.
     pub fn expire_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
         let (groups, host) = &mut self.components.groups();
-        groups.expire_member(host, ctx, group, member, "session ended by a fault");
+        groups.expire_member(host, ctx, group, member, "session expired by a fault");
         self.drain_actions(ctx);
     }
 

@@ -414,9 +414,13 @@ impl ReplicaManager {
     ) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let (dir, target) = (partition.dir, partition.log.high_watermark());
-        if let Err(error) =
-            self.truncate(services, ctx, slot, target, "follows, and trusts its high watermark only")
-            && let Some(storage) = error.storage
+        if let Err(error) = self.truncate(
+            services,
+            ctx,
+            slot,
+            target,
+            "became a follower and truncated to its high watermark",
+        ) && let Some(storage) = error.storage
         {
             self.on_log_failure(services, ctx, dir, &storage);
         }
@@ -516,12 +520,12 @@ impl ReplicaManager {
             if partition_data.offset >= log_end {
                 return self.send_list_offsets(services, ctx, leader, slot, -2);
             }
-            self.truncate(services, ctx, slot, partition_data.offset, "the leader's log ends before")
+            self.truncate(services, ctx, slot, partition_data.offset, "the leader's log end offset is lower")
         } else if partition_data.offset > log_end {
             let (offset, now) = (partition_data.offset, ctx.wall.millis());
             let done =
                 partition.log.truncate_fully_and_start_at(&mut *services.storage.disk, offset, None, now);
-            self.on_truncated(ctx, slot, log_end, "the leader's log starts after");
+            self.on_truncated(ctx, slot, log_end, "the leader's log start offset is higher");
             done.map_err(AppendError::from)
         } else {
             Ok(())

@@ -284,8 +284,10 @@ impl SaslServerAuthenticator {
     fn handle_token(&mut self, sasl: &mut SaslContext<'_, '_>, request: &SaslAuthenticateRequest) {
         let Some(Phase::Authenticate { mechanism, exchange, raw }) = &mut self.phase else {
             // Kafka does not send a response either.
-            return sasl
-                .fail_authentication(None, Some("it logs in again with another SASL mechanism".to_owned()));
+            return sasl.fail_authentication(
+                None,
+                Some("the client re-authenticated with a different SASL mechanism".to_owned()),
+            );
         };
         let (mechanism, raw) = (*mechanism, *raw);
         let progress = exchange
@@ -306,8 +308,9 @@ impl SaslServerAuthenticator {
             Ok(Progress::Done { user, final_message }) => {
                 let lifetime = self.lifetime(sasl, mechanism, user.expires_at);
                 if lifetime.is_some_and(|millis| millis > MAX_SESSION_LIFETIME_MS) {
-                    return sasl
-                        .close_immediately("its token is good for longer than Kafka can count".to_owned());
+                    return sasl.close_immediately(
+                        "the token's lifetime exceeds Kafka's maximum session lifetime".to_owned(),
+                    );
                 }
                 self.start_session(sasl, user.principal, mechanism, lifetime);
                 let lifetime = lifetime.unwrap_or(0);

@@ -109,13 +109,13 @@ impl DlqTopic {
         let exists = services.metadata().topic_id(&topic).is_some();
         let enabled = own(topic::ERRORS_DEADLETTERQUEUE_GROUP_ENABLE.name());
         if exists && !enabled.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
-            return Err("the dead-letter queue's topic is not enabled as one");
+            return Err("the topic is not enabled as a dead-letter queue");
         }
         if !exists && !services.config.get(ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE) {
             return Err("the dead-letter queue's topic does not exist");
         }
         if !topic.starts_with(&services.config.get(ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX)) {
-            return Err("the dead-letter queue's name lacks the prefix that it must have");
+            return Err("the dead-letter queue topic name lacks the required prefix");
         }
         let limit = own(topic::MAX_MESSAGE_BYTES.name()).and_then(|value| value.trim().parse().ok());
         let limit = limit.unwrap_or_else(|| services.config.get(broker::MESSAGE_MAX_BYTES));
@@ -220,7 +220,7 @@ impl DlqStateManager {
         let kind = match result {
             Ok(Response::Other(kind)) => *kind,
             Ok(Response::Fetch(_)) => {
-                return self.finish(id, "the dead-letter queue's broker gave another answer");
+                return self.finish(id, "unexpected response from the dead-letter queue's broker");
             }
             Err(_) => {
                 let exists = self.ops.get(&id).is_some_and(|op| op.contents.is_some());
@@ -234,7 +234,7 @@ impl DlqStateManager {
                     Some(
                         ErrorCode::None | ErrorCode::TopicAlreadyExists | ErrorCode::ThrottlingQuotaExceeded,
                     ) => self.retry(ctx, id, Operation::Create),
-                    _ => self.finish(id, "the dead-letter queue's topic could not be made"),
+                    _ => self.finish(id, "the dead-letter queue topic could not be created"),
                 }
             }
             ResponseKind::Produce(response) => {
@@ -249,7 +249,7 @@ impl DlqStateManager {
                     }
                 }
             }
-            _ => self.finish(id, "the dead-letter queue's broker gave another answer"),
+            _ => self.finish(id, "unexpected response from the dead-letter queue's broker"),
         }
     }
 
@@ -264,7 +264,7 @@ impl DlqStateManager {
         let records = u64::try_from(op.in_flight_to + 1 - op.next).unwrap_or(0);
         self.counts.entry(op.key.group.clone()).or_default().records += records;
         if op.in_flight_to >= op.letter.last {
-            return self.finish(id, "the dead-letter queue has it");
+            return self.finish(id, "written to the dead-letter queue");
         }
         op.next = op.in_flight_to + 1;
         op.contents = None;
@@ -301,14 +301,14 @@ impl DlqStateManager {
 /// Returns the trace cause for an error from the queue's leader.
 const fn failure_cause(error: Option<ErrorCode>) -> &'static str {
     match error {
-        Some(ErrorCode::MessageTooLarge) => "the dead-letter queue takes no records so large",
+        Some(ErrorCode::MessageTooLarge) => "the record is too large for the dead-letter queue",
         // Without record copying, dead-letter records have no key.
-        Some(ErrorCode::InvalidRecord) => "the dead-letter queue takes no records without a key",
+        Some(ErrorCode::InvalidRecord) => "the dead-letter queue rejects records without a key",
         Some(ErrorCode::NotEnoughReplicas | ErrorCode::NotEnoughReplicasAfterAppend) => {
-            "the dead-letter queue has not enough replicas in sync"
+            "the dead-letter queue does not have enough in-sync replicas"
         }
-        Some(ErrorCode::RequestTimedOut) => "the dead-letter queue's replicas did not take it in time",
-        _ => "the dead-letter queue did not take it",
+        Some(ErrorCode::RequestTimedOut) => "the write to the dead-letter queue timed out",
+        _ => "the dead-letter queue rejected the write",
     }
 }
 

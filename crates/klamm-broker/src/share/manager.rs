@@ -216,13 +216,7 @@ impl SharePartitionManager {
             let keys =
                 self.partitions.keys().filter(|key| key.topic_id == topic && key.partition == partition);
             for key in keys.cloned().collect::<Vec<_>>() {
-                self.drop_partition(
-                    replica_manager,
-                    services,
-                    ctx,
-                    &key,
-                    "not the partition's leader any more",
-                );
+                self.drop_partition(replica_manager, services, ctx, &key, "no longer the partition leader");
             }
         }
         let watch = WatchKey::Log(topic, partition);
@@ -420,7 +414,13 @@ impl SharePartitionManager {
                 {
                     op.failed.insert((key.topic_id, key.partition), error);
                 }
-                self.drop_partition(replica_manager, services, ctx, key, "its state could not be read");
+                self.drop_partition(
+                    replica_manager,
+                    services,
+                    ctx,
+                    key,
+                    "the share-partition state could not be read",
+                );
             }
         }
     }

@@ -89,7 +89,7 @@ fn only_rejected_records_go_to_the_queue() {
     c.run(Duration::from_secs(1));
     assert_eq!(letters(&mut c), [letter(1, 1, REJECTED), letter(2, 1, REJECTED)]);
     assert_eq!(changes(&c, "1-2 ARCHIVING"), 1);
-    assert_eq!(changes(&c, "1-2 ARCHIVED after 1 deliveries: the dead-letter queue has it"), 1);
+    assert_eq!(changes(&c, "1-2 ARCHIVED after 1 deliveries: written to the dead-letter queue"), 1);
     // With copying enabled, the key and value are included.
     c.alter_config(GROUP, "g", COPIES, Some("true"));
     c.produce("t", 0, "e");
@@ -107,7 +107,7 @@ fn writes_rejected_by_the_queue_are_counted() {
     c.alter_config(GROUP, "g", NAME, Some(QUEUE));
     c.run(Duration::from_secs(1));
     let mut member = Member::new(&mut c, "one", leader);
-    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue takes no records without a key");
+    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue rejects records without a key");
     assert_eq!(counts(&c), [0.0, 1.0, 1.0]);
 }
 
@@ -150,14 +150,14 @@ fn record_is_archived_even_if_its_queue_is_unusable() {
     let mut member = Member::new(&mut c, "one", leader);
     reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue's topic does not exist");
     c.create_topic(QUEUE, 1, 1, &[]);
-    reject_without_dead_letter(&mut c, &mut member, "the dead-letter queue's topic is not enabled as one");
+    reject_without_dead_letter(&mut c, &mut member, "the topic is not enabled as a dead-letter queue");
     c.alter_config(TOPIC, QUEUE, ENABLED, Some("true"));
     c.alter_config(4, "", "errors.deadletterqueue.topic.name.prefix", Some("dead."));
     c.run(Duration::from_secs(1));
     reject_without_dead_letter(
         &mut c,
         &mut member,
-        "the dead-letter queue's name lacks the prefix that it must have",
+        "the dead-letter queue topic name lacks the required prefix",
     );
     assert_eq!(letters(&mut c), [""; 0]);
     // Below share.version 2 there are no dead-letter queues.

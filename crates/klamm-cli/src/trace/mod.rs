@@ -10,7 +10,7 @@ use klamm_common::{Timestamp, narrate};
 use self::file::Entry;
 use crate::duration;
 use crate::errors::UsageError;
-use crate::replay::check_fidelity;
+use crate::replay::{check_fidelity, print_warnings};
 
 /// Print the events of trace files or recordings (from `klamm serve --trace-file` or `--record`),
 /// merged by time
@@ -50,6 +50,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    print_warnings();
     if let (Some(from), Some(to)) = (arguments.from, arguments.to)
         && from > to
     {

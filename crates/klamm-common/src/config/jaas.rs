@@ -41,8 +41,7 @@ pub fn plain_users(config: &str) -> Result<SortedMap<String, String>, ConfigErro
 pub(super) fn token_options(config: &str) -> Result<SortedMap<String, String>, ConfigError> {
     read(config, OAUTHBEARER).ok_or_else(|| {
         ConfigError::Rule(format!(
-            "oauthbearer.sasl.jaas.config has another form than {OAUTHBEARER} required NAME=\"VALUE\"; (its value is \
-             not shown)"
+            "invalid oauthbearer.sasl.jaas.config (value hidden); expected the form {OAUTHBEARER} required NAME=\"VALUE\";"
         ))
     })
 }

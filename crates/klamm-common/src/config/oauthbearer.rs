@@ -70,7 +70,7 @@ impl JwtValidatorConfig {
             }
             Some(SIGNED | SIGNED_BEFORE_4_0) => SignedJwtConfig::read(config, listener).map(Self::Signed),
             Some(other) => Err(ConfigError::Rule(format!(
-                "listener.name.{}.{HANDLER}={other}: klamm has {SIGNED}, and without a class it takes unsecured tokens",
+                "listener.name.{}.{HANDLER}={other}: unsupported class; use {SIGNED} for signed JWTs, or leave it unset for unsecured JWTs",
                 listener.to_lowercase()
             ))),
         }
@@ -87,7 +87,7 @@ impl UnsecuredJwtConfig {
         let skew = option("AllowableClockSkewMs").unwrap_or("0");
         let clock_skew_ms = skew.parse().ok().filter(|millis| *millis >= 0).ok_or_else(|| {
             ConfigError::Rule(format!(
-                "unsecuredValidatorAllowableClockSkewMs={skew} is no number of milliseconds"
+                "unsecuredValidatorAllowableClockSkewMs={skew} must be a non-negative number of milliseconds"
             ))
         })?;
         let scopes = option("RequiredScope").unwrap_or_default().split(' ').filter(|scope| !scope.is_empty());
@@ -105,7 +105,7 @@ fn valid_scope(scope: &str) -> Result<String, ConfigError> {
     if scope.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'"' | b'\\')) {
         return Ok(scope.to_owned());
     }
-    Err(ConfigError::Rule(format!("unsecuredValidatorRequiredScope: {scope:?} is no scope")))
+    Err(ConfigError::Rule(format!("unsecuredValidatorRequiredScope: {scope:?} is not a valid scope")))
 }
 
 impl SignedJwtConfig {
@@ -116,14 +116,12 @@ impl SignedJwtConfig {
             value.map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
         };
         let missing_key = |key: &str, what: &str, or: &str| {
-            ConfigError::Rule(format!("signed tokens need {key}: {what}{or} (listener {listener})"))
+            ConfigError::Rule(format!(
+                "to validate signed JWTs, set {key} to {what}{or} (listener {listener})"
+            ))
         };
         let jwks_url = text(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL).ok_or_else(|| {
-            missing_key(
-                broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL.name(),
-                "where the keys are that they are signed with",
-                "",
-            )
+            missing_key(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL.name(), "the URL of the issuer's JWKS", "")
         })?;
         let audiences =
             config.get_for_listener(listener, OAUTHBEARER, broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE);
@@ -135,8 +133,8 @@ impl SignedJwtConfig {
         if audiences.is_empty() && !any_audience {
             return Err(missing_key(
                 broker::SASL_OAUTHBEARER_EXPECTED_AUDIENCE.name(),
-                "whom they are for",
-                ", or sasl.oauthbearer.allow.unverified.audience=true",
+                "the accepted audiences",
+                ", or set sasl.oauthbearer.allow.unverified.audience=true",
             ));
         }
         let issuer = text(broker::SASL_OAUTHBEARER_EXPECTED_ISSUER);
@@ -145,20 +143,20 @@ impl SignedJwtConfig {
         if issuer.is_none() && !any_issuer {
             return Err(missing_key(
                 broker::SASL_OAUTHBEARER_EXPECTED_ISSUER.name(),
-                "who signs them",
-                ", or sasl.oauthbearer.allow.unverified.issuer=true",
+                "the expected issuer",
+                ", or set sasl.oauthbearer.allow.unverified.issuer=true",
             ));
         }
         let number = |key| config.get_for_listener(listener, OAUTHBEARER, key);
         let refresh_ms = number(broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_REFRESH_MS);
         if refresh_ms <= 0 {
             let key = broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_REFRESH_MS.name();
-            return Err(ConfigError::Rule(format!("{key}={refresh_ms} must be more than 0")));
+            return Err(ConfigError::Rule(format!("{key}={refresh_ms} must be greater than 0")));
         }
         let claim = |key| {
             let name: String = config.get_for_listener(listener, OAUTHBEARER, key);
             match name.trim() {
-                "" => Err(ConfigError::Rule(format!("{} names no claim", key.name()))),
+                "" => Err(ConfigError::Rule(format!("{} must not be empty", key.name()))),
                 name => Ok(name.to_owned()),
             }
         };

@@ -1,5 +1,5 @@
 //! A trace digest that is comparable across klamm releases. It covers the event kinds that both
-//! releases know.
+//! releases know, and all of their fields except free text.
 
 use std::hash::{Hash, Hasher};
 
@@ -15,6 +15,10 @@ pub(super) struct Digest {
     /// A tag for each [`EventKind`], indexed by discriminant: a hash of the kind's name, or 0 if
     /// the kind is excluded.
     kind_tags: Vec<u64>,
+    /// Whether free text is hashed too, as it was for older recordings.
+    pub(super) hashes_text: bool,
+    /// Whether free text has been hashed since the last comparison.
+    has_hashed_text: bool,
 }
 
 impl Digest {
@@ -26,7 +30,12 @@ impl Digest {
             hash.write(name.as_bytes());
             if include(name) { hash.finish() | 1 } else { 0 }
         };
-        Self { hash: RollingHash::default(), kind_tags: EventKind::ALL.iter().map(tag).collect() }
+        Self {
+            hash: RollingHash::default(),
+            kind_tags: EventKind::ALL.iter().map(tag).collect(),
+            hashes_text: false,
+            has_hashed_text: false,
+        }
     }
 
     pub(super) fn add(&mut self, at: Timestamp, node: Option<NodeId>, kind: &TraceKind) {
@@ -39,10 +48,21 @@ impl Digest {
             kind,
             TraceKind::Client(_) | TraceKind::Group(_) | TraceKind::Share(_) | TraceKind::Transaction(_)
         );
+        let description = kind.description();
+        self.has_hashed_text |= self.hashes_text && description.is_some();
         kind.hash(&mut FieldHasher {
+            field_to_skip: description.filter(|_| !self.hashes_text),
             hash: &mut self.hash,
             discriminants_to_skip: if grouped { 2 } else { 1 },
         });
+    }
+
+    /// Returns whether the events since the last comparison lead to the `recorded` value, or `None`
+    /// if reworded text can explain the difference. Continues from that value.
+    pub(super) fn compare(&mut self, recorded: u64) -> Option<bool> {
+        let is_same = std::mem::replace(&mut self.hash, RollingHash(recorded)).finish() == recorded;
+        let has_text = std::mem::take(&mut self.has_hashed_text);
+        (is_same || !has_text).then_some(is_same)
     }
 
     pub(super) fn value(&self) -> u64 {
@@ -56,6 +76,8 @@ struct FieldHasher<'a> {
     hash: &'a mut RollingHash,
     /// The number of discriminants left to skip.
     discriminants_to_skip: u8,
+    /// A string of the event, which is recognized by its address.
+    field_to_skip: Option<&'a str>,
 }
 
 impl Hasher for FieldHasher<'_> {
@@ -64,7 +86,9 @@ impl Hasher for FieldHasher<'_> {
     }
 
     fn write(&mut self, bytes: &[u8]) {
-        self.hash.write(bytes);
+        if self.field_to_skip.take_if(|field| std::ptr::eq(field.as_bytes(), bytes)).is_none() {
+            self.hash.write(bytes);
+        }
     }
 
     fn write_u8(&mut self, value: u8) {
@@ -123,6 +147,31 @@ mod tests {
         assert_ne!(all(&[loaded(1)]), all(&[loaded(2)]));
         // The digest must be the same in every release.
         assert_eq!(all(&[moved(1), loaded(3)]), 9_699_468_155_649_427_936);
+    }
+
+    const fn fenced(broker: i32, cause: &'static str) -> TraceKind {
+        TraceKind::BrokerFenced { broker: NodeId(broker), cause }
+    }
+
+    #[test]
+    fn digest_does_not_depend_on_free_text() {
+        let of = |event| digest(|_| true, &[event]);
+        assert_eq!(of(fenced(1, "old")), of(fenced(1, "reworded")));
+        assert_ne!(of(fenced(1, "old")), of(fenced(2, "old")));
+    }
+
+    #[test]
+    fn comparison_with_an_older_digest_resumes_after_reworded_text() {
+        let [mut recorded, mut replayed] =
+            [(); 2].map(|()| Digest { hashes_text: true, ..Digest::new(|_| true) });
+        let mut compare = |then, now| {
+            recorded.add(Timestamp(1), None, &then);
+            replayed.add(Timestamp(1), None, &now);
+            replayed.compare(recorded.value())
+        };
+        assert_eq!(compare(fenced(1, "old"), fenced(1, "reworded")), None);
+        assert_eq!(compare(fenced(1, "same"), fenced(1, "same")), Some(true));
+        assert_eq!(compare(moved(1), moved(2)), Some(false));
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::hash::Hasher;
 /// A hasher that consumes eight bytes at a time. Events are hashed by their fields, so no
 /// formatting is needed.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct RollingHash(u64);
+pub(super) struct RollingHash(pub(super) u64);
 
 /// An odd multiplier with well-distributed bits: 2^64 divided by the golden ratio.
 const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;

@@ -7,6 +7,7 @@
 //! command has no cause in the trace.
 
 mod client;
+mod description;
 mod digest;
 mod event;
 mod former_line;
@@ -20,7 +21,6 @@ mod render;
 mod rpc_errors;
 mod share;
 mod transaction;
-mod wording;
 
 pub use client::ClientDid;
 pub use event::{EventId, TraceEvent, TraceKind};
@@ -30,7 +30,6 @@ pub use narrative::{NarrativeEvent, narrate, phrases};
 pub use pattern::TracePattern;
 pub use share::ShareEvent;
 pub use transaction::TransactionEvent;
-pub use wording::{injected_fault, standard_wording};
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
@@ -198,6 +197,21 @@ impl Trace {
     /// decisions.
     pub fn digest(&self) -> u64 {
         self.digest.as_ref().map_or(0, Digest::value)
+    }
+
+    /// Makes the digest cover the events' free text, as in recordings of format 5.
+    #[doc(hidden)]
+    pub const fn include_text_in_digest(&mut self) {
+        if let Some(digest) = &mut self.digest {
+            digest.hashes_text = true;
+        }
+    }
+
+    /// Returns whether the events since the last call match a recorded digest, or `None` if they
+    /// cannot be compared.
+    #[doc(hidden)]
+    pub fn compare_digest(&mut self, recorded: u64) -> Option<bool> {
+        self.digest.as_mut()?.compare(recorded)
     }
 
     /// Iterates over the retained events, oldest first.

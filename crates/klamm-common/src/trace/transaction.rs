@@ -156,7 +156,7 @@ impl fmt::Display for TransactionEvent {
                 write!(f, " by coordinator epoch {coordinator_epoch}")
             }
             Self::TransactionRefused { transactional_id, request, error, state } => {
-                write!(f, "transaction {transactional_id} refuses {request}: {error}, it is {state}")
+                write!(f, "transaction {transactional_id} rejected {request}: {error}, it is {state}")
             }
             Self::MarkerGivenUp { transactional_id, partition, error } => {
                 write!(f, "transaction {transactional_id}: marker for {partition} abandoned: {error}")

@@ -75,7 +75,7 @@ pub(super) fn handle(
     let cause = match heartbeat.next {
         BrokerState::ControlledShutdown => "controlled shutdown",
         BrokerState::ShutdownNow => "shutdown",
-        BrokerState::Fenced => "fenced at its own wish",
+        BrokerState::Fenced => "the broker requested fencing",
         BrokerState::Unfenced if !request.offline_log_dirs.is_empty() => "log directory offline",
         BrokerState::Unfenced => "unfenced",
     };

@@ -30,5 +30,11 @@ pub(super) fn handle(
             BrokerRegistrationResponse::default().with_error_code(error.code.code())
         }
     };
-    controller.commit(ctx, to, &records, "registered anew", ResponseKind::BrokerRegistration(response));
+    controller.commit(
+        ctx,
+        to,
+        &records,
+        "a new broker incarnation registered",
+        ResponseKind::BrokerRegistration(response),
+    );
 }

@@ -99,7 +99,7 @@ pub(super) fn expire(
     let response =
         ExpireDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
     let response = ResponseKind::ExpireDelegationToken(response);
-    controller.commit(ctx, incoming.reply_to, &records, "delegation token ended", response);
+    controller.commit(ctx, incoming.reply_to, &records, "delegation token expired", response);
 }
 
 fn find<'a>(controller: &'a Controller, hmac: &[u8]) -> Result<&'a DelegationToken, ErrorCode> {

@@ -27,7 +27,7 @@ pub(super) fn handle(
         records.clear();
         error_response(request, &error)
     });
-    controller.commit(ctx, to, &records, "election on request", ResponseKind::ElectLeaders(response));
+    controller.commit(ctx, to, &records, "ElectLeaders request", ResponseKind::ElectLeaders(response));
 }
 
 /// Builds a response with the same error for every requested partition.

@@ -82,7 +82,7 @@ impl Raft {
         let (leader, deadline) = (self.leader(), self.election_deadline(ctx));
         let state = State::Prospective { leader, election, deadline };
         self.transition(ctx, self.epoch, self.voted, state, cause)?;
-        if won { self.become_candidate(ctx, 0, "has a majority of pre-votes") } else { Ok(()) }
+        if won { self.become_candidate(ctx, 0, "won the pre-vote") } else { Ok(()) }
     }
 
     /// Bumps the epoch and votes for itself.
@@ -104,7 +104,7 @@ impl Raft {
         let election = EpochElection::new(&self.voters, self.me);
         let deadline = self.election_deadline(ctx);
         let state = State::Candidate { election, deadline, retries: 0, backing_off: false };
-        self.transition(ctx, self.epoch, self.voted, state, "was a candidate before its restart")?;
+        self.transition(ctx, self.epoch, self.voted, state, "was a candidate before restarting")?;
         self.lead_if_elected(ctx)
     }
 
@@ -118,7 +118,7 @@ impl Raft {
         let leader = LeaderState::new(ctx.now, epoch_start, &self.voter_sets, self.me, &self.config);
         // The high watermark is unknown until a majority has a record of this epoch.
         self.high_watermark = None;
-        self.transition(ctx, self.epoch, None, State::Leader(leader), "has a majority of votes")?;
+        self.transition(ctx, self.epoch, None, State::Leader(leader), "won the election")?;
         self.log.assign_epoch_start_offset(self.disk.as_mut(), self.epoch, epoch_start)?;
         self.append_leader_change(ctx, &granting)
     }
@@ -200,11 +200,11 @@ impl Raft {
             None
         };
         if error.is_none() && epoch > self.epoch {
-            self.become_unattached(ctx, epoch, None, "another controller stands in a later epoch")?;
+            self.become_unattached(ctx, epoch, None, "received a Vote request with a higher epoch")?;
         }
         let (granted, cause) = match error {
-            Some(ErrorCode::FencedLeaderEpoch) => (false, "its epoch is over"),
-            Some(_) => (false, "the request makes no sense"),
+            Some(ErrorCode::FencedLeaderEpoch) => (false, "the candidate's epoch is stale"),
+            Some(_) => (false, "invalid Vote request"),
             None => {
                 let up_to_date = (last_epoch, last_offset) >= (self.last_epoch(), self.log.log_end_offset());
                 self.can_grant_vote(candidate, up_to_date, pre_vote)
@@ -234,25 +234,30 @@ impl Raft {
 
     /// Returns whether to grant a vote to a candidate, and the reason (`EpochState.canGrantVote`).
     fn can_grant_vote(&self, candidate: NodeId, up_to_date: bool, pre_vote: bool) -> (bool, &'static str) {
-        let by_log =
-            if up_to_date { (true, "its log is up to date") } else { (false, "its log ends before ours") };
+        let by_log = if up_to_date {
+            (true, "the candidate's log is up to date")
+        } else {
+            (false, "the candidate's log is behind")
+        };
         match &self.state {
             State::Unattached { .. } | State::Prospective { .. } if pre_vote => by_log,
             State::Unattached { leader, .. } | State::Prospective { leader, .. } => match self.voted {
-                Some(voted) if voted == candidate => (true, "voted for it before"),
-                Some(_) => (false, "voted for another in this epoch"),
-                None if leader.is_some() => (false, "the epoch has a leader"),
+                Some(voted) if voted == candidate => (true, "already voted for this candidate"),
+                Some(_) => (false, "already voted for another candidate in this epoch"),
+                None if leader.is_some() => (false, "this epoch already has a leader"),
                 None => by_log,
             },
             State::Candidate { .. } if pre_vote => by_log,
-            State::Candidate { .. } => (false, "stands itself"),
+            State::Candidate { .. } => (false, "is itself a candidate"),
             State::Resigned { .. } if pre_vote => by_log,
-            State::Resigned { .. } => (false, "led this epoch itself"),
+            State::Resigned { .. } => (false, "was the leader of this epoch"),
             State::Leader(_) if pre_vote && self.high_watermark.is_none() => by_log,
-            State::Leader(_) => (false, "leads"),
+            State::Leader(_) => (false, "is the leader"),
             State::Follower(follower) if pre_vote && !follower.has_fetched => by_log,
-            State::Follower(follower) if follower.has_fetched => (false, "has fetched from a leader"),
-            State::Follower(_) => (false, "the epoch has a leader"),
+            State::Follower(follower) if follower.has_fetched => {
+                (false, "has fetched from the current leader")
+            }
+            State::Follower(_) => (false, "this epoch already has a leader"),
         }
     }
 
@@ -294,9 +299,9 @@ impl Raft {
             State::Prospective { election, .. } if pre_vote => {
                 election.record(from, received.vote_granted);
                 if election.is_granted() {
-                    self.become_candidate(ctx, 0, "has a majority of pre-votes")?;
+                    self.become_candidate(ctx, 0, "won the pre-vote")?;
                 } else if election.is_rejected() {
-                    self.on_pre_vote_lost(ctx, "has no majority of pre-votes")?;
+                    self.on_pre_vote_lost(ctx, "lost the pre-vote")?;
                 }
             }
             State::Candidate { election, .. } if !pre_vote => {
@@ -368,14 +373,15 @@ impl Raft {
         if epoch > self.epoch
             || matches!(error, ErrorCode::FencedLeaderEpoch | ErrorCode::NotLeaderOrFollower)
         {
-            let transitioned = self.maybe_transition(ctx, leader, epoch, "heard of in an answer")?;
+            let transitioned =
+                self.maybe_transition(ctx, leader, epoch, "leader or epoch discovered from a response")?;
             return Ok(Some(transitioned));
         }
         if let Some(leader) = leader
             && self.leader().is_none()
             && leader != self.me
         {
-            self.become_follower(ctx, epoch, leader, "heard of in an answer")?;
+            self.become_follower(ctx, epoch, leader, "leader or epoch discovered from a response")?;
             return Ok(if error == ErrorCode::None { None } else { Some(true) });
         }
         Ok(match error {

@@ -90,7 +90,12 @@ impl Raft {
         if leader.0 < 0 || leader == self.me {
             return Ok(ErrorCode::InvalidRequest);
         }
-        self.maybe_transition(ctx, Some(leader), epoch, "the leader makes itself known")?;
+        self.maybe_transition(
+            ctx,
+            Some(leader),
+            epoch,
+            "leader announced by BeginQuorumEpoch or EndQuorumEpoch",
+        )?;
         Ok(ErrorCode::None)
     }
 

@@ -216,11 +216,17 @@ impl Raft {
             let successors: Vec<NodeId> = self.others().collect();
             let state =
                 State::Resigned { unacked: successors.iter().copied().collect(), successors, deadline };
-            self.transition(ctx, stored.epoch, stored.voted, state, "led the epoch before its restart")?;
+            self.transition(
+                ctx,
+                stored.epoch,
+                stored.voted,
+                state,
+                "was the leader of this epoch before restarting",
+            )?;
         } else if stored.voted == Some(self.me) && self.is_voter() {
             self.resume_candidacy(ctx)?;
         } else if let Some(leader) = stored.leader.filter(|leader| self.voters.contains(leader)) {
-            self.become_follower(ctx, stored.epoch, leader, "followed it before its restart")?;
+            self.become_follower(ctx, stored.epoch, leader, "followed this leader before restarting")?;
         } else {
             let state = State::Unattached { leader: None, deadline };
             self.transition(ctx, stored.epoch, stored.voted, state, "started")?;
@@ -264,21 +270,21 @@ impl Raft {
         let now = ctx.now;
         if self.shutdown_deadline.is_some() {
             if matches!(self.state, State::Leader(_)) {
-                self.become_resigned(ctx, "shuts down")?;
+                self.become_resigned(ctx, "shutting down")?;
             }
             self.send_end_epoch(ctx);
             return Ok(());
         }
         match &self.state {
             State::Unattached { deadline, .. } if *deadline <= now && self.is_voter() => {
-                self.start_election(ctx, "has no leader for an election timeout")
+                self.start_election(ctx, "election timeout expired without a leader")
             }
             State::Unattached { .. } => {
                 self.send_fetch(ctx);
                 Ok(())
             }
             State::Follower(follower) if follower.fetch_deadline <= now && self.is_voter() => {
-                self.start_election(ctx, "its leader has not answered for a fetch timeout")
+                self.start_election(ctx, "fetch timeout expired without a response from the leader")
             }
             State::Follower(_) if self.is_installing() => Ok(()),
             State::Follower(_) => {
@@ -286,15 +292,15 @@ impl Raft {
                 Ok(())
             }
             State::Prospective { deadline, .. } if *deadline <= now => {
-                self.on_pre_vote_lost(ctx, "got too few pre-votes in time")
+                self.on_pre_vote_lost(ctx, "pre-vote timed out")
             }
             State::Candidate { deadline, backing_off: true, retries, .. } if *deadline <= now => {
                 let retries = retries + 1;
-                self.become_candidate(ctx, retries, "stands again after its pause")
+                self.become_candidate(ctx, retries, "retrying the election after backoff")
             }
             State::Candidate { deadline, backing_off: false, .. } if *deadline <= now => {
                 if self.config.pre_vote {
-                    self.start_election(ctx, "got too few votes in time")
+                    self.start_election(ctx, "election timed out")
                 } else {
                     self.back_off_candidacy(ctx);
                     Ok(())
@@ -308,14 +314,14 @@ impl Raft {
                 if leader.check_quorum_at().is_some_and(|at| at <= now) {
                     return self.become_resigned(
                         ctx,
-                        "a majority has not fetched for one and a half fetch timeouts",
+                        "check quorum failed: no fetch from a majority within 1.5 times the fetch timeout",
                     );
                 }
                 self.send_begin_epoch(ctx);
                 Ok(())
             }
             State::Resigned { deadline, .. } if *deadline <= now => {
-                self.become_unattached(ctx, self.epoch + 1, None, "resigned an election timeout ago")
+                self.become_unattached(ctx, self.epoch + 1, None, "election timeout expired after resigning")
             }
             State::Resigned { .. } => {
                 self.send_end_epoch(ctx);

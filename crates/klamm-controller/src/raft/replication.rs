@@ -335,7 +335,7 @@ impl Raft {
         };
         if self.high_watermark.is_some_and(|committed| target < committed) {
             return Err(LogError::Invalid(format!(
-                "the leader asked for the metadata log to be truncated to {target}, below what is committed"
+                "cannot truncate the metadata log to offset {target}, which is below the high watermark"
             )));
         }
         self.log.truncate_to(self.disk.as_mut(), target, ctx.wall.millis())?;

@@ -120,8 +120,9 @@ impl Raft {
         if self.snapshots.pending.is_some() || self.snapshots.latest().is_some_and(|latest| latest >= id) {
             return Ok(());
         }
-        let bytes = snapshot::write(image, timestamp_ms)
-            .map_err(|error| LogError::Invalid(format!("the metadata cannot be written down: {error}")))?;
+        let bytes = snapshot::write(image, timestamp_ms).map_err(|error| {
+            LogError::Invalid(format!("failed to serialize the metadata snapshot: {error}"))
+        })?;
         self.write_snapshot(ctx, id, &bytes, false)
     }
 

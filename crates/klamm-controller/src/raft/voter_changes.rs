@@ -343,7 +343,7 @@ impl Raft {
             && !self.is_voter()
             && self.voter_sets.logged().is_some_and(|(offset, _)| *offset < high_watermark)
         {
-            return self.become_resigned(ctx, "is no voter any more");
+            return self.become_resigned(ctx, "removed from the voter set");
         }
         Ok(())
     }

@@ -53,7 +53,7 @@ impl Shard {
                 env.set_timer(timer, member.session_timeout_ms);
             }
             if group.members().len() > env.config.max_size {
-                let _ = self.prepare_rebalance(env, &id, "over capacity when loaded");
+                let _ = self.prepare_rebalance(env, &id, "group exceeded group.max.size when loaded");
             }
         }
     }

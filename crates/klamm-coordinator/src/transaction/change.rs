@@ -50,10 +50,10 @@ impl CompletionAction {
             Self::End { end, .. } => match (&end.reply, end.commit) {
                 (EndReply::TimedOut, _) => "timed out",
                 (EndReply::Init { .. }, _) => "a new producer fences the old one",
-                (EndReply::Client { .. }, true) => "commit asked for",
-                (EndReply::Client { .. }, false) => "abort asked for",
+                (EndReply::Client { .. }, true) => "commit requested",
+                (EndReply::Client { .. }, false) => "abort requested",
             },
-            Self::Complete(_) => "every partition has its marker",
+            Self::Complete(_) => "all markers written",
             Self::Expire => "expired",
         }
     }

@@ -260,8 +260,8 @@ impl TransactionCoordinator {
                 let current = &metadata.current;
                 format!("{} of {}:{}", current.state.name(), current.producer_id, current.producer_epoch)
             }
-            Ok((_, None)) => "not known".to_owned(),
-            Err(_) => "not coordinated here".to_owned(),
+            Ok((_, None)) => "unknown transactional id".to_owned(),
+            Err(_) => "not coordinated by this broker".to_owned(),
         };
         ctx.trace(TransactionEvent::TransactionRefused {
             transactional_id: transactional_id.clone(),

@@ -158,7 +158,7 @@ impl Members {
                 let timeout = match *cause {
                     _ if member.poll_timed_out => Timeout::Poll,
                     "session expired" => Timeout::Session,
-                    "session ended by a fault" => Timeout::Injected,
+                    "session expired by a fault" => Timeout::Injected,
                     "disconnected in fast mode" => Timeout::Disconnected,
                     "did not join in time" | "did not sync in time" | "did not revoke partitions in time" => {
                         Timeout::Rebalance

@@ -213,7 +213,7 @@ impl Disk for MemoryDisk {
             Data::Rope(_) => Err(DiskError::new(
                 DiskErrorKind::Io,
                 format!("file {}", id.0),
-                "a log file is not in one piece",
+                "a log file cannot be read as one contiguous slice",
             )),
         }
     }

@@ -250,7 +250,7 @@ pub trait Disk: Debug + Send {
     /// Silently flips bits of a stored byte, to simulate a bad sector or bit rot.
     fn corrupt(&mut self, path: &str, position: u64, mask: u8) -> Result<(), DiskError> {
         let _ = (position, mask);
-        Err(DiskError::new(DiskErrorKind::Io, path, "this disk does not rot"))
+        Err(DiskError::new(DiskErrorKind::Io, path, "this disk does not support simulated corruption"))
     }
 
     /// Simulates a process crash: all file ids become invalid, and all written data is preserved.

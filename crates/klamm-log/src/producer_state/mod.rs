@@ -382,7 +382,10 @@ fn check_marker_epoch(
     options: AppendOptions,
 ) -> Result<(), AppendError> {
     if options.transaction_version == VERSION_UNKNOWN && options.origin != AppendOrigin::Replication {
-        let message = format!("a marker of producer {} without its transaction.version", batch.producer_id);
+        let message = format!(
+            "transaction marker of producer {} has an unknown transaction.version",
+            batch.producer_id
+        );
         return Err(AppendError::new(ErrorCode::UnknownServerError, message));
     }
     let (marker, current) = (batch.producer_epoch, entry.producer_epoch);

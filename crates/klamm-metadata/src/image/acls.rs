@@ -112,9 +112,9 @@ impl AclsImage {
         delta: &mut MetadataDelta,
     ) -> Result<(), MetadataError> {
         let replay_error = |reason| MetadataError::replay("AccessControlEntryRecord", reason);
-        let acl = Acl::from_record(record).ok_or_else(|| replay_error("what is no ACL"))?;
+        let acl = Acl::from_record(record).ok_or_else(|| replay_error("an invalid ACL enum code"))?;
         if self.by_id.contains_key(&record.id) {
-            return Err(replay_error("an id that is taken"));
+            return Err(replay_error("a duplicate ACL id"));
         }
         let acl = Arc::new(acl);
         let patterns = self.by_resource.entry(acl.resource).or_default().of_mut(acl.pattern);

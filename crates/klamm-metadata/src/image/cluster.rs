@@ -224,7 +224,7 @@ impl ClusterImage {
             .get(&id)
             .ok_or_else(|| MetadataError::replay(record, "a broker that is not registered"))?;
         if broker.epoch != epoch {
-            return Err(MetadataError::replay(record, "an epoch that is not the broker's"));
+            return Err(MetadataError::replay(record, "a stale broker epoch"));
         }
         Ok(broker)
     }

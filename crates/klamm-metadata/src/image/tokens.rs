@@ -23,8 +23,7 @@ impl TokensImage {
     }
 
     pub(crate) fn apply(&mut self, record: &DelegationTokenRecord) -> Result<(), MetadataError> {
-        let invalid_principal =
-            MetadataError::replay("DelegationTokenRecord", "somebody who is no principal");
+        let invalid_principal = MetadataError::replay("DelegationTokenRecord", "a malformed principal");
         let token = DelegationToken::from_record(record).ok_or(invalid_principal)?;
         self.tokens.insert(token.id.clone(), token);
         Ok(())

@@ -175,7 +175,7 @@ fn directories(record: &'static str, list: Vec<Uuid>, replicas: usize) -> Result
         return Ok(vec![DIRECTORY_MIGRATING; replicas]);
     }
     if list.len() != replicas {
-        return Err(MetadataError::replay(record, "not one directory a replica"));
+        return Err(MetadataError::replay(record, "a directory count that differs from the replica count"));
     }
     Ok(list)
 }

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
-use klamm_common::trace::standard_wording;
 use klamm_sorted::SortedMap;
 use klamm_world::scripted::{
     ClientError, ClientSettings, ConsumerOp, OpId, OpResult, OpValue, ScriptedConsumerSpec,
@@ -162,6 +161,6 @@ fn describe_error(error: &ClientError) -> String {
             let divergent = divergent.map(|(at, epoch)| format!("; epoch {epoch} ends at offset {at}"));
             format!("{partition} was truncated below offset {offset}{}", divergent.unwrap_or_default())
         }
-        error => standard_wording(&error.to_string()),
+        error => error.to_string(),
     }
 }

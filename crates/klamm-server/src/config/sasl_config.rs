@@ -191,9 +191,7 @@ pub(crate) fn jwks_sources(
         }
         let config =
             config::BrokerConfig::new(properties.clone()).map_err(|error| invalid(error.to_string()))?;
-        match JwtValidatorConfig::read(&config, name)
-            .map_err(|error| invalid(klamm_common::trace::standard_wording(&error.to_string())))?
-        {
+        match JwtValidatorConfig::read(&config, name).map_err(|error| invalid(error.to_string()))? {
             JwtValidatorConfig::Signed(rules) => jwks_sources.add(&rules).map_err(invalid)?,
             JwtValidatorConfig::Unsecured(_) => {
                 let url = config::broker::SASL_OAUTHBEARER_JWKS_ENDPOINT_URL;

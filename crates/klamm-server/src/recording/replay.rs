@@ -86,6 +86,12 @@ fn run(path: &Path, extent: Extent, mut observe: impl FnMut(&mut World)) -> Resu
     while replay.step()? {
         observe(replay.world_mut());
     }
+    if let skipped @ 1.. = replay.skipped_digests() {
+        tracing::warn!(
+            "{}: {skipped} of its digests could not be verified, because they cover the messages of an older release",
+            path.display()
+        );
+    }
     let (world, fidelity) = replay.finish();
     Ok(Replayed { world, fidelity })
 }

@@ -14,10 +14,10 @@ pub enum ClientError {
     Broker(ErrorCode),
     /// The connection was lost before the response arrived (`NetworkException`,
     /// `DisconnectException`).
-    #[error("the connection broke before the answer came")]
+    #[error("disconnected before the response was received")]
     Disconnected,
     /// No response arrived within `request.timeout.ms`.
-    #[error("no answer within request.timeout.ms")]
+    #[error("no response within request.timeout.ms")]
     RequestTimedOut,
     /// A batch was not acknowledged within `delivery.timeout.ms`.
     #[error("not acknowledged within delivery.timeout.ms")]
@@ -35,7 +35,7 @@ pub enum ClientError {
     },
     /// The partition has no initial position, and `auto.offset.reset` is `none`
     /// (`NoOffsetForPartitionException`).
-    #[error("{partition} has no offset to begin at, and there is no reset policy")]
+    #[error("{partition} has no initial offset, and there is no reset policy")]
     NoOffset {
         /// The affected partition.
         partition: TopicPartition,
@@ -43,7 +43,7 @@ pub enum ClientError {
     /// The log was truncated below the position, and `auto.offset.reset` is `none`
     /// (`LogTruncationException`, KIP-320).
     #[error(
-        "{partition} was truncated below offset {offset}; the logs part at {divergent:?} (offset, epoch)"
+        "{partition} was truncated below offset {offset}; the logs diverge at {divergent:?} (offset, epoch)"
     )]
     LogTruncation {
         /// The affected partition.
@@ -55,7 +55,7 @@ pub enum ClientError {
     },
     /// A commit failed because the member is no longer part of the group's generation
     /// (`CommitFailedException`).
-    #[error("the commit failed: the member is not in the group any more")]
+    #[error("the commit failed: the consumer is no longer a member of the group")]
     CommitFailed {
         /// The coordinator's error code, or `None` if the member failed the commit without sending
         /// it.

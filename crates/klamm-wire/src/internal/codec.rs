@@ -22,7 +22,7 @@ pub(crate) const RECORD: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SchemaError {
     /// The schema does not have this version.
-    #[error("{name} has no version {version}")]
+    #[error("{name} does not support version {version}")]
     UnsupportedVersion {
         /// The schema's name.
         name: &'static str,
@@ -30,7 +30,7 @@ pub enum SchemaError {
         version: i16,
     },
     /// A field that cannot be ignored is set, but the version does not have it.
-    #[error("{field} is set, and version {version} cannot carry it")]
+    #[error("{field} is set, but version {version} does not support it")]
     NotInVersion {
         /// The field, as `Schema.field`.
         field: &'static str,
@@ -45,10 +45,10 @@ pub enum SchemaError {
         version: i16,
     },
     /// The input ends within a value, or a length or count exceeds the remaining bytes.
-    #[error("the bytes end too early")]
+    #[error("unexpected end of data")]
     TooShort,
     /// Bytes remain after the last field.
-    #[error("{0} bytes are left after the last field")]
+    #[error("{0} trailing bytes after the last field")]
     TrailingBytes(usize),
     /// A field is null although the schema forbids it, or a length is below -1.
     #[error("invalid length {0}")]

@@ -204,7 +204,7 @@ impl RecordBatch {
         let length = (&bytes[8..LOG_OVERHEAD]).get_i32();
         if length < legacy::MIN_LENGTH {
             return Err(RecordError::corrupt(format!(
-                "record batch of {length} bytes is shorter than any batch can be ({} bytes)",
+                "record batch length {length} is below the minimum of {} bytes",
                 legacy::MIN_LENGTH
             )));
         }

@@ -154,7 +154,7 @@ impl CodecError {
             }
             Self::NotBuiltIn => RecordError::new(
                 ErrorCode::UnsupportedCompressionType,
-                format!("this build of klamm has no {name}"),
+                format!("this build of klamm does not support {name} compression"),
             ),
             // Kafka does not catch the codec's exception, and responds with `UNKNOWN_SERVER_ERROR`.
             Self::Io(error) => RecordError::new(
@@ -224,7 +224,9 @@ mod snappy {
             return Err(CodecError::TooLarge);
         }
         if len > input.len().saturating_mul(MAX_RATIO) {
-            return Err(CodecError::Io(io::Error::other("a block claims more than it can hold")));
+            return Err(CodecError::Io(io::Error::other(
+                "snappy block declares an impossible uncompressed length",
+            )));
         }
         let start = out.len();
         out.resize(start + len, 0);

@@ -145,12 +145,15 @@ pub fn read_record<'a>(bytes: &mut &'a [u8]) -> Result<Record<'a>, RecordError> 
     let size =
         read_i32(bytes).ok_or_else(|| RecordError::invalid("the batch ends before its last record"))?;
     let mut body = usize::try_from(size).ok().and_then(|size| bytes.split_off(..size)).ok_or_else(|| {
-        RecordError::invalid(format!("a record claims {size} bytes where {} are left", bytes.len()))
+        RecordError::invalid(format!("record size {size} exceeds the remaining {} bytes", bytes.len()))
     })?;
     let record = read_body(&mut body, size as u32)
         .ok_or_else(|| RecordError::invalid("found invalid record structure"))?;
     if !body.is_empty() {
-        return Err(RecordError::invalid(format!("a record of {size} bytes leaves {} unread", body.len())));
+        return Err(RecordError::invalid(format!(
+            "record of {size} bytes has {} trailing bytes",
+            body.len()
+        )));
     }
     Ok(record)
 }

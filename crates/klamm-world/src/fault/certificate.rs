@@ -27,8 +27,8 @@ impl WrongCertificate {
 impl fmt::Display for WrongCertificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::UnknownAuthority => "a certificate of an unknown authority",
-            Self::OtherHost => "a certificate for another host",
+            Self::UnknownAuthority => "a certificate from an untrusted CA",
+            Self::OtherHost => "a certificate for a different host",
         })
     }
 }

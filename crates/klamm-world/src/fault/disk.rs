@@ -178,7 +178,17 @@ impl fmt::Display for DiskFault {
                 times.map_or(Ok(()), |times| write!(f, ", {times} times"))
             }
             Self::Slow { scope, on, by } => write!(f, "{on} on {scope} slow by {by:?}"),
-            Self::AtPowerLoss { scope, keep } => write!(f, "the next power loss leaves {keep} of {scope}"),
+            Self::AtPowerLoss { scope, keep } => {
+                f.write_str("the next power loss ")?;
+                match (keep, scope) {
+                    (Keep::Nothing, DiskScope::Everything) => f.write_str("discards all unflushed data"),
+                    (Keep::Everything, DiskScope::Everything) => f.write_str("preserves all unflushed data"),
+                    (Keep::Nothing, _) => write!(f, "discards the unflushed data of {scope}"),
+                    (Keep::Everything, _) => write!(f, "preserves the unflushed data of {scope}"),
+                    (_, DiskScope::Everything) => write!(f, "preserves {keep} of each file"),
+                    _ => write!(f, "preserves {keep} of {scope}"),
+                }
+            }
             Self::BitRot { place, mask } => write!(f, "bit rot at {place} (mask {mask:#04x})"),
             Self::LostDirectory { scope } => write!(f, "lost directory of {scope}"),
         }

@@ -20,6 +20,7 @@ mod error;
 mod network;
 mod node;
 mod request;
+mod request_text;
 mod schema_registry;
 mod spec;
 
@@ -43,6 +44,8 @@ pub use node::NodeFault;
 #[doc(hidden)]
 pub use request::Asked;
 pub use request::{Chance, RequestAction, RequestFault, RequestMatch, RequestOrigin};
+#[doc(hidden)]
+pub use request_text::FiredRequest;
 #[doc(hidden)]
 pub use schema_registry::SchemaRegistryRequest;
 pub use schema_registry::{SchemaRegistryAction, SchemaRegistryFault, SchemaRegistryMatch};
@@ -90,9 +93,9 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// Describes the fault for messages. `Display` gives the text that traces store instead.
+    /// Describes the fault, as `Display` does.
     pub fn describe(&self) -> String {
-        klamm_common::trace::injected_fault(&self.to_string())
+        self.to_string()
     }
 }
 

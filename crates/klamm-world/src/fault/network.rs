@@ -169,7 +169,7 @@ impl fmt::Display for NetworkFault {
                 let detail = match messages {
                     Messages::All => "",
                     Messages::Requests => " for requests",
-                    Messages::Answers => " for answers",
+                    Messages::Answers => " for responses",
                 };
                 write!(f, "cut {link}{detail}{}", fate(message_fate))
             }

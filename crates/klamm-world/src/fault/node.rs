@@ -75,13 +75,13 @@ impl fmt::Display for NodeFault {
             Self::PowerLoss => f.write_str("power loss"),
             Self::Pause => f.write_str("pause"),
             Self::Resume => f.write_str("resume"),
-            Self::Slow { by } => write!(f, "slow by {by:?} a step"),
+            Self::Slow { by } => write!(f, "delay each step by {by:?}"),
             Self::WallClock { millis } => write!(f, "wall clock {millis:+} ms"),
             Self::MonotonicClock { by } => write!(f, "monotonic clock +{by:?}"),
             Self::Drift { ppm } => write!(f, "clocks drift by {ppm:+} ppm"),
             Self::Fence => f.write_str("fence"),
             Self::ExpireSession => f.write_str("expire its session"),
-            Self::Certificate { wrong } => write!(f, "shows {wrong}"),
+            Self::Certificate { wrong } => write!(f, "present {wrong}"),
         }
     }
 }

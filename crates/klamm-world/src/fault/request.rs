@@ -17,12 +17,6 @@ pub struct RequestFault {
     pub action: RequestAction,
 }
 
-impl fmt::Display for RequestFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.on, self.action)
-    }
-}
-
 /// The action that a fault applies to a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RequestAction {
@@ -89,25 +83,6 @@ impl RequestAction {
             | Self::Corrupt { .. }
             | Self::Throttle(_) => true,
             Self::Error(_) | Self::Delay(_) | Self::Drop | Self::Hold | Self::CloseBefore => false,
-        }
-    }
-}
-
-impl fmt::Display for RequestAction {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Error(error) => write!(f, "answer {}", error.name()),
-            Self::Delay(by) => write!(f, "delay {by:?}"),
-            Self::DelayAnswer(by) => write!(f, "delay the answer {by:?}"),
-            Self::Drop => f.write_str("drop"),
-            Self::DropAnswer => f.write_str("drop the answer"),
-            Self::Hold => f.write_str("hold"),
-            Self::HoldAnswer => f.write_str("hold the answer"),
-            Self::CloseBefore => f.write_str("close before"),
-            Self::CloseAfter => f.write_str("close after"),
-            Self::Truncate { bytes } => write!(f, "truncate the answer to {bytes} bytes"),
-            Self::Corrupt { byte, mask } => write!(f, "corrupt byte {byte} of the answer (mask {mask:#04x})"),
-            Self::Throttle(by) => write!(f, "throttle {by:?}"),
         }
     }
 }
@@ -289,47 +264,6 @@ impl RequestMatch {
     }
 }
 
-impl fmt::Display for RequestMatch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.api {
-            Some(api) => write!(f, "{api:?}")?,
-            None => f.write_str("any request")?,
-        }
-        match self.from {
-            Some(RequestOrigin::Clients) => f.write_str(" from clients")?,
-            Some(RequestOrigin::Nodes) => f.write_str(" from nodes")?,
-            Some(RequestOrigin::Node(node)) => write!(f, " from node {node}")?,
-            None => {}
-        }
-        if let Some(client_id) = &self.client_id {
-            write!(f, " from client {client_id:?}")?;
-        }
-        if let Some(ConnectionId(connection)) = self.connection {
-            write!(f, " over connection {connection}")?;
-        }
-        if let Some(node) = self.to {
-            write!(f, " to node {node}")?;
-        }
-        match (&self.topic, self.partition) {
-            (Some(topic), Some(partition)) => write!(f, " about {topic}-{partition}")?,
-            (Some(topic), None) => write!(f, " about {topic}")?,
-            (None, Some(partition)) => write!(f, " about partition {partition}")?,
-            (None, None) => {}
-        }
-        match (self.skip, self.count) {
-            (0, None) => {}
-            (skip, Some(1)) => write!(f, ", number {}", u64::from(skip) + 1)?,
-            (0, Some(count)) => write!(f, ", the first {count}")?,
-            (skip, Some(count)) => write!(f, ", {count} after {skip}")?,
-            (skip, None) => write!(f, ", after {skip}")?,
-        }
-        if let Some(chance) = self.chance {
-            write!(f, ", {chance}")?;
-        }
-        Ok(())
-    }
-}
-
 /// A probability in parts per million.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Chance(u32);
@@ -355,6 +289,6 @@ impl Chance {
 
 impl fmt::Display for Chance {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}% of them", f64::from(self.0) / 10_000.0)
+        write!(f, "{}%", f64::from(self.0) / 10_000.0)
     }
 }

@@ -281,9 +281,9 @@ impl FaultSpec {
         }
     }
 
-    /// Describes the fault for messages. `Display` gives the text that traces store instead.
+    /// Describes the fault, as `Display` does.
     pub fn describe(&self) -> String {
-        self.as_basic().map_or_else(|| self.to_string(), Fault::describe)
+        self.to_string()
     }
 }
 

@@ -9,7 +9,8 @@
 //! That is format 4. Format 5 adds the [`RecordingOrigin`] before the settings, and digests of the
 //! trace between the inputs. A different release may behave differently, and the digests let a
 //! [`Replay`] detect where it diverges from the recorded run. Each digest is followed by a checksum
-//! of all entries so far, except in the first releases that wrote digests.
+//! of all entries so far, except in the first releases that wrote digests. Format 6 has the same
+//! layout, but its digests omit the free text of events, so that messages can be reworded.
 //!
 //! Every later release reads all formats. New fields are only ever appended to the end of an entry.
 
@@ -37,8 +38,10 @@ const MAGIC: &[u8; 8] = b"KLAMMREC";
 /// The format without digests. klamm's first recordings use it, and so do streams between
 /// processes.
 const PLAIN: u32 = 4;
+/// The format whose digests cover the free text of trace events. It is only read.
+const TEXT_DIGESTED: u32 = 5;
 /// The format with digests.
-const DIGESTED: u32 = 5;
+const DIGESTED: u32 = 6;
 /// The maximum size of an entry. A request is at most 100 MiB unless the cluster is configured to
 /// allow more.
 const MAX_ENTRY: u32 = 1 << 30;
@@ -54,7 +57,7 @@ pub enum RecordingError {
     NotARecording,
     /// The file has an unsupported format version.
     #[error(
-        "unsupported recording format {found}; this version of klamm reads formats {PLAIN} and {DIGESTED}"
+        "unsupported recording format {found}; this version of klamm reads formats {PLAIN} to {DIGESTED}"
     )]
     Version {
         /// The file's format version.
@@ -219,6 +222,7 @@ pub enum Recorded {
 #[derive(Debug, Clone)]
 pub struct RecordingReader<R> {
     source: R,
+    format: u32,
     origin: Option<RecordingOrigin>,
     settings: WorldSettings,
     now: Timestamp,
@@ -248,20 +252,21 @@ impl<R: Read> RecordingReader<R> {
             return Err(RecordingError::NotARecording);
         }
         let found = u32::from_le_bytes([a, b, c, d]);
-        if !matches!(found, PLAIN | DIGESTED) {
+        if !matches!(found, PLAIN..=DIGESTED) {
             return Err(RecordingError::Version { found });
         }
         let mut reader = Self {
             source,
+            format: found,
             origin: None,
             settings: WorldSettings::default(),
             now: Timestamp::ZERO,
             entry: 0,
             bytes: 12,
-            sum: (found == DIGESTED).then_some(0),
+            sum: (found != PLAIN).then_some(0),
             allow_truncated: false,
         };
-        if found == DIGESTED {
+        if found != PLAIN {
             let mut head = reader.head("the header is missing")?;
             reader.origin = Some(RecordingOrigin::take(&mut head).map_err(|error| reader.corrupt(error.0))?);
         }

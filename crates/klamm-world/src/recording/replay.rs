@@ -6,14 +6,14 @@ use std::io::Read;
 use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 
-use super::{Recorded, RecordingError, RecordingOrigin, RecordingReader};
+use super::{Recorded, RecordingError, RecordingOrigin, RecordingReader, TEXT_DIGESTED};
 use crate::input::{DriverInput, Input, Output};
 use crate::world::{CannotFork, World};
 
 /// The result of comparing a replay with the recorded run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fidelity {
-    /// All digests so far match the recording.
+    /// All digests so far match the recording, apart from [`Replay::skipped_digests`].
     Same,
     /// A digest did not match. From then on, the replay has a different history.
     Departed {
@@ -60,6 +60,7 @@ pub struct Replay<R> {
     fidelity: Fidelity,
     /// The time of the last matching digest.
     last_match: Timestamp,
+    skipped_digests: u64,
 }
 
 impl<R: Read> Replay<R> {
@@ -79,11 +80,22 @@ impl<R: Read> Replay<R> {
                 )),
                 None => {
                     world.digest_trace(|name| origin.kinds.iter().any(|kind| kind == name));
+                    if reader.format == TEXT_DIGESTED {
+                        world.trace_mut().include_text_in_digest();
+                    }
                     Fidelity::Same
                 }
             },
         };
-        Self { reader, next: None, world, outputs: Vec::new(), fidelity, last_match: Timestamp::ZERO }
+        Self {
+            reader,
+            next: None,
+            world,
+            outputs: Vec::new(),
+            fidelity,
+            last_match: Timestamp::ZERO,
+            skipped_digests: 0,
+        }
     }
 
     /// Replays the next entry. Returns `false` at the end of the recording.
@@ -163,6 +175,7 @@ impl<R: Read> Replay<R> {
             outputs: Vec::new(),
             fidelity: self.fidelity.clone(),
             last_match: self.last_match,
+            skipped_digests: self.skipped_digests,
         })
     }
 
@@ -170,12 +183,20 @@ impl<R: Read> Replay<R> {
         if self.fidelity != Fidelity::Same {
             return;
         }
-        if self.world.trace().digest() == digest {
-            self.last_match = now;
-        } else {
-            let release = self.reader.origin().map(|origin| origin.release.clone()).unwrap_or_default();
-            self.fidelity = Fidelity::Departed { after: self.last_match, by: now, release };
+        match self.world.trace_mut().compare_digest(digest) {
+            Some(true) => self.last_match = now,
+            None => self.skipped_digests += 1,
+            Some(false) => {
+                let release = self.reader.origin().map(|origin| origin.release.clone()).unwrap_or_default();
+                self.fidelity = Fidelity::Departed { after: self.last_match, by: now, release };
+            }
         }
+    }
+
+    /// Returns the number of digests of an older recording that could not be compared, because they
+    /// cover text that may have been reworded.
+    pub const fn skipped_digests(&self) -> u64 {
+        self.skipped_digests
     }
 
     /// Returns whether the replay has matched the recorded run so far.

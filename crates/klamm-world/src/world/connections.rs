@@ -82,7 +82,7 @@ impl World {
         let Some(Node::Broker(node)) = &mut self.slots[slot].node else { return };
         match node.authenticate_certificate(id, listener, name) {
             Ok(principal) => {
-                let kind = TraceKind::ClientLoggedIn { principal, mechanism: "a certificate" };
+                let kind = TraceKind::ClientLoggedIn { principal, mechanism: "a TLS client certificate" };
                 self.trace.record(self.now, Some(broker), kind);
             }
             Err(cause) => {

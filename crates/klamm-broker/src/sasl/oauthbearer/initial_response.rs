@@ -38,7 +38,7 @@ impl InitialResponse {
         if !scheme.eq_ignore_ascii_case("bearer") {
             // Kafka throws an exception while building this error message.
             return Err(AuthenticationError::Fatal(format!(
-                "it has no Bearer token, but a {}",
+                "expected the Bearer scheme, got {}",
                 quote_for_log(scheme)
             )));
         }

@@ -17,35 +17,34 @@ pub(super) fn validate(
 ) -> Result<Token, JwtValidationError> {
     let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
     let parts: Vec<&str> = token.split('.').take(4).collect();
-    let [head, payload, signature] = parts[..] else { return Err(invalid("it does not have three parts")) };
-    let header = json::object(head).ok_or_else(|| invalid("its header is no JSON in base64"))?;
+    let [head, payload, signature] = parts[..] else {
+        return Err(invalid("JWT does not have three segments"));
+    };
+    let header = json::object(head).ok_or_else(|| invalid("JWT header is not base64url-encoded JSON"))?;
     let algorithm = match header.get("alg") {
         Some(Value::String(name)) => Algorithm::of(name).ok_or_else(|| {
-            JwtValidationError::Invalid(format!(
-                "it is signed with {}, which is not taken",
-                quote_for_log(name)
-            ))
+            JwtValidationError::Invalid(format!("unsupported JWT algorithm {}", quote_for_log(name)))
         })?,
-        _ => return Err(invalid("it names no algorithm")),
+        _ => return Err(invalid("JWT header has no \"alg\"")),
     };
     if header.contains_key("crit") {
-        return Err(invalid("its header has extensions that must be understood (crit)"));
+        return Err(invalid("JWT header has unsupported critical extensions (\"crit\")"));
     }
     let id = match header.get("kid") {
         None | Some(Value::Null) => None,
         Some(Value::String(id)) => Some(&**id),
-        Some(_) => return Err(invalid("the id of its key is no text")),
+        Some(_) => return Err(invalid("JWT header \"kid\" is not a string")),
     };
-    let jwks = jwks.ok_or_else(|| invalid("the authority's keys could not be read yet"))?;
+    let jwks = jwks.ok_or_else(|| invalid("the issuer's JWKS has not been fetched yet"))?;
     let jwks = jwks::parse(jwks).unwrap_or_default();
     let key = Key::select(&jwks, algorithm, id)
         .ok_or_else(|| JwtValidationError::UnknownKey { key: id.map(str::to_owned) })?;
     let signature = json::decode(signature).unwrap_or_default();
     let signed = &token.as_bytes()[..head.len() + 1 + payload.len()];
     if !key.verify(algorithm, signed, &signature) {
-        return Err(invalid("its signature is wrong"));
+        return Err(invalid("invalid JWT signature"));
     }
-    let claims = json::object(payload).ok_or_else(|| invalid("its claims are no JSON in base64"))?;
+    let claims = json::object(payload).ok_or_else(|| invalid("JWT payload is not base64url-encoded JSON"))?;
     Claims(claims).validate(rules, now)
 }
 
@@ -59,34 +58,36 @@ impl Claims {
         if let Some(expected) = &rules.issuer
             && issuer != Some(&**expected)
         {
-            let issuer = issuer.map_or_else(|| "nobody".to_owned(), quote_for_log);
+            let issuer = issuer.map_or_else(|| "missing".to_owned(), quote_for_log);
             return Err(JwtValidationError::Invalid(format!(
-                "it is issued by {issuer} (iss), not by {expected}"
+                "JWT issuer (\"iss\") is {issuer}, expected {expected}"
             )));
         }
         self.string("sub")?;
         self.string("jti")?;
-        let expires = self.seconds("exp")?.ok_or_else(|| invalid("it does not say when it expires (exp)"))?;
-        let issued =
-            self.seconds("iat")?.ok_or_else(|| invalid("it does not say when it was issued (iat)"))?;
+        let expires = self.seconds("exp")?.ok_or_else(|| invalid("JWT has no \"exp\" claim"))?;
+        let issued = self.seconds("iat")?.ok_or_else(|| invalid("JWT has no \"iat\" claim"))?;
         let not_before = self.seconds("nbf")?;
         let (now, skew) = (now.millis().div_euclid(1000), i64::from(rules.clock_skew_seconds));
         if now.saturating_sub(skew) >= expires {
-            return Err(invalid("it has expired (exp)"));
+            return Err(invalid("JWT has expired (\"exp\")"));
         }
         if expires < issued || not_before.is_some_and(|from| expires < from) {
-            return Err(invalid("it expires before it is valid"));
+            return Err(invalid("JWT \"exp\" is before its \"iat\" or \"nbf\""));
         }
         if not_before.is_some_and(|from| now.saturating_add(skew) < from) {
-            return Err(invalid("it is not valid yet (nbf)"));
+            return Err(invalid("JWT is not valid yet (\"nbf\")"));
         }
         if expires < 0 || issued < 0 {
-            return Err(invalid("it is from before 1970"));
+            return Err(invalid("JWT \"exp\" or \"iat\" is negative"));
         }
         self.check_scopes(&rules.scope_claim)?;
         let user = self.string(&rules.sub_claim)?.unwrap_or_default().trim();
         if user.is_empty() {
-            return Err(JwtValidationError::Invalid(format!("its claim {} names nobody", rules.sub_claim)));
+            return Err(JwtValidationError::Invalid(format!(
+                "JWT claim {} is missing or empty",
+                rules.sub_claim
+            )));
         }
         Ok(Token { user: user.to_owned(), expires: WallTime(expires.saturating_mul(1000)) })
     }
@@ -105,9 +106,9 @@ impl Claims {
             return Ok(());
         }
         let audience =
-            self.0.get("aud").map_or_else(|| "nobody".to_owned(), |aud| quote_for_log(&aud.to_string()));
+            self.0.get("aud").map_or_else(|| "missing".to_owned(), |aud| quote_for_log(&aud.to_string()));
         Err(JwtValidationError::Invalid(format!(
-            "it is for {audience} (aud), not for {}",
+            "JWT audience (\"aud\") is {audience}, expected {}",
             rules.audiences.join(" or ")
         )))
     }
@@ -121,7 +122,9 @@ impl Claims {
                 .map(|scope| match scope {
                     Value::String(scope) => Ok(&**scope),
                     Value::Null => Ok(""),
-                    _ => Err(JwtValidationError::Fatal(format!("a scope of its token ({name}) is no text"))),
+                    _ => {
+                        Err(JwtValidationError::Fatal(format!("a scope in JWT claim {name} is not a string")))
+                    }
                 })
                 .collect::<Result<_, _>>()?,
             _ => return Ok(()),
@@ -131,7 +134,9 @@ impl Claims {
         if scopes.first().is_some_and(|scope| scope.is_empty())
             || scopes.windows(2).any(|two| two[0] == two[1])
         {
-            return Err(JwtValidationError::Invalid(format!("a scope ({name}) is empty or there twice")));
+            return Err(JwtValidationError::Invalid(format!(
+                "JWT claim {name} has an empty or duplicate scope"
+            )));
         }
         Ok(())
     }
@@ -140,7 +145,7 @@ impl Claims {
         match self.0.get(name) {
             None | Some(Value::Null) => Ok(None),
             Some(Value::String(text)) => Ok(Some(text)),
-            Some(_) => Err(JwtValidationError::Invalid(format!("its claim {name} is no text"))),
+            Some(_) => Err(JwtValidationError::Invalid(format!("JWT claim {name} is not a string"))),
         }
     }
 
@@ -152,7 +157,7 @@ impl Claims {
                 let whole = number.as_i64().or_else(|| number.as_f64().map(|seconds| seconds as i64));
                 Ok(Some(whole.unwrap_or(i64::MAX)))
             }
-            Some(_) => Err(JwtValidationError::Invalid(format!("its claim {name} is no number"))),
+            Some(_) => Err(JwtValidationError::Invalid(format!("JWT claim {name} is not a number"))),
         }
     }
 }

@@ -89,7 +89,7 @@ impl Exchange {
             }
             Err(JwtValidationError::UnknownKey { key }) => {
                 let named = key.as_deref().map_or_else(String::new, |key| format!(" {}", quote_for_log(key)));
-                let reason = format!("there is no key{named} that it could be signed with");
+                let reason = format!("no matching signing key{named} in the JWKS");
                 (reason, r#"{"status":"invalid_token"}"#.to_owned(), source.zip(key.map(StrBytes::from)))
             }
             Err(JwtValidationError::InsufficientScope { reason, required }) => {
@@ -99,7 +99,7 @@ impl Exchange {
         self.error_challenge = Some(challenge.clone());
         Ok(Progress::Rejected {
             message: challenge,
-            cause: format!("its token is refused: {reason}"),
+            cause: format!("OAuth token rejected: {reason}"),
             missing_key,
         })
     }

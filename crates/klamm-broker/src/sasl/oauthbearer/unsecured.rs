@@ -23,9 +23,11 @@ pub(super) fn validate(
 ) -> Result<Token, JwtValidationError> {
     let invalid = |reason: &str| JwtValidationError::Invalid(reason.to_owned());
     let parts: Vec<&str> = token.split('.').take(4).collect();
-    let [header, payload, signature] = parts[..] else { return Err(invalid("it does not have three parts")) };
+    let [header, payload, signature] = parts[..] else {
+        return Err(invalid("JWT does not have three segments"));
+    };
     if payload.is_empty() {
-        return Err(invalid("it has no claims"));
+        return Err(invalid("JWT has an empty payload"));
     }
     let header = parse_object(header)?;
     let payload = parse_object(payload)?;
@@ -33,12 +35,12 @@ pub(super) fn validate(
     match algorithm.as_deref() {
         Some("none") => {}
         Some(_) => {
-            return Err(invalid("it is signed, and only unsecured tokens are taken (\"alg\":\"none\")"));
+            return Err(invalid("JWT is signed, but only unsecured tokens (\"alg\":\"none\") are accepted"));
         }
-        None => return Err(JwtValidationError::Fatal("its token names no algorithm".to_owned())),
+        None => return Err(JwtValidationError::Fatal("JWT header has no \"alg\"".to_owned())),
     }
     if !signature.is_empty() {
-        return Err(invalid("it has a signature, which an unsecured token has not"));
+        return Err(invalid("an unsecured JWT must not have a signature"));
     }
     let claim = |name: &str| payload.get(name).map(to_claim);
     let scopes = match claim(&rules.scope_claim) {
@@ -46,21 +48,21 @@ pub(super) fn validate(
         // A string is a single scope, even if it contains spaces.
         Some(Claim::Text(scope)) => vec![scope],
         Some(Claim::List(scopes)) => scopes,
-        Some(Claim::Number(_)) => return Err(invalid("its scope is a number")),
+        Some(Claim::Number(_)) => return Err(invalid("JWT scope claim is a number")),
     };
     let scopes: Vec<&str> =
         scopes.iter().map(|scope| scope.trim()).filter(|scope| !scope.is_empty()).collect();
     let seconds = |name: &str| match claim(name) {
         None => Ok(None),
         Some(Claim::Number(seconds)) => Ok(Some(seconds)),
-        Some(_) => Err(JwtValidationError::Invalid(format!("its claim {name} is no number"))),
+        Some(_) => Err(JwtValidationError::Invalid(format!("JWT claim {name} is not a number"))),
     };
-    let expires = seconds("exp")?.ok_or_else(|| invalid("it does not say when it expires (exp)"))?;
+    let expires = seconds("exp")?.ok_or_else(|| invalid("JWT has no \"exp\" claim"))?;
     let user = match claim(&rules.principal_claim) {
         Some(Claim::Text(user)) if !user.trim().is_empty() => user,
         _ => {
             return Err(JwtValidationError::Invalid(format!(
-                "its claim {} names nobody",
+                "JWT claim {} is missing or empty",
                 rules.principal_claim
             )));
         }
@@ -68,19 +70,19 @@ pub(super) fn validate(
     let (now, skew) = (now.millis() as f64, f64::from(rules.clock_skew_ms));
     if let Some(issued) = seconds("iat")? {
         if 1000.0 * issued > now + skew {
-            return Err(invalid("it is of the future (iat)"));
+            return Err(invalid("JWT was issued in the future (\"iat\")"));
         }
         if expires <= issued {
-            return Err(invalid("it expires before it was issued"));
+            return Err(invalid("JWT \"exp\" is not after its \"iat\""));
         }
     }
     if now - skew >= 1000.0 * expires {
-        return Err(invalid("it has expired (exp)"));
+        return Err(invalid("JWT has expired (\"exp\")"));
     }
     if let Some(missing) = rules.required_scope.iter().find(|scope| !scopes.contains(&&***scope)) {
         let required = format!("[{}]", rules.required_scope.join(", "));
         return Err(JwtValidationError::InsufficientScope {
-            reason: format!("it lacks the scope {missing}"),
+            reason: format!("JWT lacks the required scope {missing}"),
             required,
         });
     }
@@ -94,7 +96,7 @@ fn parse_object(part: &str) -> Result<serde_json::Map<String, Value>, JwtValidat
         Some(Value::Object(object)) => Ok(object),
         Some(_) => Ok(serde_json::Map::new()),
         None if part.is_empty() => Ok(serde_json::Map::new()),
-        None => Err(JwtValidationError::Invalid("it is no JSON in base64".to_owned())),
+        None => Err(JwtValidationError::Invalid("JWT segment is not base64url-encoded JSON".to_owned())),
     }
 }
 

@@ -1,7 +1,6 @@
 //! Describes the events of simulated clients.
 
 use super::super::ClientDid;
-use super::super::wording::standard_wording;
 use super::phrases::{count, ordinal};
 
 pub(super) fn clause(event: &ClientDid) -> String {
@@ -22,7 +21,7 @@ pub(super) fn clause(event: &ClientDid) -> String {
             )
         }
         ClientDid::ClientFailed { client, what, error } => {
-            format!("client {client} failed ({what}): {error}", error = standard_wording(error))
+            format!("client {client} failed ({what}): {error}")
         }
         ClientDid::ClientConsumed { client, partition, offset, .. } => {
             format!("client {client} consumed offset {offset} of {partition}")

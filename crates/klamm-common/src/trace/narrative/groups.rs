@@ -1,7 +1,6 @@
 //! Describes group events.
 
 use super::super::GroupEvent;
-use super::super::wording::standard_wording;
 use super::phrases::{List, count};
 
 /// `broker` is the coordinator.
@@ -21,7 +20,7 @@ pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
                 "Dead" => "was removed",
                 _ => "changed state",
             };
-            format!("group {group} {became} ({to}): {cause}", cause = standard_wording(cause))
+            format!("group {group} {became} ({to}): {cause}")
         }
         GroupEvent::MemberJoined { group, member } => format!("member {member} joined group {group}"),
         GroupEvent::MemberReplaced { group, instance, from, to } => format!(
@@ -36,15 +35,12 @@ pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
                 "did not join in time" => {
                     ", because it did not rejoin within the rebalance timeout".to_owned()
                 }
-                other => format!(": {other}", other = standard_wording(other)),
+                other => format!(": {other}"),
             };
             format!("{broker} removed member {member} from group {group}{why}")
         }
         GroupEvent::GroupEpochBumped { group, epoch, cause } => {
-            format!(
-                "group {group} moved to epoch {epoch} and needs a new target assignment: {cause}",
-                cause = standard_wording(cause)
-            )
+            format!("group {group} moved to epoch {epoch} and needs a new target assignment: {cause}")
         }
         GroupEvent::TargetAssignmentComputed { group, epoch } => {
             format!("{broker} computed the target assignment of group {group} for epoch {epoch}")
@@ -83,10 +79,7 @@ pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
             count(*offsets, "committed offset")
         ),
         GroupEvent::RequestForgotten { group, member, api, cause } => {
-            format!(
-                "member {member} of group {group} will get no response to its {api} request: {cause}",
-                cause = standard_wording(cause)
-            )
+            format!("member {member} of group {group} will get no response to its {api} request: {cause}")
         }
     }
 }

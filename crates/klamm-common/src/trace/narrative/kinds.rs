@@ -2,7 +2,6 @@
 //! can follow a connective.
 
 use super::super::TraceKind;
-use super::super::wording::{fired_fault, injected_fault, standard_wording};
 use super::phrases::{List, because, count, node_name, offsets, replicas};
 use super::{clients, groups, share, transactions};
 use crate::ids::{NodeId, TopicPartition};
@@ -49,19 +48,14 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
             let leader = leader.map_or_else(String::new, |leader| format!(", leader {leader}"));
             let transition =
                 if from == to { format!("remained {to}") } else { format!("changed from {from} to {to}") };
-            format!(
-                "{} {transition} in the metadata quorum (epoch {epoch}{leader}): {cause}",
-                controller(),
-                cause = standard_wording(cause)
-            )
+            format!("{} {transition} in the metadata quorum (epoch {epoch}{leader}): {cause}", controller())
         }
         TraceKind::VoteAnswered { candidate, epoch, pre_vote, granted, cause } => {
             let vote = if *pre_vote { "pre-vote" } else { "vote" };
             let outcome = if *granted { "granted" } else { "rejected" };
             format!(
                 "{} {outcome} controller {candidate}'s {vote} request for epoch {epoch}: {cause}",
-                controller(),
-                cause = standard_wording(cause)
+                controller()
             )
         }
         TraceKind::ControllerDeposed { epoch, reverted_to, from } => format!(
@@ -93,18 +87,10 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
             by.as_millis()
         ),
         TraceKind::ClientLoggedIn { principal, mechanism } => {
-            format!(
-                "a client authenticated to {} as {principal} with {mechanism}",
-                broker(),
-                mechanism = standard_wording(mechanism)
-            )
+            format!("a client authenticated to {} as {principal} with {mechanism}", broker())
         }
         TraceKind::LoginRefused { host, cause } => {
-            format!(
-                "{} failed to authenticate a client from {host}: {cause}",
-                broker(),
-                cause = standard_wording(cause)
-            )
+            format!("{} failed to authenticate a client from {host}: {cause}", broker())
         }
         TraceKind::TopicCreated { topic, partitions } => {
             let partitions = count(usize::try_from(*partitions).unwrap_or_default(), "partition");
@@ -141,7 +127,7 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
                     ", because a follower lagged for longer than replica.lag.time.max.ms".to_owned()
                 }
                 "follower caught up" => ", because a follower caught up".to_owned(),
-                other => format!(": {other}", other = standard_wording(other)),
+                other => format!(": {other}"),
             };
             format!("{} proposed changing the ISR of {partition} to {}{why}", broker(), List(isr))
         }
@@ -172,11 +158,7 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
             format!("{} moved the last stable offset of {partition} from {from} to {to}", broker())
         }
         TraceKind::LogDirectoryOffline { directory, cause } => {
-            format!(
-                "{} took log directory {directory} offline: {cause}",
-                broker(),
-                cause = standard_wording(cause)
-            )
+            format!("{} took log directory {directory} offline: {cause}", broker())
         }
         TraceKind::LogSetAside { partition, directory } => format!(
             "{} renamed its stray log of {partition} to {directory}, because the log is not in the \
@@ -184,11 +166,7 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
             broker()
         ),
         TraceKind::LogTruncated { partition, from, to, cause } => {
-            format!(
-                "{} truncated its log of {partition} from offset {from} to {to}: {cause}",
-                any(),
-                cause = standard_wording(cause)
-            )
+            format!("{} truncated its log of {partition} from offset {from} to {to}: {cause}", any())
         }
         TraceKind::ReplicaMoveBegan { partition, directory } => {
             format!("{} started moving its log of {partition} to {directory}", broker())
@@ -205,40 +183,30 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
         TraceKind::LogUncleanable { partition, cause } => format!(
             "{} failed to compact its log of {partition} and will skip it until the next restart: \
              {cause}",
-            broker(),
-            cause = standard_wording(cause)
+            broker()
         ),
         TraceKind::SegmentsDeleted { partition, segments, log_start, cause } => format!(
             "{} deleted {} of {partition}, and the log start offset is now {log_start}: {cause}",
             broker(),
-            count(*segments, "segment"),
-            cause = standard_wording(cause)
+            count(*segments, "segment")
         ),
         TraceKind::FaultArmed { fault, text } => {
-            format!("fault #{fault} was injected: {}", injected_fault(text))
+            format!("fault #{fault} was injected: {text}")
         }
-        TraceKind::FaultFired { fault, text } => format!("fault #{fault} fired: {}", fired_fault(text)),
+        TraceKind::FaultFired { fault, text } => format!("fault #{fault} fired: {text}"),
         TraceKind::FaultHealed { fault } => format!("fault #{fault} was healed"),
         TraceKind::BrokerRunning => format!("{} is now running", broker()),
         TraceKind::RegistrationRefused { error } => {
             format!("the controller rejected the registration of {}: {error}", broker())
         }
         TraceKind::NodeHalted { cause } => {
-            format!("{} halted: {cause}", any(), cause = standard_wording(cause))
+            format!("{} halted: {cause}", any())
         }
         TraceKind::MetadataNotTaken { what, cause } => {
-            format!(
-                "{} failed to apply the fetched metadata {what} and will fetch it again: {cause}",
-                any(),
-                cause = standard_wording(cause)
-            )
+            format!("{} failed to apply the fetched metadata {what} and will fetch it again: {cause}", any())
         }
         TraceKind::MetadataLogNotClosed { cause } => {
-            format!(
-                "{} failed to close its metadata log cleanly: {cause}",
-                controller(),
-                cause = standard_wording(cause)
-            )
+            format!("{} failed to close its metadata log cleanly: {cause}", controller())
         }
         TraceKind::FetchRefused { partition, leader, error } => {
             format!("broker {leader} rejected {}'s fetch of {partition}: {error}", broker())
@@ -246,15 +214,14 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
         TraceKind::FetchNotAppended { partition, leader, cause } => {
             format!(
                 "{} failed to append the records of {partition} fetched from broker {leader}: {cause}",
-                broker(),
-                cause = standard_wording(cause)
+                broker()
             )
         }
         TraceKind::TopicNotCreated { topic, error, message } => {
             format!("the controller did not create topic {topic}: {error} {message}")
         }
         TraceKind::Stalled { cause } => {
-            format!("the cluster stalled: {}", cause.replace("an answer to", "a response to"))
+            format!("the cluster stalled: {cause}")
         }
         TraceKind::TestEnded => "a test ended".to_owned(),
         TraceKind::IdleTimeSkipped { until } => format!("the cluster was idle until {until}"),
@@ -276,7 +243,7 @@ fn stopped(node: &str, cause: &str) -> String {
         "crash" => format!("{node} crashed"),
         "shutdown" => format!("{node} shut down gracefully"),
         "power loss" => format!("{node} lost power, along with any unflushed data"),
-        other => format!("{node} stopped: {other}", other = standard_wording(other)),
+        other => format!("{node} stopped: {other}"),
     }
 }
 
@@ -284,9 +251,9 @@ fn fenced(broker: NodeId, cause: &str) -> String {
     let why = match cause {
         "session timed out" => ", because it sent no heartbeat within broker.session.timeout.ms".to_owned(),
         "controlled shutdown" | "shutdown" => ", because it is shutting down gracefully".to_owned(),
-        "registered anew" => ", because it restarted and registered again".to_owned(),
-        "fenced at its own wish" => ", because it requested to be fenced".to_owned(),
-        other => format!(": {other}", other = standard_wording(other)),
+        "a new broker incarnation registered" => ", because it restarted and registered again".to_owned(),
+        "the broker requested fencing" => ", because it requested to be fenced".to_owned(),
+        other => format!(": {other}"),
     };
     format!("the controller fenced broker {broker}{why}")
 }

@@ -1,6 +1,5 @@
 //! Formatting helpers shared by the event descriptions.
 
-use super::super::wording::standard_wording;
 use std::fmt::{self, Display};
 use std::time::Duration;
 
@@ -42,7 +41,7 @@ pub(super) fn count(number: usize, noun: &str) -> String {
 }
 
 /// Formats an ordinal number, such as `2nd` or `11th`.
-pub(in crate::trace) fn ordinal(number: u32) -> String {
+pub fn ordinal(number: u32) -> String {
     let ending = match (number % 10, number % 100) {
         (1, tens) if tens != 11 => "st",
         (2, tens) if tens != 12 => "nd",
@@ -67,13 +66,13 @@ pub(super) fn because(cause: &str) -> String {
     let why = match cause {
         "session timed out" => "a broker sent no heartbeat within broker.session.timeout.ms",
         "controlled shutdown" | "shutdown" => "a broker is shutting down gracefully",
-        "registered anew" => "a broker restarted and registered again",
+        "a new broker incarnation registered" => "a broker restarted and registered again",
         "unfenced" => "a broker was unfenced",
-        "fenced at its own wish" => "a broker requested to be fenced",
+        "the broker requested fencing" => "a broker requested to be fenced",
         "log directory offline" => "a log directory failed",
         "broker unregistered" => "a broker was removed from the cluster",
         "proposed by the leader" => "the partition leader requested it",
-        "election on request" => "a client requested an election",
+        "ElectLeaders request" => "a client requested an election",
         "preferred leader election" => "leadership returns to the preferred replica",
         "unclean leader election" => {
             "unclean.leader.election.enable allows electing a replica that may be missing records"
@@ -81,7 +80,7 @@ pub(super) fn because(cause: &str) -> String {
         "reassignment" => "a client requested a reassignment",
         "topic created" => "the topic was created",
         "partitions added" => "the partition was created",
-        other => return format!(": {other}", other = standard_wording(other)),
+        other => return format!(": {other}"),
     };
     format!(", because {why}")
 }

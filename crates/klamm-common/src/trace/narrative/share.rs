@@ -1,7 +1,6 @@
 //! Describes share group events.
 
 use super::super::ShareEvent;
-use super::super::wording::standard_wording;
 use super::phrases::{count, offsets};
 
 /// `broker` is the partition leader or the share coordinator.
@@ -14,10 +13,7 @@ pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {
             )
         }
         ShareEvent::SharePartitionDropped { group, partition, cause } => {
-            format!(
-                "{broker} discarded its in-memory state of share group {group} for {partition}: {cause}",
-                cause = standard_wording(cause)
-            )
+            format!("{broker} discarded its in-memory state of share group {group} for {partition}: {cause}")
         }
         ShareEvent::ShareRecordsAcquired { group, member, partition, first, last, deliveries } => format!(
             "{broker} delivered {} of {partition} to member {member} of share group {group} (delivery \
@@ -40,8 +36,7 @@ pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {
             format!(
                 "in share group {group}, {} of {partition} {became} after {} ({state}): {cause}",
                 offsets(*first, last + 1),
-                if *deliveries == 1 { "1 delivery".to_owned() } else { format!("{deliveries} deliveries") },
-                cause = standard_wording(cause)
+                if *deliveries == 1 { "1 delivery".to_owned() } else { format!("{deliveries} deliveries") }
             )
         }
         ShareEvent::ShareStateLoaded { partition, share_partitions, .. } => format!(

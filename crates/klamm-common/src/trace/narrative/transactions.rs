@@ -1,6 +1,5 @@
 //! Describes transaction events.
 
-use super::super::wording::standard_wording;
 use klamm_wire::ErrorCode;
 
 use super::super::TransactionEvent;
@@ -37,10 +36,7 @@ pub(super) fn clause(broker: &str, event: &TransactionEvent) -> String {
                 "Dead" => "was removed",
                 _ => "changed state",
             };
-            format!(
-                "transactional id {transactional_id} {became} ({to}): {cause}",
-                cause = standard_wording(cause)
-            )
+            format!("transactional id {transactional_id} {became} ({to}): {cause}")
         }
         TransactionEvent::TransactionMarkersSent { transactional_id, to, outcome, partitions, .. } => {
             format!(

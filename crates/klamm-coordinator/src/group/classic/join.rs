@@ -207,7 +207,7 @@ impl Shard {
         let unchanged = group.member(&member_id).is_some_and(|m| m.protocols == join.protocols);
         let is_leader = group.is_leader(&member_id);
         match group.state() {
-            ClassicState::PreparingRebalance => self.update_member(env, join, "member joined again"),
+            ClassicState::PreparingRebalance => self.update_member(env, join, "member rejoined"),
             ClassicState::CompletingRebalance if unchanged => {
                 // The response to its first JoinGroup may have been lost.
                 reply::join(env.ctx, join.requester, reply::join_response(group, &member_id, is_leader));
@@ -219,7 +219,7 @@ impl Shard {
             }
             ClassicState::Stable if is_leader => {
                 // The leader's assignment may depend on external changes, such as new partitions.
-                self.update_member(env, join, "leader joined again")
+                self.update_member(env, join, "leader rejoined")
             }
             ClassicState::CompletingRebalance | ClassicState::Stable => {
                 self.update_member(env, join, "member changed its protocols")
@@ -276,7 +276,7 @@ impl Shard {
             Some(join.requester),
         );
         if let Some(parked) = superseded {
-            let cause = "another one followed";
+            let cause = "superseded by a newer request";
             reply::drop_request(env.ctx, parked, "JoinGroup", &join.group, &join.member, cause);
         }
         self.maybe_prepare_rebalance_or_complete_join(env, &join.group, cause)
@@ -351,7 +351,7 @@ impl Shard {
             }
             // The leader may have received the old id, and would assign partitions to it.
             ClassicState::CompletingRebalance => {
-                self.prepare_rebalance(env, &join.group, "static member came back")
+                self.prepare_rebalance(env, &join.group, "static member rejoined")
             }
             ClassicState::PreparingRebalance | ClassicState::Empty | ClassicState::Dead => {
                 self.maybe_complete_join(env, &join.group)

@@ -203,7 +203,7 @@ impl Shard {
         let Some(group) = self.groups.classic_mut(id) else { return };
         if group.is_pending_member(member) {
             group.remove(member);
-            trace_removed(env.ctx, id, member, "never joined with the id it was given");
+            trace_removed(env.ctx, id, member, "pending member id expired");
             if group.is(ClassicState::PreparingRebalance) && group.has_all_members_joined() {
                 let _ = self.complete_join(env, id);
             }

@@ -44,7 +44,7 @@ impl Shard {
                 let superseded =
                     group.member_mut(&request.member_id).and_then(|m| m.syncing.replace(requester));
                 if let Some(parked) = superseded {
-                    let cause = "another one followed";
+                    let cause = "superseded by a newer request";
                     reply::drop_request(env.ctx, parked, "SyncGroup", &id, &request.member_id, cause);
                 }
                 if is_leader {

@@ -160,9 +160,13 @@ impl Disk for FileDisk {
 
     fn contents(&self, id: FileId) -> Result<&[u8], DiskError> {
         let file = self.files.get(id)?;
-        file.data
-            .contents()
-            .ok_or_else(|| DiskError::new(DiskErrorKind::Io, &*file.path, "a log file is not in one piece"))
+        file.data.contents().ok_or_else(|| {
+            DiskError::new(
+                DiskErrorKind::Io,
+                &*file.path,
+                "a log file cannot be read as one contiguous slice",
+            )
+        })
     }
 
     fn truncate(&mut self, id: FileId, len: u64) -> Result<(), DiskError> {
@@ -206,7 +210,13 @@ impl Disk for FileDisk {
             write_behind.execute_through(through);
             let handle = shared_handle.lock().unwrap_or_else(PoisonError::into_inner).take();
             handle
-                .unwrap_or_else(|| Err(DiskError::new(DiskErrorKind::Io, &*path, "it was flushed before")))?
+                .unwrap_or_else(|| {
+                    Err(DiskError::new(
+                        DiskErrorKind::Io,
+                        &*path,
+                        "no file handle is available for this fsync",
+                    ))
+                })?
                 .map_or(Ok(()), |handle| handle.sync_data())
                 .map_err(|e| write_behind.reporter.error(&path, &e))
         }));

@@ -177,7 +177,9 @@ impl FileOpExecutor {
             FileOp::Sync { file, path } => return self.with_file(file, &path, File::sync_data),
             FileOp::ShareHandle { file, path, to } => {
                 let handle_result = match self.broken.contains(&file) {
-                    true => Err(DiskError::new(DiskErrorKind::Io, &*path, "not everything was written")),
+                    true => {
+                        Err(DiskError::new(DiskErrorKind::Io, &*path, "an earlier write to this file failed"))
+                    }
                     false => {
                         self.share_handle(file, &path).map_err(|cause| self.reporter.error(&path, &cause))
                     }

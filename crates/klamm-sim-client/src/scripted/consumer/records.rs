@@ -26,7 +26,7 @@ pub(super) fn read(
         let fetched = fetched.map_err(|error| error.to_string())?;
         let batch = &fetched.batch;
         if !batch.crc_holds() {
-            return Err(format!("the batch at {} has a wrong CRC", batch.header.base_offset));
+            return Err(format!("the batch at offset {} has an invalid CRC", batch.header.base_offset));
         }
         if fetched.is_visible {
             push_records(name, &fetched, position.offset, &mut records).map_err(|error| error.to_string())?;

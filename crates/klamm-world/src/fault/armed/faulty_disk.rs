@@ -441,7 +441,9 @@ impl Disk for FaultyDisk {
                     target.saturating_sub(len.saturating_sub(unflushed)).min(unflushed)
                 }
             };
-            fired_faults.fired.push((id, format!("{kept} of {unflushed} unflushed bytes of {path} stay")));
+            fired_faults
+                .fired
+                .push((id, format!("{kept} of {unflushed} unflushed bytes of {path} survived")));
             kept
         });
         for armed in faults.iter() {

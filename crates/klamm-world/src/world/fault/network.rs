@@ -64,7 +64,7 @@ impl World {
                 let extra: Duration = delays.iter().map(|(_, by)| *by).sum();
                 for (id, by) in delays {
                     self.fired(id, None, || {
-                        format!("a message {} -> {} takes {by:?} longer", PeerName(from), PeerName(to))
+                        format!("delayed a message {} -> {} by {by:?}", PeerName(from), PeerName(to))
                     });
                 }
                 let at = self.network.arrival_after(self.now(), from, to, extra);

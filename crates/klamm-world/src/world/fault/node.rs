@@ -97,7 +97,7 @@ impl World {
     pub(crate) fn on_handshake_fault(&mut self, id: FaultId) {
         match self.faults.registry.get(id).filter(|_| self.faults.registry.is_armed(id)) {
             Some(&Fault::Node { node, fault: NodeFault::Certificate { wrong } }) => {
-                self.fired(id, Some(node), || format!("a client is shown {wrong}"));
+                self.fired(id, Some(node), || format!("presented {wrong} to a client"));
             }
             Some(Fault::Network(_)) => self.fired(id, None, || "a TLS handshake is held".to_owned()),
             _ => {}
@@ -139,7 +139,7 @@ impl World {
         let done = entry.inbox.spend(now, cost);
         entry.requests.busy += cost;
         for (id, by) in entry.inbox.slow.clone() {
-            self.fired(id, Some(node), || format!("a step takes {by:?} longer"));
+            self.fired(id, Some(node), || format!("delayed a step by {by:?}"));
         }
         Some((done, cost))
     }

@@ -161,7 +161,7 @@ impl World {
             RequestAction::CloseBefore => self.disconnect_caller(node, to, out),
             _ => {}
         }
-        self.fired(id, Some(node), || format!("{api:?} {}: {action}", sender(&to)));
+        self.fired(id, Some(node), || action.describe_fired(&format!("the {api:?} request {}", sender(&to))));
         None
     }
 
@@ -230,7 +230,7 @@ impl World {
             | RequestAction::Hold
             | RequestAction::CloseBefore => {}
         }
-        self.fired(id, Some(node), || format!("{api:?} {}: {action}", sender(&to)));
+        self.fired(id, Some(node), || action.describe_fired(&format!("the {api:?} request {}", sender(&to))));
         None
     }
 
@@ -284,7 +284,9 @@ impl World {
         let Some(pending) = self.faults.responses.remove(&to) else { return false };
         let closes = pending.action == RequestAction::CloseAfter;
         if closes {
-            self.fired(pending.id, Some(pending.node), || format!("{:?}: {}", pending.api, pending.action));
+            self.fired(pending.id, Some(pending.node), || {
+                pending.action.describe_fired(&format!("the {:?} request", pending.api))
+            });
         }
         closes
     }
@@ -301,7 +303,7 @@ fn sender(to: &ReplyTo) -> String {
         ReplyTo::Node { node, .. } => format!("from node {node}"),
         ReplyTo::Client { connection, .. } => match client::owner(*connection) {
             Some(client) => format!("from client {}", client.0),
-            None => format!("over connection {}", connection.0),
+            None => format!("on connection {}", connection.0),
         },
     }
 }

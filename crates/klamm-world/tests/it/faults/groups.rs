@@ -64,7 +64,7 @@ fn expired_member_rejoins() {
     let (mut harness, members) = with_group(2);
     let before = generation(&harness, members[0]);
     let id = harness.inject(ClusterFault::ExpireMember { group: "g".into(), member: "second".into() });
-    assert!(harness.trace_text().contains("session ended by a fault"), "{}", harness.trace_text());
+    assert!(harness.trace_text().contains("session expired by a fault"), "{}", harness.trace_text());
     settle(&mut harness, &members, before);
     assert_eq!(harness.fired(id), 1);
     let error = harness.try_inject(ClusterFault::ExpireMember { group: "g".into(), member: "nobody".into() });

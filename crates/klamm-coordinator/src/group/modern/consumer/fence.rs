@@ -48,7 +48,7 @@ impl Shard {
             leaving.assigned.values_mut().flat_map(|p| p.values_mut()).for_each(|epoch| *epoch = 0);
             let records = vec![group.record(ConsumerRecord::current(&leaving))];
             let _ =
-                self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
+                self.write_modern(env, &heartbeat.group, records, deferred, "static member left temporarily");
         } else {
             let _ = self.fence_members(env, &heartbeat.group, &SortedSet::from([id]), deferred, "left");
         }

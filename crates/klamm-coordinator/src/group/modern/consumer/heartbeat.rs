@@ -414,9 +414,9 @@ impl MemberChange {
 
     const fn cause(&self, names_changed: bool, assignor_changed: bool) -> &'static str {
         match (names_changed, self.regex_resolved, assignor_changed) {
-            (true, ..) => "a member changed its topics",
+            (true, ..) => "a member changed its subscription",
             (_, true, _) => "a member changed its regular expression",
-            (.., true) => "another assignor is preferred",
+            (.., true) => "the preferred assignor changed",
             _ => "topics changed",
         }
     }

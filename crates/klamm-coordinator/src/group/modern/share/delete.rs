@@ -54,7 +54,7 @@ impl Shard {
             id,
             records,
             DeferredEvent::PersisterCall { callback, requests },
-            "the group is deleted",
+            "the group is being deleted",
         );
         true
     }

@@ -200,7 +200,7 @@ impl Shard {
         let topics_changed = updated.topics != old.topics;
         let mut bump = topics_changed || group.base.target.epoch >= epoch && group.has_pending_partitions();
         let mut cause =
-            if topics_changed { "a member changed its topics" } else { "partitions were initialised" };
+            if topics_changed { "a member changed its subscription" } else { "partitions were initialised" };
         let mut subscriptions = group.base.subscriptions.clone();
         let mut checked = None;
         let offset = env.host.metadata_offset();

@@ -58,7 +58,7 @@ impl Shard {
             leaving.assigned.active.values_mut().for_each(|epoch| *epoch = 0);
             let records = vec![group.record(StreamsRecord::current(&leaving))];
             let _ =
-                self.write_modern(env, &heartbeat.group, records, deferred, "static member left for a while");
+                self.write_modern(env, &heartbeat.group, records, deferred, "static member left temporarily");
         } else {
             let _ = self.fence_streams_member(env, &heartbeat.group, &heartbeat.member, deferred, "left");
         }

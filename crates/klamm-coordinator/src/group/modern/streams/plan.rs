@@ -135,10 +135,10 @@ impl Shard {
                 .unwrap_or_else(|| std::mem::take(&mut offsets.end_offsets));
         }
         if metadata.validated_topology_epoch != group.metadata.validated_topology_epoch {
-            causes.push("the topology has other topics");
+            causes.push("the validated topology epoch changed");
         }
         if metadata.configs != group.metadata.configs {
-            causes.push("assignments are configured anew");
+            causes.push("the assignment configuration changed");
         }
         if !causes.is_empty() {
             metadata.epoch = metadata.epoch.saturating_add(1);
@@ -206,7 +206,7 @@ impl Shard {
             statuses,
             endpoints: (endpoint_epoch, reported),
             missing_topics,
-            cause: causes.first().copied().unwrap_or("a member took a step"),
+            cause: causes.first().copied().unwrap_or("a member reconciled its assignment"),
         })
     }
 

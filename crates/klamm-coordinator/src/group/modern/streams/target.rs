@@ -138,6 +138,7 @@ impl Shard {
         };
         let mut records = Vec::new();
         builder.maybe_update(env, None, &mut records, &mut Vec::new());
-        let _ = self.write_modern(env, id, records, DeferredEvent::Noop, "the first members are there");
+        let _ =
+            self.write_modern(env, id, records, DeferredEvent::Noop, "the initial rebalance delay elapsed");
     }
 }

@@ -51,7 +51,7 @@ impl ClassicMember {
             self.heartbeat.session_deadline = ctx.now + self.settings.session_timeout;
         }
         if self.heartbeat.poll_deadline <= ctx.now {
-            self.leave(ctx, base, "the time between two polls was longer than max.poll.interval.ms");
+            self.leave(ctx, base, "the time between polls exceeded max.poll.interval.ms");
             self.rejoin();
             return;
         }

@@ -206,9 +206,8 @@ impl ClassicMember {
                     self.rejoin_needed = false;
                     self.pending_assignment = Some(partitions);
                 }
-                None => {
-                    self.fail(ClientError::Unsupported("the leader's assignment makes no sense".to_owned()))
-                }
+                None => self
+                    .fail(ClientError::Unsupported("the group leader's assignment is malformed".to_owned())),
             },
             ErrorCode::RebalanceInProgress => self.rejoin(),
             error @ (ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration) => {

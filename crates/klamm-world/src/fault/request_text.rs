@@ -1,0 +1,148 @@
+//! Describes request faults, for messages and trace events.
+
+use std::fmt;
+
+use klamm_common::ConnectionId;
+use klamm_common::trace::phrases::ordinal;
+
+use super::{RequestAction, RequestFault, RequestMatch, RequestOrigin};
+
+const NO_RESPONSE: &str = ", without sending the response";
+
+impl RequestAction {
+    /// Describes what the action has done to a request, such as `the Fetch request from node 1`.
+    pub(crate) fn describe_fired(&self, request: &str) -> String {
+        let (_, past, object) = self.phrase(request);
+        let outcome = if *self == Self::CloseAfter { NO_RESPONSE } else { "" };
+        format!("{past} {object}{outcome}")
+    }
+
+    /// Returns the action's verb, the verb's past tense, and the rest of the phrase.
+    fn phrase(&self, request: impl fmt::Display) -> (&'static str, &'static str, String) {
+        match self {
+            Self::Error(error) => ("respond", "responded", format!("with {} to {request}", error.name())),
+            Self::Delay(by) => ("delay", "delayed", format!("{request} by {by:?}")),
+            Self::DelayAnswer(by) => ("delay", "delayed", format!("the response to {request} by {by:?}")),
+            Self::Drop => ("drop", "dropped", request.to_string()),
+            Self::DropAnswer => ("drop", "dropped", format!("the response to {request}")),
+            Self::Hold => ("hold", "held", request.to_string()),
+            Self::HoldAnswer => ("hold", "held", format!("the response to {request}")),
+            Self::CloseBefore => ("close", "closed", format!("the connection before handling {request}")),
+            Self::CloseAfter => ("close", "closed", format!("the connection after handling {request}")),
+            Self::Truncate { bytes } => {
+                ("truncate", "truncated", format!("the response to {request} to {bytes} bytes"))
+            }
+            Self::Corrupt { byte, mask } => (
+                "corrupt",
+                "corrupted",
+                format!("byte {byte} of the response to {request} (mask {mask:#04x})"),
+            ),
+            Self::Throttle(by) => ("throttle", "throttled", format!("{request} for {by:?}")),
+        }
+    }
+}
+
+impl fmt::Display for RequestFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (verb, _, object) = self.action.phrase(&self.on);
+        write!(f, "{verb} {object}")
+    }
+}
+
+impl fmt::Display for RequestAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (verb, _, object) = self.phrase("the request");
+        write!(f, "{verb} {object}")
+    }
+}
+
+/// Writes a phrase such as `the 2nd Produce request for orders`.
+impl fmt::Display for RequestMatch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let noun = self.api.map_or_else(|| "request".to_owned(), |api| format!("{api:?} request"));
+        match (self.skip, self.count) {
+            (_, None) => write!(f, "every {noun}")?,
+            (skip, Some(1)) => write!(f, "the {} {noun}", ordinal(skip.saturating_add(1)))?,
+            (0, Some(count)) => write!(f, "the first {count} {noun}s")?,
+            (_, Some(count)) => write!(f, "{count} {noun}s")?,
+        }
+        match self.from {
+            Some(RequestOrigin::Clients) => f.write_str(" from clients")?,
+            Some(RequestOrigin::Nodes) => f.write_str(" from nodes")?,
+            Some(RequestOrigin::Node(node)) => write!(f, " from node {node}")?,
+            None => {}
+        }
+        if let Some(client_id) = &self.client_id {
+            write!(f, " from client {client_id:?}")?;
+        }
+        if let Some(ConnectionId(connection)) = self.connection {
+            write!(f, " on connection {connection}")?;
+        }
+        if let Some(node) = self.to {
+            write!(f, " to node {node}")?;
+        }
+        match (&self.topic, self.partition) {
+            (Some(topic), Some(partition)) => write!(f, " for {topic}-{partition}")?,
+            (Some(topic), None) => write!(f, " for {topic}")?,
+            (None, Some(partition)) => write!(f, " for partition {partition}")?,
+            (None, None) => {}
+        }
+        if self.skip > 0 && self.count != Some(1) {
+            write!(f, " (skipping the first {})", self.skip)?;
+        }
+        self.chance.map_or(Ok(()), |chance| write!(f, " (with probability {chance})"))
+    }
+}
+
+/// The request of an external client at which a fault fired.
+#[derive(Debug, PartialEq, Eq)]
+pub struct FiredRequest<'a> {
+    /// The name of the request's API.
+    pub api: &'a str,
+    pub connection: ConnectionId,
+    /// What the fault did, such as `dropped the request`.
+    pub effect: String,
+}
+
+impl<'a> FiredRequest<'a> {
+    /// Parses the text of a `FaultFired` event, which has no fields for the request.
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let (before, after) = text.split_once(" request on connection ")?;
+        let (before, api) = before.rsplit_once(' ')?;
+        let (number, after) = after.split_at(after.bytes().take_while(u8::is_ascii_digit).count());
+        let after = after.trim_end_matches(NO_RESPONSE);
+        Some(Self {
+            api,
+            connection: ConnectionId(number.parse().ok()?),
+            effect: format!("{before} request{after}"),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn count_and_skipped_requests_are_described() {
+        for (skip, count, expected) in [
+            (0, None, "every request"),
+            (1, Some(1), "the 2nd request"),
+            (0, Some(3), "the first 3 requests"),
+            (2, Some(3), "3 requests (skipping the first 2)"),
+            (2, None, "every request (skipping the first 2)"),
+        ] {
+            assert_eq!(RequestMatch { skip, count, ..RequestMatch::default() }.to_string(), expected);
+        }
+    }
+
+    #[test]
+    fn fired_request_is_parsed_from_its_description() {
+        let text = RequestAction::Truncate { bytes: 4 }.describe_fired("the Fetch request on connection 17");
+        let effect = "truncated the response to the request to 4 bytes".to_owned();
+        assert_eq!(
+            FiredRequest::parse(&text),
+            Some(FiredRequest { api: "Fetch", connection: ConnectionId(17), effect })
+        );
+    }
+}

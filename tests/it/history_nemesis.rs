@@ -8,7 +8,8 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 use klamm_world::FaultId;
 use klamm_world::fault::{
-    ClusterFault, Fate, Fault, Link, Messages, NetworkFault, NodeFault, Peer, RequestAction, RequestMatch,
+    ClusterFault, CutMode, Fault, Link, MessageFilter, NetworkFault, NodeFault, Peer, RequestAction,
+    RequestMatch,
 };
 
 use crate::history_harness::{GROUPS, Harness, PARTITIONS, TOPIC};
@@ -175,7 +176,7 @@ impl Nemesis {
             MajorFault::LeaderIsolated => {
                 let others = BROKERS.iter().chain(&CONTROLLERS).filter(|it| **it != leader);
                 let groups = vec![vec![leader.into()], others.map(|it| Peer::from(*it)).collect()];
-                self.cut(harness, vec![NetworkFault::Partition { groups, fate: Fate::Held }]);
+                self.cut(harness, vec![NetworkFault::Partition { groups, fate: CutMode::Held }]);
             }
             MajorFault::LeaderMove => {
                 let followers: Vec<_> = BROKERS.into_iter().filter(|it| *it != leader).collect();
@@ -195,7 +196,7 @@ impl Nemesis {
                 let link = Link::one_way(leader, Peer::Clients);
                 self.cut(
                     harness,
-                    vec![NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost }],
+                    vec![NetworkFault::Cut { link, messages: MessageFilter::All, fate: CutMode::Lost }],
                 );
                 harness.inject(reset(leader));
             }

@@ -6,7 +6,7 @@ use std::path::Path;
 use klamm::blocking::Cluster;
 use klamm_tests::serve::Serve;
 use klamm_tests::{TIMEOUT, java, toolchain, wait_until};
-use klamm_world::fault::{Fate, NetworkFault, Peer};
+use klamm_world::fault::{CutMode, NetworkFault, Peer};
 use klamm_world::{Command, FaultId};
 
 const QUORUM: &str = "org.apache.kafka.tools.MetadataQuorumCommand";
@@ -130,7 +130,7 @@ fn topic_creation_survives_controller_failover() {
     cluster.clock().pause();
     // From now on, the leader's records cannot reach a majority.
     let groups = vec![vec![Peer::Node(leader)], others.map(Peer::Node).collect()];
-    let fault = NetworkFault::Partition { groups, fate: Fate::Lost };
+    let fault = NetworkFault::Partition { groups, fate: CutMode::Lost };
     cluster.command(Command::Inject { id: FaultId(0), fault: Box::new(fault.into()) });
     let uncommitted = |cluster: &Cluster| {
         let quorum = cluster.controller(leader).unwrap().quorum().unwrap();

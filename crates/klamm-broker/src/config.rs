@@ -7,7 +7,7 @@ use klamm_common::config::{
     BrokerConfig as Layers, ConfigType, DEFAULT_LOG_DIR, Key, RACK_AWARE_REPLICA_SELECTOR, TOPIC_KEYS,
     broker, cordoned_log_dirs, repair,
 };
-use klamm_common::{Eras, NodeId, host_port};
+use klamm_common::{LegacyBehaviors, NodeId, host_port};
 use klamm_log::{LogConfig, LogLimits};
 use klamm_metadata::{AuthorizerSettings, ConfigResource, ConfigsImage};
 use klamm_sorted::SortedMap;
@@ -38,7 +38,7 @@ pub struct BrokerSettings {
     /// The Kafka release to emulate, which determines the APIs, features and defaults.
     pub kafka_version: KafkaVersion,
     /// The legacy behaviors of older Kafka releases that are enabled.
-    pub eras: Eras,
+    pub eras: LegacyBehaviors,
 }
 
 #[derive(Debug, Clone)]

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::config::BrokerConfig;
 use klamm_common::{CallId, Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
 use klamm_coordinator::group::{
@@ -82,7 +82,7 @@ impl Host for BrokerHost<'_> {
     }
 
     fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {
-        self.replica_manager.breakpoints.check_and_report(ctx, PausePoint::CoordinatorLoading, partition)
+        self.replica_manager.breakpoints.check_and_report(ctx, BreakpointKind::CoordinatorLoading, partition)
     }
 
     fn read(

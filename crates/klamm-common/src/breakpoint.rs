@@ -11,7 +11,7 @@ use crate::ids::TopicPartition;
 
 /// The location of a breakpoint. While a breakpoint is armed, the work after this point is paused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum PausePoint {
+pub enum BreakpointKind {
     /// A leader has appended a produced batch but has not sent the response.
     AfterAppendBeforeAck,
     /// A leader's high watermark has advanced, but the delayed operations that wait for it have not
@@ -33,7 +33,7 @@ pub enum PausePoint {
     AfterMetadataAppendBeforeReplication,
 }
 
-impl PausePoint {
+impl BreakpointKind {
     /// All breakpoint locations.
     pub const ALL: &'static [Self] = &[
         Self::AfterAppendBeforeAck,
@@ -61,7 +61,7 @@ impl PausePoint {
     }
 }
 
-impl fmt::Display for PausePoint {
+impl fmt::Display for BreakpointKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
     }
@@ -76,11 +76,11 @@ pub struct UnknownPausePoint {
 }
 
 fn names() -> String {
-    let names: Vec<_> = PausePoint::ALL.iter().map(|point| point.name()).collect();
+    let names: Vec<_> = BreakpointKind::ALL.iter().map(|point| point.name()).collect();
     names.join(", ")
 }
 
-impl FromStr for PausePoint {
+impl FromStr for BreakpointKind {
     type Err = UnknownPausePoint;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
@@ -98,7 +98,7 @@ pub struct Breakpoints {
 #[derive(Debug, Clone)]
 struct ArmedBreakpoint {
     fault: u32,
-    at: PausePoint,
+    at: BreakpointKind,
     partition: Option<TopicPartition>,
     /// The number of hits to ignore before pausing.
     skip: u32,
@@ -124,7 +124,7 @@ impl Breakpoints {
     }
 
     /// Arms a breakpoint that pauses from the `nth` hit on.
-    pub fn arm(&mut self, fault: u32, at: PausePoint, partition: Option<TopicPartition>, nth: u32) {
+    pub fn arm(&mut self, fault: u32, at: BreakpointKind, partition: Option<TopicPartition>, nth: u32) {
         self.armed.push(ArmedBreakpoint {
             fault,
             at,
@@ -135,21 +135,21 @@ impl Breakpoints {
     }
 
     /// Disarms a breakpoint. Returns its location and the partitions that were paused there.
-    pub fn disarm(&mut self, fault: u32) -> Option<(PausePoint, SortedSet<TopicPartition>)> {
+    pub fn disarm(&mut self, fault: u32) -> Option<(BreakpointKind, SortedSet<TopicPartition>)> {
         let armed = self.armed.iter().position(|armed| armed.fault == fault);
         armed.map(|armed| self.armed.remove(armed)).map(|armed| (armed.at, armed.paused))
     }
 
     /// Discards the paused state of a partition whose work will not resume. The next time that the
     /// partition reaches this location counts as a new hit.
-    pub fn abandon(&mut self, at: PausePoint, partition: &TopicPartition) {
+    pub fn abandon(&mut self, at: BreakpointKind, partition: &TopicPartition) {
         for armed in self.armed.iter_mut().filter(|armed| armed.at == at) {
             armed.paused.remove(partition);
         }
     }
 
     /// Checks whether a partition that has reached a location must pause.
-    pub fn check(&mut self, at: PausePoint, partition: &TopicPartition) -> BreakpointAction {
+    pub fn check(&mut self, at: BreakpointKind, partition: &TopicPartition) -> BreakpointAction {
         for armed in &mut self.armed {
             if armed.at != at || armed.partition.as_ref().is_some_and(|only| only != partition) {
                 continue;
@@ -172,7 +172,7 @@ impl Breakpoints {
     pub fn check_and_report(
         &mut self,
         ctx: &mut Ctx<'_>,
-        at: PausePoint,
+        at: BreakpointKind,
         partition: &TopicPartition,
     ) -> bool {
         match self.check(at, partition) {
@@ -186,7 +186,7 @@ impl Breakpoints {
     }
 
     /// Returns whether a partition is paused at a location.
-    pub fn is_paused(&self, at: PausePoint, partition: &TopicPartition) -> bool {
+    pub fn is_paused(&self, at: BreakpointKind, partition: &TopicPartition) -> bool {
         self.armed.iter().any(|armed| armed.at == at && armed.paused.contains(partition))
     }
 

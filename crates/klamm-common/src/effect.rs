@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{Request, Response, StrBytes};
 
-use crate::breakpoint::PausePoint;
+use crate::breakpoint::BreakpointKind;
 use crate::client_identity::ClientIdentity;
 use crate::ids::{ConnectionId, NodeId, TopicPartition};
 use crate::principal::Principal;
@@ -156,7 +156,7 @@ pub enum Effect {
         /// The fault id of the breakpoint.
         fault: u32,
         /// The breakpoint's location.
-        at: PausePoint,
+        at: BreakpointKind,
         partition: TopicPartition,
     },
     /// Exits the node's process after a controlled shutdown has completed.

@@ -6,7 +6,7 @@ use klamm_wire::KafkaVersion;
 use klamm_wire::api::{APIS, Api};
 
 use crate::config::{OLDER_DEFAULTS, OLDER_MINIMUMS, REMOVED_TOPIC_KEYS};
-use crate::era::{Era, Eras};
+use crate::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 
 const HEAD: &str = "# Emulating older Kafka versions
 
@@ -57,8 +57,9 @@ fn releases(page: &mut String) {
          the newest release |\n|---|---|---|---|\n",
     );
     for release in KafkaVersion::ALL {
-        let old =
-            Eras::of(*release).old().map(|(era, on)| format!("`{era}={}`", if on { "on" } else { "off" }));
+        let old = LegacyBehaviors::of(*release)
+            .old()
+            .map(|(era, on)| format!("`{era}={}`", if on { "on" } else { "off" }));
         let mut seen = klamm_sorted::SortedSet::new();
         let defaults = OLDER_DEFAULTS
             .iter()
@@ -87,7 +88,7 @@ fn switches(page: &mut String) {
          behavior violates.\n\n| Switch | Default | Legacy behavior | Replaced by | Consequence | \
          Violates |\n|---|---|---|---|---|---|\n",
     );
-    for info in Era::ALL {
+    for info in LegacyBehavior::ALL {
         let newest = if info.newest { "on" } else { "off" };
         let cells = [info.old_rule, info.replaced_by, info.loss];
         let cells = cells.map(|cell| cell.split_whitespace().collect::<Vec<_>>().join(" ")).join(" | ");

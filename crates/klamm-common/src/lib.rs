@@ -12,12 +12,12 @@ mod client_identity;
 pub mod config;
 pub mod ctx;
 pub mod effect;
-pub mod era;
 pub mod idle;
 pub mod ids;
 mod java_hash;
 #[cfg(test)]
 mod kafka_versions_doc;
+pub mod legacy_behavior;
 mod principal;
 mod rate;
 mod request;
@@ -31,14 +31,14 @@ pub mod timer;
 pub mod trace;
 
 pub use address::{Address, host_port};
-pub use breakpoint::PausePoint;
+pub use breakpoint::BreakpointKind;
 pub use client_address::ClientAddress;
 pub use client_identity::{ClientIdentity, IN_PROCESS_HOST};
 pub use ctx::Ctx;
 pub use effect::{CallId, Effect, Incoming, Origin, ReplyTo, SendError};
-pub use era::{Era, Eras};
 pub use ids::{ConnectionId, NodeId, TopicIdPartition, TopicPartition, uuid_text};
 pub use java_hash::java_hash_code;
+pub use legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 pub use principal::Principal;
 pub use rate::Rate;
 pub use request::RequestContext;
@@ -48,6 +48,13 @@ pub use sensor::Sensor;
 pub use time::{Timestamp, WallTime};
 pub use timer::TimerTable;
 pub use trace::{
-    ClientDid, EventId, EventKind, GroupEvent, NarrativeEvent, ShareEvent, Trace, TraceEvent, TraceKind,
-    TracePattern, TransactionEvent, UnknownKind, narrate,
+    ClientTraceEvent, EventId, EventKind, GroupEvent, NarrativeEvent, ShareEvent, Trace, TraceEvent,
+    TraceKind, TracePattern, TransactionEvent, UnknownKind, narrate,
+};
+
+// Old names, which keep working.
+#[doc(hidden)]
+pub use {
+    BreakpointKind as PausePoint, ClientTraceEvent as ClientDid, LegacyBehavior as Era,
+    LegacyBehaviors as Eras, legacy_behavior as era,
 };

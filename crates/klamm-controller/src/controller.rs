@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use klamm_common::config::{BrokerConfig, broker};
 use klamm_common::{
-    Address, CallId, Ctx, Effect, Era, EventId, NodeId, Origin, ReplyTo, SendError, TimerTable, Timestamp,
-    TraceKind,
+    Address, CallId, Ctx, Effect, EventId, LegacyBehavior, NodeId, Origin, ReplyTo, SendError, TimerTable,
+    Timestamp, TraceKind,
 };
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{AppendError, Disk, LogError};
@@ -223,7 +223,7 @@ impl Controller {
 
     pub(crate) fn start_timers(&mut self, now: Timestamp) {
         self.timers.set(Timer::FenceStaleBroker, now + self.fence_interval());
-        if self.state.eras.on(Era::UncleanSweep) {
+        if self.state.eras.on(LegacyBehavior::UncleanSweep) {
             self.timers.set(Timer::ElectUncleanLeaders, now + self.unclean_interval());
         }
         if self.state.config.get(broker::AUTO_LEADER_REBALANCE_ENABLE) {

@@ -1,6 +1,6 @@
 //! Controller startup settings.
 
-use klamm_common::{Address, Era, Eras, NodeId};
+use klamm_common::{Address, LegacyBehavior, LegacyBehaviors, NodeId};
 use klamm_metadata::features::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use klamm_metadata::supported_features;
 use klamm_sorted::SortedMap;
@@ -25,7 +25,7 @@ pub struct ControllerSettings {
     /// The Kafka release to emulate, which determines the defaults.
     pub kafka_version: KafkaVersion,
     /// The legacy behaviors that are enabled.
-    pub eras: Eras,
+    pub eras: LegacyBehaviors,
     /// Brokers that registered before this metadata log offset are known to have stopped. They are
     /// fenced immediately, and may register again without waiting for their old sessions to expire.
     /// 0 disables this.
@@ -44,19 +44,19 @@ impl ControllerSettings {
             config: SortedMap::new(),
             bootstrap_features: SortedMap::new(),
             kafka_version: KafkaVersion::NEWEST,
-            eras: Eras::NEWEST,
+            eras: LegacyBehaviors::NEWEST,
             stopped_before_offset: 0,
         }
-        .with_release(KafkaVersion::NEWEST, Eras::NEWEST)
+        .with_release(KafkaVersion::NEWEST, LegacyBehaviors::NEWEST)
     }
 
     /// Applies the defaults, features and legacy behaviors of a release.
     #[must_use]
-    pub fn with_release(mut self, kafka_version: KafkaVersion, eras: Eras) -> Self {
+    pub fn with_release(mut self, kafka_version: KafkaVersion, eras: LegacyBehaviors) -> Self {
         let mut features = supported_features(kafka_version);
         for feature in &mut features {
             if feature.name == ELIGIBLE_LEADER_REPLICAS_VERSION {
-                feature.default = i16::from(eras.on(Era::Elr));
+                feature.default = i16::from(eras.on(LegacyBehavior::Elr));
             }
         }
         self.bootstrap_features = features

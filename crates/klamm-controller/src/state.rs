@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use klamm_common::config::{BrokerConfig, broker, topic};
-use klamm_common::{Eras, EventId, NodeId, Timestamp};
+use klamm_common::{EventId, LegacyBehaviors, NodeId, Timestamp};
 use klamm_metadata::{
     ConfigResource, MetadataDelta, MetadataError, MetadataImage, MetadataPublisher, MetadataRecord,
     Provenance,
@@ -35,7 +35,7 @@ pub(crate) struct ClusterState {
     pub(crate) heartbeats: HeartbeatManager,
     pub(crate) config: BrokerConfig,
     /// The legacy behaviors that are enabled.
-    pub(crate) eras: Eras,
+    pub(crate) eras: LegacyBehaviors,
     /// The offset of each broker's latest registration.
     register_offsets: SortedMap<NodeId, i64>,
     /// Topics whose names contain `.` or `_`, by collision key.
@@ -47,7 +47,12 @@ pub(crate) struct ClusterState {
 }
 
 impl ClusterState {
-    pub(crate) fn new(node: NodeId, cluster_id: StrBytes, config: BrokerConfig, eras: Eras) -> Self {
+    pub(crate) fn new(
+        node: NodeId,
+        cluster_id: StrBytes,
+        config: BrokerConfig,
+        eras: LegacyBehaviors,
+    ) -> Self {
         let timeout = config.get(broker::BROKER_SESSION_TIMEOUT_MS).max(1);
         Self {
             node,

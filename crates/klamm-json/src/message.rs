@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_world::fault::Fate;
+use klamm_world::fault::CutMode;
 use klamm_world::{CapturedMessage, MessageSummary};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -75,8 +75,8 @@ fn message(flight: &CapturedMessage, start: Timestamp) -> Message {
     };
     let delivery = match flight.arrives {
         Ok(_) => Delivery::Arrives,
-        Err(Fate::Held) => Delivery::Held,
-        Err(Fate::Lost) => Delivery::Lost,
+        Err(CutMode::Held) => Delivery::Held,
+        Err(CutMode::Lost) => Delivery::Lost,
     };
     Message {
         from: node_id(flight.from),

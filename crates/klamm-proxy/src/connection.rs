@@ -13,8 +13,8 @@ use klamm_wire::api::{decode_request, decode_response, encode_response};
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{FetchRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, addresses, throttle};
-use klamm_world::Damage;
-use klamm_world::fault::{Asked, FaultId, Messages, RequestAction};
+use klamm_world::ResponseCorruption;
+use klamm_world::fault::{FaultId, MatchedRequest, MessageFilter, RequestAction};
 use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedWriteHalf;
@@ -127,7 +127,7 @@ impl Connection {
                     header.raw_api_key, header.version
                 )));
             }
-            self.apply_network_faults(Messages::Requests, request.len()).await?;
+            self.apply_network_faults(MessageFilter::Requests, request.len()).await?;
             self.forward_request(&header, request, has_addresses == Some(true)).await?;
         }
     }
@@ -135,7 +135,7 @@ impl Connection {
     /// Forwards a raw SASL token and its response. Request faults do not apply to tokens.
     async fn forward_token(&mut self, token: Bytes) -> Result<(), Disconnect> {
         self.pending_tokens -= 1;
-        self.apply_network_faults(Messages::Requests, token.len()).await?;
+        self.apply_network_faults(MessageFilter::Requests, token.len()).await?;
         send(&mut self.broker.stream, token).await?;
         let response = self.read_response().await?;
         self.respond(response).await
@@ -156,7 +156,7 @@ impl Connection {
         request: Bytes,
         has_addresses: bool,
     ) -> Result<(), Disconnect> {
-        let request_info = Asked {
+        let request_info = MatchedRequest {
             api: header.api,
             client_id: header.client_id.as_ref(),
             connection: Some(self.id),
@@ -213,7 +213,7 @@ impl Connection {
     /// Returns the fault that applies to this request, if any.
     async fn match_fault(
         &self,
-        request_info: &Asked<'_>,
+        request_info: &MatchedRequest<'_>,
         request: Option<&Request>,
         needs_topics: bool,
     ) -> Option<(FaultId, RequestAction)> {
@@ -257,7 +257,7 @@ impl Connection {
 
     /// Sends a response to the client, subject to network faults.
     async fn respond(&mut self, response: Bytes) -> Result<(), Disconnect> {
-        self.apply_network_faults(Messages::Answers, response.len()).await?;
+        self.apply_network_faults(MessageFilter::Answers, response.len()).await?;
         Ok(send(&mut self.to_client, response).await?)
     }
 
@@ -278,9 +278,9 @@ impl Connection {
                 // Like a broker, mute the channel for the throttle time (KIP-219).
                 return self.wait(sleep(by)).await;
             }
-            RequestAction::Truncate { bytes } => Damage::Truncate { bytes },
+            RequestAction::Truncate { bytes } => ResponseCorruption::Truncate { bytes },
             RequestAction::Corrupt { byte, mask } => {
-                Damage::Corrupt { byte, mask: if mask == 0 { 0xff } else { mask } }
+                ResponseCorruption::Corrupt { byte, mask: if mask == 0 { 0xff } else { mask } }
             }
             action => {
                 self.shared.faults.record_fired(id);
@@ -297,7 +297,7 @@ impl Connection {
         let len = u32::try_from(response.len()).unwrap_or(u32::MAX);
         let mut frame = [&len.to_be_bytes(), &response[..]].concat();
         let closes = damage.apply(&mut frame);
-        self.apply_network_faults(Messages::Answers, frame.len()).await?;
+        self.apply_network_faults(MessageFilter::Answers, frame.len()).await?;
         tokio::io::AsyncWriteExt::write_all(&mut self.to_client, &frame).await?;
         if closes { Err(Disconnect::Closed) } else { Ok(()) }
     }
@@ -343,7 +343,7 @@ impl Connection {
     }
 
     /// Applies network faults to a message: delays, holds or drops it.
-    async fn apply_network_faults(&mut self, kind: Messages, bytes: usize) -> Result<(), Disconnect> {
+    async fn apply_network_faults(&mut self, kind: MessageFilter, bytes: usize) -> Result<(), Disconnect> {
         loop {
             match self.shared.faults.delivery(self.node, kind, bytes) {
                 Delivery::Delayed(Duration::ZERO) => return Ok(()),

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use klamm_common::{NodeId, Timestamp};
 use klamm_wire::Api;
 use klamm_world::fault::{
-    Aim, Asked, Fate, Fault, FaultError, FaultId, FaultStatus, Link, Messages, NetworkFault, NetworkRules,
-    OUTSIDE, Passage, Peer, RequestAction, RequestMatch, RequestOrigin,
+    Aim, CutMode, Fault, FaultError, FaultId, FaultStatus, Link, MatchedRequest, MessageFilter, NetworkFault,
+    NetworkRules, OUTSIDE, Passage, Peer, RequestAction, RequestMatch, RequestOrigin,
 };
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -91,7 +91,7 @@ impl Faults {
 
     /// Returns whether a fault that may match the request filters by topic, so that the request
     /// must be decoded.
-    pub(crate) fn needs_topics(&self, request_info: &Asked<'_>) -> bool {
+    pub(crate) fn needs_topics(&self, request_info: &MatchedRequest<'_>) -> bool {
         let state = self.state.lock();
         state.requests().any(|(on, _)| on.names_topics() && on.fits(request_info))
     }
@@ -100,7 +100,7 @@ impl Faults {
     /// and a response fault [when the response arrives](Self::record_fired).
     pub(crate) fn match_request(
         &self,
-        request_info: &Asked<'_>,
+        request_info: &MatchedRequest<'_>,
         matches_topics: impl Fn(&RequestMatch) -> bool,
     ) -> Option<(FaultId, RequestAction)> {
         let mut state = self.state.lock();
@@ -137,9 +137,9 @@ impl Faults {
     }
 
     /// Applies the network faults to a message of `bytes` bytes between a client and a broker.
-    pub(crate) fn delivery(&self, broker: NodeId, kind: Messages, bytes: usize) -> Delivery {
+    pub(crate) fn delivery(&self, broker: NodeId, kind: MessageFilter, bytes: usize) -> Delivery {
         let now = Timestamp(u64::try_from(self.started_at.elapsed().as_nanos()).unwrap_or(u64::MAX));
-        let direction = if kind == Messages::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
+        let direction = if kind == MessageFilter::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
         let mut state = self.state.lock();
         let State { faults, network } = &mut *state;
         let mut fired = |id| {
@@ -154,7 +154,7 @@ impl Faults {
             }
             Passage::Stopped(id, fate) => {
                 fired(id);
-                if fate == Fate::Held { Delivery::Held(id) } else { Delivery::Lost }
+                if fate == CutMode::Held { Delivery::Held(id) } else { Delivery::Lost }
             }
         }
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_world::WorldSettings;
 
@@ -72,7 +72,7 @@ pub enum Action {
     /// A fault is applied to requests.
     Request(RequestFaultSpec),
     /// A node is held when it reaches a breakpoint.
-    Breakpoint(NodeId, PausePoint),
+    Breakpoint(NodeId, BreakpointKind),
     /// The current leader of a partition of a coordinator's topic is killed and restarts, or is
     /// paused.
     Coordinator {
@@ -242,10 +242,11 @@ fn random_action(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> 
             Action::Voter(NodeId(WorldSettings::FIRST_CONTROLLER + rng.below(all as u64) as i32))
         }
         FaultKind::Breakpoint => {
-            let at = PausePoint::ALL[rng.below(PausePoint::ALL.len() as u64) as usize];
+            let at = BreakpointKind::ALL[rng.below(BreakpointKind::ALL.len() as u64) as usize];
             let is_controller_breakpoint = matches!(
                 at,
-                PausePoint::AlterPartitionAnswerInFlight | PausePoint::AfterMetadataAppendBeforeReplication
+                BreakpointKind::AlterPartitionAnswerInFlight
+                    | BreakpointKind::AfterMetadataAppendBeforeReplication
             );
             Action::Breakpoint(if is_controller_breakpoint { controller(rng) } else { broker(rng) }, at)
         }

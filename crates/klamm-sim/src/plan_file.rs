@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use kdl::{KdlDocument, KdlNode, KdlValue};
-use klamm_common::breakpoint::{PausePoint, UnknownPausePoint};
-use klamm_common::era::Eras;
+use klamm_common::breakpoint::{BreakpointKind, UnknownPausePoint};
+use klamm_common::legacy_behavior::LegacyBehaviors;
 use klamm_common::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
 
@@ -150,7 +150,7 @@ impl PlanFile {
         let mut options = Options {
             seed: root.number("seed")?,
             profile: root.string_property("profile")?.parse().unwrap_or(Profile::Default),
-            eras: Eras::NEWEST,
+            eras: LegacyBehaviors::NEWEST,
             duration: Duration::ZERO,
             brokers: 0,
             controllers: 1,
@@ -437,7 +437,7 @@ impl<'a> Node<'a> {
                 Action::Request(RequestFaultSpec { api, to, percent: self.number("percent")?, action })
             }
             "breakpoint" => {
-                let at: PausePoint = self
+                let at: BreakpointKind = self
                     .string_argument(1)?
                     .parse()
                     .map_err(|error: UnknownPausePoint| self.invalid(&error.to_string()))?;

@@ -8,8 +8,8 @@ use std::time::Duration;
 use klamm_common::{NodeId, Timestamp, TraceEvent, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::fault::{
-    Breakpoint, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault,
-    NodeFault,
+    Breakpoint, ClusterFault, CutMode, DiskFault, DiskOperation, DiskScope, Link, MessageFilter,
+    NetworkFault, NodeFault,
 };
 use klamm_world::invariant::{Checker, Exemption, ExpectedLoss, Violation};
 use klamm_world::scripted::{ConsumerOp, OpId};
@@ -385,14 +385,14 @@ impl<'a> Runner<'a> {
             Action::Pause(node) => self.inject(planned, Fault::Node { node: *node, fault: NodeFault::Pause }),
             Action::Cut { from, to, both, lost } => {
                 let link = Link { from: (*from).into(), to: (*to).into(), both_ways: *both };
-                let fate = if *lost { Fate::Lost } else { Fate::Held };
-                self.inject(planned, NetworkFault::Cut { link, messages: Messages::All, fate }.into());
+                let fate = if *lost { CutMode::Lost } else { CutMode::Held };
+                self.inject(planned, NetworkFault::Cut { link, messages: MessageFilter::All, fate }.into());
             }
             Action::Isolate(node) => {
                 let all = self.world.nodes();
                 let others = all.iter().map(|other| other.node).filter(|other| other != node);
                 let groups = vec![vec![(*node).into()], others.map(Into::into).collect()];
-                self.inject(planned, NetworkFault::Partition { groups, fate: Fate::Lost }.into());
+                self.inject(planned, NetworkFault::Partition { groups, fate: CutMode::Lost }.into());
             }
             Action::Slow { from, to, by } => {
                 let latency = self.plan.options.link.latency + *by;

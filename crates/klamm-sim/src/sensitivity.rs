@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::era::{Era, EraInfo, Eras};
+use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviorInfo, LegacyBehaviors};
 use klamm_common::{NodeId, Rng, Timestamp};
 
 use crate::fault_kind::FaultKind;
@@ -15,7 +15,7 @@ use crate::shrink::{ShrinkResult, shrink_with_invariants};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sensitivity {
     /// The legacy behavior.
-    pub era: &'static EraInfo,
+    pub era: &'static LegacyBehaviorInfo,
     /// The seed that violated an invariant, which is the last one tried, or `None` if none did.
     pub failing_seed: Option<u64>,
     /// The shrunk plan, and the invariant that it violates.
@@ -24,26 +24,29 @@ pub struct Sensitivity {
 
 /// Returns the plan parameters for exposing a legacy behavior: the faults that it needs, and few
 /// others.
-pub(crate) fn plan_params(era: Era) -> PlanParams {
+pub(crate) fn plan_params(era: LegacyBehavior) -> PlanParams {
     use FaultKind::{Admin, Controller, Crash, Cut, Pause, Power, Slow, Stop};
     let info = era.info();
     let faults = match era {
-        Era::Kip101Only => Some(vec![Admin, Slow, Stop]),
-        Era::NoFetchFencing => Some(vec![Crash, Cut, Pause, Stop]),
-        Era::NoBrokerEpoch => Some(vec![Power, Slow]),
-        Era::Elr => Some(vec![Power, Stop, Crash]),
-        Era::CheckQuorum | Era::Prevote => Some(vec![Controller, Cut]),
+        LegacyBehavior::Kip101Only => Some(vec![Admin, Slow, Stop]),
+        LegacyBehavior::NoFetchFencing => Some(vec![Crash, Cut, Pause, Stop]),
+        LegacyBehavior::NoBrokerEpoch => Some(vec![Power, Slow]),
+        LegacyBehavior::Elr => Some(vec![Power, Stop, Crash]),
+        LegacyBehavior::CheckQuorum | LegacyBehavior::Prevote => Some(vec![Controller, Cut]),
         _ => None,
     };
     let profile = match era {
-        Era::Elr | Era::Kip101Only | Era::NoBrokerEpoch | Era::StrictMinIsr => Profile::Pair,
+        LegacyBehavior::Elr
+        | LegacyBehavior::Kip101Only
+        | LegacyBehavior::NoBrokerEpoch
+        | LegacyBehavior::StrictMinIsr => Profile::Pair,
         _ => Profile::Small,
     };
     PlanParams {
         profile,
         faults,
         minutes: 2,
-        eras: Eras::NEWEST.with(era, !info.newest),
+        eras: LegacyBehaviors::NEWEST.with(era, !info.newest),
         ..PlanParams::default()
     }
 }
@@ -51,11 +54,11 @@ pub(crate) fn plan_params(era: Era) -> PlanParams {
 /// Returns the plan for testing a legacy behavior with a seed. Two behaviors lose data only when
 /// faults occur in quick succession, which is rare in a generated plan, so their plans are
 /// adjusted.
-fn plan(era: Era, seed: u64) -> Plan {
+fn plan(era: LegacyBehavior, seed: u64) -> Plan {
     let mut plan = Plan::from_seed(seed, &plan_params(era));
     match era {
-        Era::Kip101Only => force_consecutive_elections(&mut plan),
-        Era::NoBrokerEpoch => force_stale_fetches(&mut plan),
+        LegacyBehavior::Kip101Only => force_consecutive_elections(&mut plan),
+        LegacyBehavior::NoBrokerEpoch => force_stale_fetches(&mut plan),
         _ => {}
     }
     plan
@@ -118,13 +121,13 @@ fn between_brokers(from: NodeId) -> (NodeId, NodeId) {
 }
 
 /// Like [`sensitivity_in`], for the seeds from 1 to `seeds`.
-pub fn sensitivity(era: Era, seeds: u64, max_runs: u32) -> Sensitivity {
+pub fn sensitivity(era: LegacyBehavior, seeds: u64, max_runs: u32) -> Sensitivity {
     sensitivity_in(era, SeedRange { first: 1, last: seeds }, max_runs)
 }
 
 /// Runs the seeds in order with one legacy behavior, until a run violates an invariant that the
 /// behavior is known to violate. Shrinks that plan in at most `max_runs` runs.
-pub fn sensitivity_in(era: Era, seeds: SeedRange, max_runs: u32) -> Sensitivity {
+pub fn sensitivity_in(era: LegacyBehavior, seeds: SeedRange, max_runs: u32) -> Sensitivity {
     let info = era.info();
     for seed in seeds.first..=seeds.last {
         let plan = plan(era, seed);
@@ -139,14 +142,14 @@ pub fn sensitivity_in(era: Era, seeds: SeedRange, max_runs: u32) -> Sensitivity 
 
 /// Runs one seed with a legacy behavior. Returns the id of the first violated invariant among those
 /// that the behavior is known to violate.
-pub fn first_violation(era: Era, seed: u64) -> Option<&'static str> {
+pub fn first_violation(era: LegacyBehavior, seed: u64) -> Option<&'static str> {
     run_with_invariants(&plan(era, seed), era.info().breaks).violated_invariant()
 }
 
 /// Runs the same plan without the legacy behavior, and returns the id of the first violated
 /// invariant, if any.
-pub fn first_violation_without(era: Era, seed: u64) -> Option<&'static str> {
+pub fn first_violation_without(era: LegacyBehavior, seed: u64) -> Option<&'static str> {
     let mut plan = plan(era, seed);
-    plan.options.eras = Eras::NEWEST;
+    plan.options.eras = LegacyBehaviors::NEWEST;
     run(&plan).violated_invariant()
 }

@@ -10,7 +10,7 @@ use klamm_wire::StrBytes;
 use klamm_wire::api::api_of;
 
 use crate::event::Event;
-use crate::fault::Fate;
+use crate::fault::CutMode;
 use crate::input::{ClientRequest, Output};
 use crate::network::Body;
 
@@ -24,7 +24,7 @@ pub struct CapturedMessage {
     pub sent: Timestamp,
     /// The arrival time, or the reason why the message does not arrive. A held message is sent
     /// again when its fault is healed.
-    pub arrives: Result<Timestamp, Fate>,
+    pub arrives: Result<Timestamp, CutMode>,
     /// The sender. Clients that are not simulated are [`OUTSIDE`](crate::fault::OUTSIDE).
     pub from: NodeId,
     /// The receiver.
@@ -68,7 +68,7 @@ impl MessageCapture {
     pub(crate) fn capture(
         &mut self,
         sent: Timestamp,
-        arrives: Result<Timestamp, Fate>,
+        arrives: Result<Timestamp, CutMode>,
         (from, to): (NodeId, NodeId),
         event: &Event,
     ) {
@@ -119,7 +119,11 @@ impl MessageCapture {
         info
     }
 
-    fn match_response(&mut self, output: &Output, arrives: Result<Timestamp, Fate>) -> Option<RequestInfo> {
+    fn match_response(
+        &mut self,
+        output: &Output,
+        arrives: Result<Timestamp, CutMode>,
+    ) -> Option<RequestInfo> {
         match output {
             Output::Response { connection, correlation_id, .. }
             | Output::Damaged { connection, correlation_id, .. } => {
@@ -131,8 +135,8 @@ impl MessageCapture {
 
     /// Returns the request that a response belongs to. The request stays pending if the response is
     /// held, because it will be sent again.
-    fn complete(&mut self, exchange: Exchange, arrives: Result<Timestamp, Fate>) -> Option<RequestInfo> {
-        if arrives == Err(Fate::Held) {
+    fn complete(&mut self, exchange: Exchange, arrives: Result<Timestamp, CutMode>) -> Option<RequestInfo> {
+        if arrives == Err(CutMode::Held) {
             self.pending.get(&exchange).cloned()
         } else {
             self.pending.remove(&exchange)

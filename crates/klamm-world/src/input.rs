@@ -8,7 +8,7 @@ use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use crate::fault::{Fault, FaultError, FaultId, FaultSpec, SchemaRegistryRequest};
-use crate::livelock::Stall;
+use crate::livelock::Livelock;
 use crate::settings::LinkSettings;
 
 /// An external event that is passed to a world.
@@ -227,7 +227,7 @@ pub enum Command {
 
 /// A corruption to apply to an encoded response frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Damage {
+pub enum ResponseCorruption {
     /// Sends only the first bytes of the frame. The connection must then be closed.
     Truncate {
         /// The number of bytes to send, including the length prefix.
@@ -243,7 +243,7 @@ pub enum Damage {
     },
 }
 
-impl Damage {
+impl ResponseCorruption {
     /// Applies the corruption to a frame. Returns `true` if the connection must be closed after
     /// sending it.
     pub fn apply(self, frame: &mut Vec<u8>) -> bool {
@@ -294,7 +294,7 @@ pub enum Output {
         /// The response.
         response: Response,
         /// The corruption to apply to the encoded frame.
-        damage: Damage,
+        damage: ResponseCorruption,
     },
     /// A request was handled and has no response (Produce with `acks=0`).
     NoResponse {
@@ -352,5 +352,5 @@ pub enum Output {
     },
     /// The world detected a livelock: its nodes kept exchanging messages without time advancing. It
     /// processes nothing further.
-    Stalled(Stall),
+    Stalled(Livelock),
 }

@@ -47,7 +47,9 @@ mod probe;
 pub use capture::{CapturedMessage, MessageSummary};
 pub use explain::{Explanation, Question, Reason};
 pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
-pub use input::{ClientRequest, Command, Damage, DriverInput, Input, Output, SchemaRegistryInput};
+pub use input::{
+    ClientRequest, Command, DriverInput, Input, Output, ResponseCorruption, SchemaRegistryInput,
+};
 pub use klamm_broker::partition_for_group as coordinator_partition;
 #[cfg(feature = "oauth")]
 pub use klamm_broker::signing_keys;
@@ -68,7 +70,7 @@ pub use klamm_sim_client::{
     ProducerReport, ProducerSpec, SeenRecord, StandaloneClient, TransactionOutcome, TransactionalReport,
     TransactionalSpec, WatcherSpec,
 };
-pub use livelock::Stall;
+pub use livelock::Livelock;
 pub use metrics::{
     ClientSeries, METRICS, Metric, MetricError, MetricFormat, MetricResult, MetricValue, Series,
 };
@@ -79,4 +81,8 @@ pub use status::{
     ClusterStatus, GroupStatus, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus,
 };
 pub use tap::{Tapped, Traffic};
-pub use world::{CannotFork, World, cluster_id};
+pub use world::{ForkError, World, cluster_id};
+
+// Old names, which keep working.
+#[doc(hidden)]
+pub use {ForkError as CannotFork, Livelock as Stall, ResponseCorruption as Damage};

@@ -7,7 +7,7 @@ use klamm_sorted::SortedMap;
 
 /// A livelock: the world exceeded its step budget at a single instant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub struct Stall {
+pub struct Livelock {
     /// The time at which the world stopped.
     pub at: Timestamp,
     /// The number of steps taken without time advancing.
@@ -16,7 +16,7 @@ pub struct Stall {
     pub culprits: Vec<(String, u64)>,
 }
 
-impl fmt::Display for Stall {
+impl fmt::Display for Livelock {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} steps at {} without time moving; most of the last were", self.steps, self.at)?;
         for (detail, times) in &self.culprits {
@@ -52,7 +52,7 @@ impl StepBudget {
     }
 
     /// Counts a step. `name` is called only when the budget is almost exhausted.
-    pub(crate) fn take(&mut self, at: Timestamp, name: impl FnOnce() -> String) -> Result<(), Stall> {
+    pub(crate) fn take(&mut self, at: Timestamp, name: impl FnOnce() -> String) -> Result<(), Livelock> {
         self.taken += 1;
         if self.taken + Self::NAMED < self.limit {
             return Ok(());
@@ -64,6 +64,6 @@ impl StepBudget {
         let mut culprits: Vec<_> = std::mem::take(&mut self.seen).into_iter().collect();
         culprits.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
         culprits.truncate(8);
-        Err(Stall { at, steps: self.taken, culprits })
+        Err(Livelock { at, steps: self.taken, culprits })
     }
 }

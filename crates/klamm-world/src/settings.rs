@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{Address, Eras, NodeId, WallTime};
+use klamm_common::{Address, LegacyBehaviors, NodeId, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
 
@@ -30,11 +30,11 @@ pub struct WorldSettings {
     pub own_certificates: bool,
     /// The server properties, shared by all nodes.
     pub config: SortedMap<String, String>,
-    /// The Kafka release that the cluster emulates: its APIs, features and defaults. [`Eras::of`]
+    /// The Kafka release that the cluster emulates: its APIs, features and defaults. [`LegacyBehaviors::of`]
     /// returns its legacy behaviors.
     pub kafka_version: KafkaVersion,
     /// The enabled legacy behaviors of older Kafka releases.
-    pub eras: Eras,
+    pub eras: LegacyBehaviors,
     /// The initial settings of every link between two nodes.
     pub link: LinkSettings,
     /// The wall clock time at which the world starts.
@@ -63,7 +63,7 @@ impl Default for WorldSettings {
             own_certificates: false,
             config: SortedMap::new(),
             kafka_version: KafkaVersion::NEWEST,
-            eras: Eras::NEWEST,
+            eras: LegacyBehaviors::NEWEST,
             link: LinkSettings::default(),
             wall_epoch: WallTime(0),
             trace_capacity: 0,
@@ -89,7 +89,7 @@ impl WorldSettings {
     #[must_use]
     pub const fn of_release(mut self, release: KafkaVersion) -> Self {
         self.kafka_version = release;
-        self.eras = Eras::of(release);
+        self.eras = LegacyBehaviors::of(release);
         self
     }
 }

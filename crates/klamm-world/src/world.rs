@@ -18,7 +18,7 @@ use crate::event::Event;
 use crate::fault::FaultSpec;
 use crate::fault::armed::{Faults, FaultyDisk};
 use crate::input::{Command, DriverInput, Input, Output};
-use crate::livelock::{Stall, StepBudget};
+use crate::livelock::{Livelock, StepBudget};
 use crate::network::Network;
 use crate::node::{ExitKind, Slot};
 use crate::schedule::Schedule;
@@ -54,7 +54,7 @@ pub struct World {
     pub(crate) trace: Trace,
     pub(crate) faults: Faults,
     budget: StepBudget,
-    stall: Option<Stall>,
+    stall: Option<Livelock>,
     /// A buffer that is empty between steps and kept for its capacity.
     effects: Vec<Effect>,
     /// Like `effects`, for the actions of simulated clients.
@@ -250,7 +250,7 @@ impl World {
     }
 
     /// Returns the livelock that stopped the world, if any.
-    pub const fn stall(&self) -> Option<&Stall> {
+    pub const fn stall(&self) -> Option<&Livelock> {
         self.stall.as_ref()
     }
 
@@ -522,7 +522,7 @@ mod simulated;
 mod step;
 mod tap;
 
-pub use fork::CannotFork;
+pub use fork::ForkError;
 
 #[cfg(test)]
 mod tests;

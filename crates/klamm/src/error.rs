@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_server::{NodeError, StartError};
-use klamm_world::CannotFork;
+use klamm_world::ForkError;
 
 /// An error from starting, controlling or inspecting a cluster.
 #[derive(Debug, thiserror::Error)]
@@ -16,7 +16,7 @@ pub enum Error {
     Node(#[from] NodeError),
     /// The cluster cannot be forked.
     #[error(transparent)]
-    CannotFork(#[from] CannotFork),
+    CannotFork(#[from] ForkError),
     /// A trace assertion failed, or the findings are unavailable. The message has the details.
     #[error("{0}")]
     Trace(String),

@@ -85,9 +85,8 @@ pub use fault::{
 };
 pub use klamm_common::config::STANDARD_AUTHORIZER;
 pub use klamm_common::{
-    ClientDid as ClientTraceEvent, ConnectionId, EventId, EventKind, GroupEvent, NodeId,
-    PausePoint as BreakpointKind, ShareEvent, Timestamp, TopicPartition, Trace, TraceEvent, TraceKind,
-    TracePattern, TransactionEvent,
+    BreakpointKind, ClientTraceEvent, ConnectionId, EventId, EventKind, GroupEvent, NodeId, ShareEvent,
+    Timestamp, TopicPartition, Trace, TraceEvent, TraceKind, TracePattern, TransactionEvent,
 };
 pub use klamm_findings::{Analysis, Finding, FindingKind, FiredFault, Guarantee, Severity};
 pub use klamm_metadata::{Acl, AclOperation, AclPermission, LeaderRecoveryState, PatternType, ResourceType};
@@ -98,12 +97,11 @@ pub use klamm_world::fault::{
     RequestAction, WrongCertificate,
 };
 pub use klamm_world::{
-    BrokerSnapshot, CannotFork as ForkError, ClientId, ClientSpec, ClusterStatus, ConsumerReport,
-    ConsumerSpec, Damage as ResponseCorruption, FollowerView, GroupStatus, GroupView, LeaderView,
-    LinkSettings, LogRecord, NodeRole, NodeState, NodeStatus, PartitionSnapshot, PartitionStatus,
-    ProducerReport, ProducerSpec, QuorumView, RecordHeader, ReplicaStatus, ReplicaView, Snapshot,
-    SnapshotChange, SnapshotDiff, Stall as Livelock, StoredLog, StoredRecord, TransactionalReport,
-    TransactionalSpec, WatcherSpec, World,
+    BrokerSnapshot, ClientId, ClientSpec, ClusterStatus, ConsumerReport, ConsumerSpec, FollowerView,
+    ForkError, GroupStatus, GroupView, LeaderView, LinkSettings, Livelock, LogRecord, NodeRole, NodeState,
+    NodeStatus, PartitionSnapshot, PartitionStatus, ProducerReport, ProducerSpec, QuorumView, RecordHeader,
+    ReplicaStatus, ReplicaView, ResponseCorruption, Snapshot, SnapshotChange, SnapshotDiff, StoredLog,
+    StoredRecord, TransactionalReport, TransactionalSpec, WatcherSpec, World,
 };
 pub use klamm_world::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
 pub use klamm_world::{login as sasl, scripted};

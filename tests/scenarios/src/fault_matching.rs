@@ -2,12 +2,12 @@
 //! matches.
 
 use klamm_common::NodeId;
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_wire::ApiKey;
 use klamm_world::Fault;
 use klamm_world::fault::{
-    ClusterFault, DiskFault, DiskScope, Keep, Link, Messages, NetworkFault, NodeFault, Peer, Place,
-    RequestAction, RequestMatch, RequestOrigin,
+    ClusterFault, DiskFault, DiskLocation, DiskScope, Link, MessageFilter, NetworkFault, NodeFault, Peer,
+    PowerLossPolicy, RequestAction, RequestMatch, RequestOrigin,
 };
 
 use crate::frames::Header;
@@ -63,9 +63,9 @@ pub(crate) fn check(fault: &Fault) -> Result<(), String> {
         },
         Fault::Disk { fault, .. } => match fault {
             DiskFault::AtPowerLoss { scope, keep } => {
-                !matches!(scope, DiskScope::Path(_)) && !matches!(keep, Keep::Bytes(_))
+                !matches!(scope, DiskScope::Path(_)) && !matches!(keep, PowerLossPolicy::Bytes(_))
             }
-            DiskFault::BitRot { place, .. } => matches!(place, Place::Batch { .. }),
+            DiskFault::BitRot { place, .. } => matches!(place, DiskLocation::Batch { .. }),
             _ => false,
         },
         Fault::Cluster(fault) => matches!(
@@ -95,11 +95,11 @@ pub(crate) fn request_fault(fault: &Fault) -> Option<(RequestMatch, RequestActio
         }
         Fault::Breakpoint(breakpoint) => {
             let (api, action) = match breakpoint.at {
-                PausePoint::AlterPartitionInFlight => (ApiKey::AlterPartition, RequestAction::Hold),
-                PausePoint::AlterPartitionAnswerInFlight => {
+                BreakpointKind::AlterPartitionInFlight => (ApiKey::AlterPartition, RequestAction::Hold),
+                BreakpointKind::AlterPartitionAnswerInFlight => {
                     (ApiKey::AlterPartition, RequestAction::HoldAnswer)
                 }
-                PausePoint::FollowerFetchAnswerInFlight => (ApiKey::Fetch, RequestAction::HoldAnswer),
+                BreakpointKind::FollowerFetchAnswerInFlight => (ApiKey::Fetch, RequestAction::HoldAnswer),
                 _ => return None,
             };
             let node = breakpoint.node?;
@@ -129,9 +129,9 @@ pub(crate) fn affects(fault: &NetworkFault, route: Route) -> bool {
     match fault {
         NetworkFault::Cut { link, messages, .. } => {
             let meant = match messages {
-                Messages::All => true,
-                Messages::Requests => !route.is_response,
-                Messages::Answers => route.is_response,
+                MessageFilter::All => true,
+                MessageFilter::Requests => !route.is_response,
+                MessageFilter::Answers => route.is_response,
             };
             meant && is_on(link, route)
         }

@@ -15,7 +15,9 @@ use klamm_scenario::backend::{Backend, Capability, RequestOutcome, Ticket, Trans
 use klamm_scenario_live::Sockets;
 use klamm_wire::messages::{InitProducerIdRequest, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
-use klamm_world::fault::{ClusterFault, DiskFault, DiskScope, Keep, NetworkFault, NodeFault, Place};
+use klamm_world::fault::{
+    ClusterFault, DiskFault, DiskLocation, DiskScope, NetworkFault, NodeFault, PowerLossPolicy,
+};
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{
     ClientId, ClientSpec, Command, Fault, FaultId, FaultInfo, FaultStatus, GroupStatus, PartitionStatus,
@@ -53,7 +55,7 @@ pub(crate) struct Kafka {
     /// The nodes whose processes are paused.
     paused: BTreeSet<NodeId>,
     /// The data that survives the next power loss.
-    losses: Vec<(NodeId, DiskScope, Keep)>,
+    losses: Vec<(NodeId, DiskScope, PowerLossPolicy)>,
     errors: Vec<String>,
 }
 
@@ -122,9 +124,9 @@ impl Kafka {
                     }
             });
             let (offset, torn) = match specified.map(|(_, _, keep)| *keep) {
-                Some(Keep::Everything) => continue,
-                Some(Keep::UpTo { offset }) => (offset, 0),
-                Some(Keep::Torn { offset, bytes }) => (offset, bytes),
+                Some(PowerLossPolicy::Everything) => continue,
+                Some(PowerLossPolicy::UpTo { offset }) => (offset, 0),
+                Some(PowerLossPolicy::Torn { offset, bytes }) => (offset, bytes),
                 _ => (data_dir.recovery_point(&partition), 0),
             };
             let lost = data_dir.truncate_unflushed(&partition, offset, torn);
@@ -153,7 +155,7 @@ impl Kafka {
             Fault::Network(NetworkFault::Reset { link }) => self.faults.reset(*link),
             Fault::Disk {
                 node,
-                fault: DiskFault::BitRot { place: Place::Batch { partition, offset, byte }, mask },
+                fault: DiskFault::BitRot { place: DiskLocation::Batch { partition, offset, byte }, mask },
             } => {
                 let corrupted = self.data_dir_of(*node).corrupt(partition, *offset, *byte, *mask);
                 self.record_error(corrupted.map_err(Into::into));

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::Parser;
-use klamm_common::era::{Era, Eras};
+use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 use klamm_scenario::report::text;
 use klamm_scenario::{Options, Report, Requirement, RunSetup};
 
@@ -174,8 +174,10 @@ fn unsupported(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
         return Some(format!("no jars of Kafka {} are known", cluster.release));
     }
     // ELR is the only legacy behavior that Kafka can toggle too.
-    let differs = |era: Era| era != Era::Elr && cluster.eras.on(era) != Eras::of(cluster.release).on(era);
-    if let Some(old) = Era::ALL.iter().find(|era| differs(era.era)) {
+    let differs = |era: LegacyBehavior| {
+        era != LegacyBehavior::Elr && cluster.eras.on(era) != LegacyBehaviors::of(cluster.release).on(era)
+    };
+    if let Some(old) = LegacyBehavior::ALL.iter().find(|era| differs(era.era)) {
         return Some(format!("Kafka has no switch for `{}`", old.name));
     }
     if !cluster.latency.is_zero() || !cluster.jitter.is_zero() {

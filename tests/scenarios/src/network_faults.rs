@@ -6,7 +6,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_world::fault::{Fate, Link, NetworkFault, RequestAction};
+use klamm_world::fault::{CutMode, Link, NetworkFault, RequestAction};
 use klamm_world::{Fault, FaultId};
 
 use crate::fault_matching::{Route, affects, is_on, matches_request, request_fault};
@@ -89,8 +89,8 @@ impl NetworkFaults {
             rule.fired += 1;
             match fault {
                 NetworkFault::Latency { by, .. } => later += *by,
-                NetworkFault::Cut { fate: Fate::Lost, .. }
-                | NetworkFault::Partition { fate: Fate::Lost, .. } => return Verdict::Silence,
+                NetworkFault::Cut { fate: CutMode::Lost, .. }
+                | NetworkFault::Partition { fate: CutMode::Lost, .. } => return Verdict::Silence,
                 _ => return Verdict::Hold(*id),
             }
         }

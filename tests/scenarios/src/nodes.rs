@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use klamm_common::NodeId;
-use klamm_common::era::{Era, Eras};
+use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 use klamm_scenario::ClusterSpec;
 use klamm_tests::kafka::copy_bootstrap;
 use klamm_tests::process::{self, Running};
@@ -104,8 +104,8 @@ impl Nodes {
         let addresses = brokers_at.chain(controllers_at).collect();
         let sasl_addresses =
             brokers.iter().filter_map(|id| Some((*id, address(ports[id].sasl?.1)))).collect();
-        let elr = cluster.eras.on(Era::Elr);
-        let elr = (elr != Eras::of(cluster.release).on(Era::Elr)).then_some(elr);
+        let elr = cluster.eras.on(LegacyBehavior::Elr);
+        let elr = (elr != LegacyBehaviors::of(cluster.release).on(LegacyBehavior::Elr)).then_some(elr);
         format_storage(dir.path(), &class_path, elr, &controllers, &brokers)?;
         let listens = ports.iter().map(|(node, ports)| {
             let for_clients = brokers.contains(node).then_some(ports.listens);

@@ -8,7 +8,7 @@
 //!
 //! Differences from Kafka: topics come in order of name (Kafka's order is that of a hash set).
 
-use klamm_common::{Ctx, Era, NodeId, RequestContext};
+use klamm_common::{Ctx, LegacyBehavior, NodeId, RequestContext};
 use klamm_metadata::{
     AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage, topic_name,
 };
@@ -145,7 +145,7 @@ fn by_name(
     let version = rc.api_version;
     // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
     let creates = (may_create || version < 4) && services.config.hot.auto_create_topics;
-    let error = if creates && services.config.settings.eras.on(Era::ZookeeperAutoCreate) {
+    let error = if creates && services.config.settings.eras.on(LegacyBehavior::ZookeeperAutoCreate) {
         ErrorCode::LeaderNotAvailable
     } else {
         ErrorCode::UnknownTopicOrPartition

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use klamm_common::idle::IdleClock;
-use klamm_common::{Era, NodeId, Timestamp, TopicPartition};
+use klamm_common::{LegacyBehavior, NodeId, Timestamp, TopicPartition};
 use klamm_coordinator::CoordinatorTimer;
 use klamm_coordinator::group::{GroupInspection, GroupTimer};
 use klamm_sorted::SortedMap;
@@ -137,7 +137,7 @@ impl Broker {
             proposed: state.isr_state.sent().map(|sent| sent.isr.iter().map(|(id, _)| *id).collect()),
             min_isr: partition.effective_min_isr(),
             is_high_watermark_stalled: partition.is_high_watermark_stalled(),
-            stops_below_min_isr: partition.eras.on(Era::StrictMinIsr),
+            stops_below_min_isr: partition.eras.on(LegacyBehavior::StrictMinIsr),
             produce_error: partition.check_append(env.me, true).err().map(|error| error.code),
             max_lag: Duration::from_millis(env.max_lag_ms.max(0).unsigned_abs()),
             followers: partition.replicas.iter().filter_map(follower).collect(),

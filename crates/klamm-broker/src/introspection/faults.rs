@@ -1,6 +1,6 @@
 //! Hooks through which injected faults act on a broker.
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{Ctx, TopicPartition};
 use klamm_wire::StrBytes;
 
@@ -97,7 +97,7 @@ impl Broker {
     pub fn arm_breakpoint(
         &mut self,
         fault: u32,
-        at: PausePoint,
+        at: BreakpointKind,
         partition: Option<TopicPartition>,
         nth: u32,
     ) {
@@ -109,7 +109,7 @@ impl Broker {
         if let Some((at, paused)) = self.components.replica_manager.breakpoints.disarm(fault) {
             for partition in paused {
                 match at {
-                    PausePoint::CoordinatorLoading => self.resume_loading(ctx, &partition),
+                    BreakpointKind::CoordinatorLoading => self.resume_loading(ctx, &partition),
                     _ => self.components.replica_manager.resume_after_high_watermark(&partition),
                 }
             }

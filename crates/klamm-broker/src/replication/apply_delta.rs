@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use klamm_common::{Ctx, Era, NodeId, TopicIdPartition, TraceKind};
+use klamm_common::{Ctx, LegacyBehavior, NodeId, TopicIdPartition, TraceKind};
 use klamm_coordinator::host::CoordinatorEvent;
 use klamm_metadata::{MetadataDelta, PartitionRegistration};
 use klamm_sorted::SortedSet;
@@ -146,7 +146,9 @@ impl ReplicaManager {
             ctx.trace(TraceKind::BecameFollower { partition: partition.name.clone(), epoch, leader });
         }
         self.replicas.enqueue_if_changed(slot);
-        if (change.new_role || change.new_epoch) && services.config.settings.eras.on(Era::TruncateToHw) {
+        if (change.new_role || change.new_epoch)
+            && services.config.settings.eras.on(LegacyBehavior::TruncateToHw)
+        {
             self.truncate_to_high_watermark(services, ctx, slot);
         }
         if change.new_role || change.new_epoch {

@@ -1,6 +1,6 @@
 //! Completes delayed operations and notifies listeners when a partition changes.
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{Ctx, TopicPartition, TraceKind};
 use klamm_coordinator::host::CoordinatorEvent;
 use klamm_wire::ErrorCode;
@@ -224,7 +224,7 @@ impl ReplicaManager {
 
     /// Whether a breakpoint pauses the operations waiting on the partition's high watermark.
     fn is_paused_after_high_watermark(&mut self, ctx: &mut Ctx<'_>, slot: Slot, moved: bool) -> bool {
-        const AT: PausePoint = PausePoint::AfterHwAdvanceBeforePurgatory;
+        const AT: BreakpointKind = BreakpointKind::AfterHwAdvanceBeforePurgatory;
         let Some(partition) = self.replicas.get(slot) else { return false };
         if moved {
             self.breakpoints.check_and_report(ctx, AT, &partition.name)
@@ -249,7 +249,7 @@ impl ReplicaManager {
             && !self.breakpoints.is_empty()
         {
             let partition = TopicPartition::new(topic.clone(), *partition);
-            self.breakpoints.abandon(PausePoint::CoordinatorLoading, &partition);
+            self.breakpoints.abandon(BreakpointKind::CoordinatorLoading, &partition);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! A follower's state for each leader: the partitions that it fetches, and their fetch session
 //! (`AbstractFetcherManager`, `FetchSessionHandler`).
 
-use klamm_common::{Era, Eras, NodeId, Timestamp, TopicIdPartition};
+use klamm_common::{LegacyBehavior, LegacyBehaviors, NodeId, Timestamp, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, FetchResponse};
 use rustc_hash::FxHashMap;
@@ -23,7 +23,7 @@ pub(super) struct PartitionFetchState {
     /// Whether a ListOffsets request is in flight after `OFFSET_OUT_OF_RANGE`.
     pub(super) resetting: bool,
     /// Whether the leader found no diverging epoch, or the single truncation that
-    /// [`Era::Kip101Only`] allows has been done.
+    /// [`LegacyBehavior::Kip101Only`] allows has been done.
     pub(super) reconciled: bool,
     /// Whether the partition is excluded from fetches because the follower replication quota is
     /// exceeded.
@@ -34,9 +34,9 @@ pub(super) struct PartitionFetchState {
 
 impl PartitionFetchState {
     /// Whether a fetch includes the last fetched epoch, which lets the leader detect divergence.
-    pub(super) const fn sends_last_fetched_epoch(&self, eras: Eras) -> bool {
-        let once = eras.on(Era::Kip101Only) || eras.on(Era::NoFetchFencing);
-        !(eras.on(Era::TruncateToHw) || once && self.reconciled)
+    pub(super) const fn sends_last_fetched_epoch(&self, eras: LegacyBehaviors) -> bool {
+        let once = eras.on(LegacyBehavior::Kip101Only) || eras.on(LegacyBehavior::NoFetchFencing);
+        !(eras.on(LegacyBehavior::TruncateToHw) || once && self.reconciled)
     }
 }
 

@@ -8,8 +8,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_common::breakpoint::PausePoint;
-use klamm_common::{CallId, Ctx, Era, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind};
+use klamm_common::breakpoint::BreakpointKind;
+use klamm_common::{
+    CallId, Ctx, LegacyBehavior, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind,
+};
 use klamm_log::AppendError;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, ResponseKind, TopicName};
@@ -133,7 +135,7 @@ impl ReplicaManager {
             call,
             timeout_ms: services.config.hot.request_timeout_ms,
             follower: services.config.settings.node,
-            epoch: if eras.on(Era::NoBrokerEpoch) { -1 } else { services.controller_link.epoch() },
+            epoch: if eras.on(LegacyBehavior::NoBrokerEpoch) { -1 } else { services.controller_link.epoch() },
             max_wait_ms: wait,
             min_bytes: services.config.hot.replica_fetch_min_bytes,
             max_bytes: services.config.hot.replica_fetch_response_max_bytes,
@@ -257,7 +259,7 @@ impl ReplicaManager {
                         self.append_fetched(services, ctx, slot, data)
                     }
                 };
-                let is_reconciled = !diverges || eras.on(Era::Kip101Only);
+                let is_reconciled = !diverges || eras.on(LegacyBehavior::Kip101Only);
                 self.update_fetch_state(services, ctx, leader, slot, (high_watermark, is_reconciled), result);
             }
             ErrorCode::OffsetOutOfRange => {
@@ -396,7 +398,9 @@ impl ReplicaManager {
         } else {
             match partition.log.end_offset_for_epoch(leader_epoch) {
                 None => leader_end.min(log_end),
-                Some(_) if services.config.settings.eras.on(Era::Kip101Only) => leader_end.min(log_end),
+                Some(_) if services.config.settings.eras.on(LegacyBehavior::Kip101Only) => {
+                    leader_end.min(log_end)
+                }
                 Some(own) if own.epoch != leader_epoch => own.end_offset.min(log_end),
                 Some(own) => own.end_offset.min(leader_end).min(log_end),
             }
@@ -454,7 +458,7 @@ impl ReplicaManager {
         }
         ctx.trace(TraceKind::LogTruncated { partition: partition.name.clone(), from, to, cause });
         if !self.breakpoints.is_empty() {
-            self.breakpoints.check_and_report(ctx, PausePoint::BetweenTruncateAndFetch, &partition.name);
+            self.breakpoints.check_and_report(ctx, BreakpointKind::BetweenTruncateAndFetch, &partition.name);
         }
         self.replicas.enqueue_if_changed(slot);
     }

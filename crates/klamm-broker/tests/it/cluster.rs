@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_common::{ClientAddress, ConnectionId, Eras, NodeId, Timestamp, WallTime};
+use klamm_common::{ClientAddress, ConnectionId, LegacyBehaviors, NodeId, Timestamp, WallTime};
 use klamm_log::Disk;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
@@ -64,15 +64,22 @@ impl Cluster {
     }
 
     pub(crate) fn with_link(brokers: i32, config: &[(&str, &str)], link: LinkSettings) -> Self {
-        Self::build(brokers, config, KafkaVersion::NEWEST, Eras::NEWEST, link, SortedMap::new())
+        Self::build(brokers, config, KafkaVersion::NEWEST, LegacyBehaviors::NEWEST, link, SortedMap::new())
     }
 
-    pub(crate) fn with_legacy_behavior(brokers: i32, config: &[(&str, &str)], eras: Eras) -> Self {
+    pub(crate) fn with_legacy_behavior(brokers: i32, config: &[(&str, &str)], eras: LegacyBehaviors) -> Self {
         Self::build(brokers, config, KafkaVersion::NEWEST, eras, LinkSettings::default(), SortedMap::new())
     }
 
     pub(crate) fn with_release(brokers: i32, config: &[(&str, &str)], release: KafkaVersion) -> Self {
-        Self::build(brokers, config, release, Eras::NEWEST, LinkSettings::default(), SortedMap::new())
+        Self::build(
+            brokers,
+            config,
+            release,
+            LegacyBehaviors::NEWEST,
+            LinkSettings::default(),
+            SortedMap::new(),
+        )
     }
 
     pub(crate) fn with_disks(
@@ -80,14 +87,21 @@ impl Cluster {
         config: &[(&str, &str)],
         disks: SortedMap<NodeId, Box<dyn Disk>>,
     ) -> Self {
-        Self::build(brokers, config, KafkaVersion::NEWEST, Eras::NEWEST, LinkSettings::default(), disks)
+        Self::build(
+            brokers,
+            config,
+            KafkaVersion::NEWEST,
+            LegacyBehaviors::NEWEST,
+            LinkSettings::default(),
+            disks,
+        )
     }
 
     fn build(
         brokers: i32,
         config: &[(&str, &str)],
         kafka_version: KafkaVersion,
-        eras: Eras,
+        eras: LegacyBehaviors,
         link: LinkSettings,
         disks: SortedMap<NodeId, Box<dyn Disk>>,
     ) -> Self {

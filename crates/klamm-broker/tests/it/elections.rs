@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{Era, Eras, NodeId, TraceKind};
+use klamm_common::{LegacyBehavior, LegacyBehaviors, NodeId, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_world::{Command, LinkSettings, WorldSettings};
 
@@ -141,8 +141,8 @@ fn unclean_election_can_be_requested() {
     assert_eq!(c.log("t", 2), Some((0, 7, 7)));
 }
 
-fn without_elr() -> Eras {
-    Eras::NEWEST.with_old(Era::Elr)
+fn without_elr() -> LegacyBehaviors {
+    LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Elr)
 }
 
 /// Crashes brokers 3, 2 and 1 in turn, and returns the partition's state after each.
@@ -227,7 +227,7 @@ fn last_known_leader_is_elected_when_no_replica_is_eligible() {
 
 /// Broker 1 has flushed six records and has ten in memory. Brokers 2 and 3 have all ten, and shut
 /// down gracefully, broker 3 first. Broker 1 then accepts one more with acks=1 and loses power.
-fn last_replica_standing(eras: Eras) -> Cluster {
+fn last_replica_standing(eras: LegacyBehaviors) -> Cluster {
     let mut c = Cluster::with_legacy_behavior(3, &[("min.insync.replicas", "2")], eras);
     c.create_assigned("t", &[1, 2, 3], &[("flush.messages", "6")]);
     for _ in 0..10 {
@@ -260,7 +260,7 @@ fn without_elr_power_loss_on_the_last_replica_loses_committed_records() {
 
 #[test]
 fn with_elr_the_last_replica_is_not_elected_after_power_loss() {
-    let mut c = last_replica_standing(Eras::NEWEST);
+    let mut c = last_replica_standing(LegacyBehaviors::NEWEST);
     assert_eq!(c.summary("t"), "L=-1 e=1 pe=3 isr=[] elr=[1, 2] replicas=[1, 2, 3] last=[1]");
     c.command(Command::Start(NodeId(1)));
     let waiting = "L=-1 e=1 pe=4 isr=[] elr=[2] replicas=[1, 2, 3] last=[1]";

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{Era, Eras, NodeId};
+use klamm_common::{LegacyBehavior, LegacyBehaviors, NodeId};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;
@@ -22,8 +22,8 @@ const CUT: LinkSettings = LinkSettings { latency: Duration::from_secs(1_000_000)
 const CONTROLLER: i32 = 100;
 const SECOND: Duration = Duration::from_secs(1);
 
-fn old(era: Era) -> Eras {
-    Eras::NEWEST.with_old(era)
+fn old(era: LegacyBehavior) -> LegacyBehaviors {
+    LegacyBehaviors::NEWEST.with_old(era)
 }
 
 fn error(code: i16) -> ErrorCode {
@@ -37,7 +37,7 @@ fn ids(ids: &[i32]) -> Vec<NodeId> {
 impl Cluster {
     /// Starts three brokers with a single-partition topic led by broker 1 in epoch 0. Every replica
     /// has `records` records and knows that they are committed.
-    fn led_by_1(eras: Eras, min_isr: &'static str, records: i64) -> Self {
+    fn led_by_1(eras: LegacyBehaviors, min_isr: &'static str, records: i64) -> Self {
         let mut c = Self::with_legacy_behavior(3, &[], eras);
         // Placement is random, so create topics until the replicas are 1, 2, 3.
         for name in ["t", "t2", "t3", "t4", "t5", "t6"] {
@@ -144,7 +144,7 @@ impl Cluster {
 /// ACK-05.
 #[test]
 fn strict_min_isr_freezes_the_high_watermark_below_min_isr() {
-    for (eras, high_watermark) in [(Eras::NEWEST, 1), (old(Era::StrictMinIsr), 2)] {
+    for (eras, high_watermark) in [(LegacyBehaviors::NEWEST, 1), (old(LegacyBehavior::StrictMinIsr), 2)] {
         let mut c = Cluster::led_by_1(eras, "2", 1);
         c.crash(2);
         c.crash(3);
@@ -159,8 +159,8 @@ fn strict_min_isr_freezes_the_high_watermark_below_min_isr() {
 #[test]
 fn strict_min_isr_determines_the_error_of_a_produce_whose_isr_shrinks() {
     for (eras, outcome, high_watermark) in [
-        (Eras::NEWEST, ErrorCode::RequestTimedOut, 10),
-        (old(Era::StrictMinIsr), ErrorCode::NotEnoughReplicasAfterAppend, 11),
+        (LegacyBehaviors::NEWEST, ErrorCode::RequestTimedOut, 10),
+        (old(LegacyBehavior::StrictMinIsr), ErrorCode::NotEnoughReplicasAfterAppend, 11),
     ] {
         let mut c = Cluster::led_by_1(eras, "2", 10);
         c.produce_timeout_ms = 60_000;
@@ -175,7 +175,7 @@ fn strict_min_isr_determines_the_error_of_a_produce_whose_isr_shrinks() {
 /// The leader epoch bumps of KAFKA-15021.
 #[test]
 fn epoch_bump_on_shrink_bumps_the_leader_epoch_when_a_replica_leaves_the_isr() {
-    for (eras, epoch) in [(Eras::NEWEST, 0), (old(Era::EpochBumpOnShrink), 1)] {
+    for (eras, epoch) in [(LegacyBehaviors::NEWEST, 0), (old(LegacyBehavior::EpochBumpOnShrink), 1)] {
         let mut c = Cluster::led_by_1(eras, "1", 1);
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
@@ -191,9 +191,9 @@ fn epoch_bump_on_shrink_bumps_the_leader_epoch_when_a_replica_leaves_the_isr() {
 /// EPO-01. The legacy epoch bump on ISR shrink is what makes broker 2 become a follower again.
 #[test]
 fn truncate_to_hw_loses_records_above_a_followers_high_watermark() {
-    let both = old(Era::TruncateToHw).with_old(Era::EpochBumpOnShrink);
+    let both = old(LegacyBehavior::TruncateToHw).with_old(LegacyBehavior::EpochBumpOnShrink);
     for (eras, survivors) in
-        [(old(Era::EpochBumpOnShrink), vec!["committed", "m2"]), (both, vec!["committed"])]
+        [(old(LegacyBehavior::EpochBumpOnShrink), vec!["committed", "m2"]), (both, vec!["committed"])]
     {
         let mut c = Cluster::led_by_1(eras, "1", 1);
         assert_eq!(c.produce_to(1, -1, "m2"), ErrorCode::None);
@@ -221,8 +221,8 @@ fn truncate_to_hw_loses_records_above_a_followers_high_watermark() {
 #[test]
 fn kip101_only_leaves_divergent_logs_after_two_quick_elections() {
     for (eras, broker_2_values) in [
-        (Eras::NEWEST, ["a", "c1", "c2", "c3", "f1", "f2"]),
-        (old(Era::Kip101Only), ["a", "b", "d", "c3", "f1", "f2"]),
+        (LegacyBehaviors::NEWEST, ["a", "c1", "c2", "c3", "f1", "f2"]),
+        (old(LegacyBehavior::Kip101Only), ["a", "b", "d", "c3", "f1", "f2"]),
     ] {
         let mut c = Cluster::with_legacy_behavior(2, &[], eras);
         c.topic = "t";
@@ -259,7 +259,7 @@ fn kip101_only_leaves_divergent_logs_after_two_quick_elections() {
 /// those epochs and lost in the second. EPO-05.
 #[test]
 fn no_fetch_fencing_counts_a_zombie_replica_towards_the_high_watermark() {
-    for (eras, committed) in [(Eras::NEWEST, false), (old(Era::NoFetchFencing), true)] {
+    for (eras, committed) in [(LegacyBehaviors::NEWEST, false), (old(LegacyBehavior::NoFetchFencing), true)] {
         let mut c = Cluster::led_by_1(eras, "1", 10);
         // Broker 3 receives all metadata six seconds late.
         c.link(CONTROLLER, 3, LinkSettings { latency: 6 * SECOND, jitter: Duration::ZERO });
@@ -283,7 +283,7 @@ fn no_fetch_fencing_counts_a_zombie_replica_towards_the_high_watermark() {
 
 /// Makes broker 2 the leader with a high watermark of 5, although offsets up to 10 were already
 /// committed. ISR-02.
-fn leader_with_lagging_high_watermark(eras: Eras) -> Cluster {
+fn leader_with_lagging_high_watermark(eras: LegacyBehaviors) -> Cluster {
     let mut c = Cluster::led_by_1(eras, "2", 5);
     for (from, to) in [(1, 3), (3, 1)] {
         c.cut(from, to);
@@ -307,7 +307,9 @@ fn leader_with_lagging_high_watermark(eras: Eras) -> Cluster {
 
 #[test]
 fn isr_expand_hw_only_admits_a_replica_that_lacks_committed_records() {
-    for (eras, isr) in [(Eras::NEWEST, [2].as_slice()), (old(Era::IsrExpandHwOnly), &[2, 3])] {
+    for (eras, isr) in
+        [(LegacyBehaviors::NEWEST, [2].as_slice()), (old(LegacyBehavior::IsrExpandHwOnly), &[2, 3])]
+    {
         let c = leader_with_lagging_high_watermark(eras);
         assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{eras}");
     }
@@ -316,9 +318,10 @@ fn isr_expand_hw_only_admits_a_replica_that_lacks_committed_records() {
 #[test]
 fn no_offset_guard_exposes_a_decreasing_end_offset() {
     let ended_at_5 = (ErrorCode::None, 5);
-    for (eras, response) in
-        [(Eras::NEWEST, (ErrorCode::OffsetNotAvailable, -1)), (old(Era::NoOffsetGuard), ended_at_5)]
-    {
+    for (eras, response) in [
+        (LegacyBehaviors::NEWEST, (ErrorCode::OffsetNotAvailable, -1)),
+        (old(LegacyBehavior::NoOffsetGuard), ended_at_5),
+    ] {
         let mut c = leader_with_lagging_high_watermark(eras);
         let latest = ListOffsetsPartition::default().with_current_leader_epoch(-1).with_timestamp(-1);
         let topic = ListOffsetsTopic::default().with_name(topic_name(c.topic)).with_partitions(vec![latest]);
@@ -335,9 +338,10 @@ fn no_offset_guard_exposes_a_decreasing_end_offset() {
 /// knowing. ISR-03.
 #[test]
 fn no_maximal_isr_lets_a_zombie_leader_commit_alone() {
-    for (eras, outcome) in
-        [(Eras::NEWEST, ErrorCode::RequestTimedOut), (old(Era::NoMaximalIsr), ErrorCode::None)]
-    {
+    for (eras, outcome) in [
+        (LegacyBehaviors::NEWEST, ErrorCode::RequestTimedOut),
+        (old(LegacyBehavior::NoMaximalIsr), ErrorCode::None),
+    ] {
         let mut c = Cluster::led_by_1(eras, "1", 10);
         c.produce_timeout_ms = 60_000;
         for other in [2, 3, CONTROLLER] {
@@ -352,7 +356,9 @@ fn no_maximal_isr_lets_a_zombie_leader_commit_alone() {
 /// ISR-04.
 #[test]
 fn no_isr_fencing_lets_a_fenced_broker_into_the_isr() {
-    for (eras, isr) in [(Eras::NEWEST, [1, 2].as_slice()), (old(Era::NoIsrFencing), &[1, 2, 3])] {
+    for (eras, isr) in
+        [(LegacyBehaviors::NEWEST, [1, 2].as_slice()), (old(LegacyBehavior::NoIsrFencing), &[1, 2, 3])]
+    {
         let mut c = Cluster::led_by_1(eras, "2", 1);
         c.cut(3, CONTROLLER);
         c.wait_for_isr(&[1, 2]);
@@ -366,7 +372,9 @@ fn no_isr_fencing_lets_a_fenced_broker_into_the_isr() {
 /// ISR-05: a fetch outlives the incarnation that sent it.
 #[test]
 fn no_broker_epoch_lets_a_stale_fetch_admit_a_broker_that_lost_records() {
-    for (eras, isr) in [(Eras::NEWEST, [1, 2].as_slice()), (old(Era::NoBrokerEpoch), &[1, 2, 3])] {
+    for (eras, isr) in
+        [(LegacyBehaviors::NEWEST, [1, 2].as_slice()), (old(LegacyBehavior::NoBrokerEpoch), &[1, 2, 3])]
+    {
         let mut c = Cluster::led_by_1(eras, "1", 9);
         // The fetch that reports ten records on broker 3 is delayed by half a minute.
         c.link(3, 1, LinkSettings { latency: 30 * SECOND, jitter: Duration::ZERO });
@@ -385,7 +393,7 @@ fn no_broker_epoch_lets_a_stale_fetch_admit_a_broker_that_lost_records() {
 /// ELE-04.
 #[test]
 fn elr_elects_a_complete_replica_instead_of_the_last_isr_member() {
-    for (eras, lost) in [(Eras::NEWEST, false), (old(Era::Elr), true)] {
+    for (eras, lost) in [(LegacyBehaviors::NEWEST, false), (old(LegacyBehavior::Elr), true)] {
         let mut c = Cluster::led_by_1(eras, "2", 10);
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
@@ -427,7 +435,9 @@ fn elr_elects_a_complete_replica_instead_of_the_last_isr_member() {
 /// Unclean election is enabled on a topic while it has no leader. ELE-02.
 #[test]
 fn unclean_sweep_elects_a_leader_after_unclean_election_is_enabled() {
-    for (eras, leader) in [(Eras::NEWEST, Some(NodeId(2))), (old(Era::UncleanSweep), None)] {
+    for (eras, leader) in
+        [(LegacyBehaviors::NEWEST, Some(NodeId(2))), (old(LegacyBehavior::UncleanSweep), None)]
+    {
         let mut c = Cluster::led_by_1(eras, "1", 6);
         c.crash(3);
         c.crash(2);

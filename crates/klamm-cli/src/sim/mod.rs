@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use klamm_common::config::{REPAIR_KEYS, repair};
-use klamm_common::era::Eras;
+use klamm_common::legacy_behavior::LegacyBehaviors;
 use klamm_sim::{FaultKind, Outcome, Plan, PlanParams, Profile, SeedRange, ShrinkResult, shrink};
 
 /// Like `std::println!`, but does not panic if the reader (such as `| head`) has closed the pipe.
@@ -106,7 +106,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     if arguments.sensitivity {
         return Ok(sensitivity::print(arguments)?);
     }
-    let mut eras = Eras::NEWEST;
+    let mut eras = LegacyBehaviors::NEWEST;
     for era in &arguments.legacy_behavior {
         if let Err(error) = eras.set(era) {
             eprintln!("error: {error}");

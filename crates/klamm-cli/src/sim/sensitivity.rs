@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use klamm_common::era::Era;
+use klamm_common::legacy_behavior::LegacyBehavior;
 use klamm_sim::{ShrinkResult, invariants_violated_by_version, sensitivity_in, version_sensitivity_in};
 use serde_json::{Value, json};
 
@@ -40,7 +40,7 @@ impl Summary for Progress {
 pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     warn_about_ignored_options(arguments);
     let (seeds, max_runs) = (arguments.seeds, arguments.max_shrink_runs);
-    let eras: Vec<_> = Era::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
+    let eras: Vec<_> = LegacyBehavior::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
     let versions: Vec<_> =
         (0..=2).filter(|version| !invariants_violated_by_version(*version).is_empty()).collect();
     let progress =

@@ -10,7 +10,7 @@ use crate::ids::{NodeId, TopicPartition};
 /// An action of a simulated client.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 #[non_exhaustive]
-pub enum ClientDid {
+pub enum ClientTraceEvent {
     /// A simulated client sent a batch.
     ClientSent {
         /// The `client.id`.
@@ -57,7 +57,7 @@ pub enum ClientDid {
     },
 }
 
-impl ClientDid {
+impl ClientTraceEvent {
     /// Returns the partition that the event refers to, if any.
     pub const fn partition(&self) -> Option<&TopicPartition> {
         match self {
@@ -69,13 +69,13 @@ impl ClientDid {
     }
 }
 
-impl From<ClientDid> for TraceKind {
-    fn from(event: ClientDid) -> Self {
+impl From<ClientTraceEvent> for TraceKind {
+    fn from(event: ClientTraceEvent) -> Self {
         Self::Client(event)
     }
 }
 
-impl fmt::Display for ClientDid {
+impl fmt::Display for ClientTraceEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::ClientSent { client, partition, to, records, attempt } => {

@@ -1,6 +1,6 @@
 //! The free text in trace events. Unlike their other fields, it may change in any release.
 
-use super::{ClientDid, GroupEvent, ShareEvent, TraceKind, TransactionEvent};
+use super::{ClientTraceEvent, GroupEvent, ShareEvent, TraceKind, TransactionEvent};
 
 impl TraceKind {
     /// Returns the field that has the event's free text, if there is one.
@@ -39,7 +39,7 @@ impl TraceKind {
             Self::FaultArmed { text, .. }
             | Self::FaultFired { text, .. }
             | Self::TopicNotCreated { message: text, .. }
-            | Self::Client(ClientDid::ClientFailed { error: text, .. })
+            | Self::Client(ClientTraceEvent::ClientFailed { error: text, .. })
             | Self::Transaction(TransactionEvent::TransactionRefused { state: text, .. }) => Some(text),
             _ => None,
         }

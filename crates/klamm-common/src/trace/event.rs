@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_wire::StrBytes;
 
-use super::client::ClientDid;
+use super::client::ClientTraceEvent;
 use super::group::GroupEvent;
 use super::share::ShareEvent;
 use super::transaction::TransactionEvent;
@@ -450,7 +450,7 @@ pub enum TraceKind {
         until: Timestamp,
     },
     /// An event of a simulated client.
-    Client(ClientDid),
+    Client(ClientTraceEvent),
     /// An event of a group.
     Group(GroupEvent),
     /// An event of a share group.

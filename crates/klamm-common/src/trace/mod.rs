@@ -22,7 +22,7 @@ mod rpc_errors;
 mod share;
 mod transaction;
 
-pub use client::ClientDid;
+pub use client::ClientTraceEvent;
 pub use event::{EventId, TraceEvent, TraceKind};
 pub use group::GroupEvent;
 pub use names::{EventKind, UnknownKind};

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::client::ClientDid;
+use super::client::ClientTraceEvent;
 use super::event::TraceKind;
 use super::group::GroupEvent;
 use super::share::ShareEvent;
@@ -108,7 +108,7 @@ names! {
     ControllerUnregistered,
     TestEnded,
     ;
-    Client(ClientDid) {
+    Client(ClientTraceEvent) {
         ClientSent,
         ClientAcked,
         ClientFailed,

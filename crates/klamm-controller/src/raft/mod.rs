@@ -32,7 +32,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::config::{BrokerConfig, broker};
-use klamm_common::{CallId, Ctx, Era, Eras, EventId, NodeId, Rng, SendError, Timestamp};
+use klamm_common::{
+    CallId, Ctx, EventId, LegacyBehavior, LegacyBehaviors, NodeId, Rng, SendError, Timestamp,
+};
 use klamm_log::disk::FlushId;
 use klamm_log::{Disk, Log, LogError, LogManager, LogManagerSettings};
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
@@ -73,7 +75,7 @@ struct RaftConfig {
 }
 
 impl RaftConfig {
-    fn new(config: &BrokerConfig, eras: Eras) -> Self {
+    fn new(config: &BrokerConfig, eras: LegacyBehaviors) -> Self {
         let millis = |value: i32| Duration::from_millis(u64::from(value.unsigned_abs()));
         Self {
             election_timeout: millis(config.get(broker::CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS)),
@@ -85,8 +87,8 @@ impl RaftConfig {
             fetch_snapshot_max_bytes: config.get(broker::CONTROLLER_QUORUM_FETCH_SNAPSHOT_MAX_BYTES),
             retention_bytes: config.get(broker::METADATA_MAX_RETENTION_BYTES),
             retention_ms: config.get(broker::METADATA_MAX_RETENTION_MS),
-            pre_vote: eras.on(Era::Prevote),
-            check_quorum: eras.on(Era::CheckQuorum),
+            pre_vote: eras.on(LegacyBehavior::Prevote),
+            check_quorum: eras.on(LegacyBehavior::CheckQuorum),
             listener_name: config
                 .get(broker::CONTROLLER_LISTENER_NAMES)
                 .and_then(|names| names.into_iter().next())

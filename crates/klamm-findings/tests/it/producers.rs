@@ -9,7 +9,7 @@ use klamm_findings::Severity::{Error, Note, Warning};
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::{ApiKey, BatchBuilder, ErrorCode};
 use klamm_world::fault::{
-    Fate, Link, Messages, NetworkFault, NodeFault, Peer, RequestAction, RequestFault, RequestMatch,
+    CutMode, Link, MessageFilter, NetworkFault, NodeFault, Peer, RequestAction, RequestFault, RequestMatch,
 };
 use klamm_world::{Command, Fault, WorldSettings};
 
@@ -230,8 +230,8 @@ fn lost_record_names_the_pause_or_the_network_fault_that_caused_the_election() {
     let link = Link { from: Peer::Node(leader), to: Peer::Node(controller), both_ways: false };
     for fault in [
         Fault::Node { node: leader, fault: NodeFault::Pause },
-        NetworkFault::Partition { groups, fate: Fate::Held }.into(),
-        NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Held }.into(),
+        NetworkFault::Partition { groups, fate: CutMode::Held }.into(),
+        NetworkFault::Cut { link, messages: MessageFilter::All, fate: CutMode::Held }.into(),
     ] {
         let mut cluster = Harness::new();
         cluster.inject(

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{Eras, NodeId};
+use klamm_common::{LegacyBehaviors, NodeId};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
@@ -117,8 +117,11 @@ fn plan_lines(
     diagnostics: &mut Vec<ScenarioError>,
 ) -> (Vec<Vec<PlannedStep>>, Symbols) {
     let mut used_blocks = SortedSet::new();
-    let cluster =
-        ClusterSpec { release: live.release, eras: Eras::of(live.release), ..ClusterSpec::default() };
+    let cluster = ClusterSpec {
+        release: live.release,
+        eras: LegacyBehaviors::of(live.release),
+        ..ClusterSpec::default()
+    };
     let run = Run {
         version: Some(live.release.to_string()),
         variant: None,

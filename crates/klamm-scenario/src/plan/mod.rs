@@ -26,7 +26,7 @@ mod values;
 
 use std::time::Duration;
 
-use klamm_common::{Eras, NodeId, TopicPartition};
+use klamm_common::{LegacyBehaviors, NodeId, TopicPartition};
 use klamm_metadata::Acl;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
@@ -92,7 +92,7 @@ pub struct ClusterSpec {
     /// The Kafka version to emulate.
     pub release: KafkaVersion,
     /// The enabled legacy behaviors.
-    pub eras: Eras,
+    pub eras: LegacyBehaviors,
     /// Whether the cluster has a SASL listener in addition to the plaintext one.
     pub sasl_listener: bool,
 }
@@ -108,7 +108,7 @@ impl Default for ClusterSpec {
             racks: SortedMap::new(),
             configs: SortedMap::new(),
             release: KafkaVersion::NEWEST,
-            eras: Eras::NEWEST,
+            eras: LegacyBehaviors::NEWEST,
             sasl_listener: false,
         }
     }
@@ -289,7 +289,7 @@ impl Planner<'_> {
     fn set_release(&mut self) {
         if let Some(release) = self.run.version.as_deref().and_then(|version| version.parse().ok()) {
             self.run.cluster.release = release;
-            self.run.cluster.eras = Eras::of(release);
+            self.run.cluster.eras = LegacyBehaviors::of(release);
         }
     }
 

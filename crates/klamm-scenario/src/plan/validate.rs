@@ -1,6 +1,6 @@
 //! Static checks for steps that are impossible at their position in the file.
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_world::Fault;
@@ -128,9 +128,9 @@ impl Planner<'_> {
     }
 
     /// Checks that the breakpoint exists on this kind of node (broker or controller).
-    pub(super) fn check_reaches_breakpoint(&mut self, node: NodeId, at: PausePoint, span: Span) {
+    pub(super) fn check_reaches_breakpoint(&mut self, node: NodeId, at: BreakpointKind, span: Span) {
         let is_controller = self.names.controllers.contains(&node);
-        if is_controller != (at == PausePoint::AfterMetadataAppendBeforeReplication) {
+        if is_controller != (at == BreakpointKind::AfterMetadataAppendBeforeReplication) {
             let role = if is_controller { "a controller" } else { "a broker" };
             self.report_error(
                 format!("{role} never reaches the breakpoint `{}`", at.name()),

@@ -1,7 +1,7 @@
 //! Summarizes client activity between two timeline entries.
 
 use bytes::Bytes;
-use klamm_common::{ClientDid, ConnectionId, Timestamp, TopicPartition, TraceEvent, TraceKind};
+use klamm_common::{ClientTraceEvent, ConnectionId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, Uuid};
@@ -62,12 +62,12 @@ impl ClientActivity {
             TraceKind::LogTruncated { partition, to, .. } => {
                 self.ends.insert(partition.clone(), *to);
             }
-            TraceKind::Client(ClientDid::ClientAcked { client, partition, records, .. })
+            TraceKind::Client(ClientTraceEvent::ClientAcked { client, partition, records, .. })
                 if self.observes_requests =>
             {
                 self.add(event.at, (client, Activity::Produced, &partition.to_string()), *records as u64);
             }
-            TraceKind::Client(ClientDid::ClientConsumed { client, partition, .. }) => {
+            TraceKind::Client(ClientTraceEvent::ClientConsumed { client, partition, .. }) => {
                 self.add(event.at, (client, Activity::Read, &partition.to_string()), 1);
             }
             _ => {}

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use klamm_common::Era;
+use klamm_common::LegacyBehavior;
 use klamm_common::config::{
     ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_unsupported_class, is_unused, listener_key,
     read_properties, validate_security_config, validate_static_broker_config,
@@ -132,7 +132,7 @@ impl ServerSettings {
         }
         if unknown.contains_key("zookeeper.connect") && !values.contains_key("process.roles") {
             // The user's own switches come later and take precedence.
-            self.legacy_behaviors.insert(0, Era::ZookeeperAutoCreate.to_string());
+            self.legacy_behaviors.insert(0, LegacyBehavior::ZookeeperAutoCreate.to_string());
         }
         let has_uppercase = |name: &&String| listener_key(name).is_some() && **name != name.to_lowercase();
         for name in values.keys().filter(has_uppercase) {

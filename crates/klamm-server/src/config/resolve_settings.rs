@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::config::{self, validate_security_config, validate_static_broker_config};
-use klamm_common::{Eras, NodeId};
+use klamm_common::{LegacyBehaviors, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
 use klamm_wire::{KafkaVersion, StrBytes};
@@ -47,13 +47,13 @@ pub(crate) fn hide_tls_secrets(properties: &mut SortedMap<String, String>) {
 }
 
 /// Returns the Kafka release and its legacy behaviors, with the user's overrides applied.
-pub(crate) fn profile(settings: &ServerSettings) -> Result<(KafkaVersion, Eras), StartError> {
+pub(crate) fn profile(settings: &ServerSettings) -> Result<(KafkaVersion, LegacyBehaviors), StartError> {
     let invalid = |error: &dyn std::error::Error| StartError::Settings(error.to_string());
     let version = match settings.kafka_version.as_deref() {
         None => KafkaVersion::NEWEST,
         Some(text) => text.parse().map_err(|error: UnknownRelease| invalid(&error))?,
     };
-    let mut eras = Eras::of(version);
+    let mut eras = LegacyBehaviors::of(version);
     for text in &settings.legacy_behaviors {
         eras.set(text).map_err(|error| invalid(&error))?;
     }

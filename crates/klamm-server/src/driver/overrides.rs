@@ -3,7 +3,7 @@
 use klamm_common::NodeId;
 use klamm_sorted::SortedSet;
 use klamm_wire::ApiKey;
-use klamm_world::fault::{Fate, Link, NetworkFault};
+use klamm_world::fault::{CutMode, Link, NetworkFault};
 use klamm_world::{Command, Fault};
 
 use super::State;
@@ -37,7 +37,8 @@ fn can_stall_replication(fault: &Fault) -> bool {
     matches!(
         fault,
         Fault::Network(
-            NetworkFault::Cut { fate: Fate::Lost, .. } | NetworkFault::Partition { fate: Fate::Lost, .. }
+            NetworkFault::Cut { fate: CutMode::Lost, .. }
+                | NetworkFault::Partition { fate: CutMode::Lost, .. }
         )
     )
 }

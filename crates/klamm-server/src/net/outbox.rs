@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use klamm_wire::{ApiKey, Response};
-use klamm_world::Damage;
+use klamm_world::ResponseCorruption;
 use parking_lot::Mutex;
 
 use crate::net::stream::Ending;
@@ -18,7 +18,13 @@ pub(crate) enum Reply {
     /// A response to encode and send.
     Response { correlation_id: i32, api_key: ApiKey, api_version: i16, response: Response },
     /// A response whose frame is corrupted or truncated after encoding.
-    Damaged { correlation_id: i32, api_key: ApiKey, api_version: i16, response: Response, damage: Damage },
+    Damaged {
+        correlation_id: i32,
+        api_key: ApiKey,
+        api_version: i16,
+        response: Response,
+        damage: ResponseCorruption,
+    },
     /// The request completed without a response.
     NoResponse,
 }

@@ -6,7 +6,7 @@
 use std::fmt::Display;
 
 use klamm_common::config::{DEFAULT_LOG_DIR, log_dir_paths};
-use klamm_common::{Eras, NodeId};
+use klamm_common::{LegacyBehaviors, NodeId};
 use klamm_controller::{ControllerSettings, Handover, StoredMetadata};
 use klamm_log::{ClosedLog, LogError};
 use klamm_metadata::features::{self, METADATA_VERSION};
@@ -33,7 +33,7 @@ const INTERNAL_TOPIC_KEYS: [(&str, &str); 3] = [
 pub(crate) fn open_existing(
     dir: &mut DataDir,
     settings: &ServerSettings,
-    (release, eras): (KafkaVersion, Eras),
+    (release, eras): (KafkaVersion, LegacyBehaviors),
     controllers: &[NodeId],
     config: &mut SortedMap<String, String>,
 ) -> Result<i64, StartError> {
@@ -113,7 +113,7 @@ struct SettingsComparison<'a> {
     image: &'a MetadataImage,
     brokers: &'a [NodeId],
     release: KafkaVersion,
-    eras: Eras,
+    eras: LegacyBehaviors,
 }
 
 impl SettingsComparison<'_> {

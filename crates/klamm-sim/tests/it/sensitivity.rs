@@ -1,19 +1,19 @@
 //! Sensitivity tests of the checker: legacy behaviors must violate their invariants. The seeds here
 //! were found by `klamm sim --sensitivity`, which prints them as a table.
 
-use klamm_common::era::Era;
+use klamm_common::legacy_behavior::LegacyBehavior;
 use klamm_sim::{
     PlanFile, SeedRange, first_violation, first_violation_at_version, first_violation_without,
     run_with_invariants, sensitivity, sensitivity_in,
 };
 
-fn assert_detected(era: Era, seed: u64, invariant: &str) {
+fn assert_detected(era: LegacyBehavior, seed: u64, invariant: &str) {
     assert_eq!(first_violation(era, seed), Some(invariant), "{era} with seed {seed}");
 }
 
 #[test]
 fn violation_is_shrunk_and_reproduced_from_its_file() {
-    let era = Era::CheckQuorum;
+    let era = LegacyBehavior::CheckQuorum;
     let shrunk = sensitivity(era, 5, 10).shrunk.unwrap();
     let violated = shrunk.outcome.violated_invariant();
     assert_eq!(violated, Some("K11"));
@@ -24,7 +24,7 @@ fn violation_is_shrunk_and_reproduced_from_its_file() {
 
 #[test]
 fn search_starts_at_first_seed_of_range() {
-    let era = Era::CheckQuorum;
+    let era = LegacyBehavior::CheckQuorum;
     let first = sensitivity(era, 20, 0).failing_seed.unwrap();
     let others = SeedRange { first: first + 1, last: first + 20 };
     let next = sensitivity_in(era, others, 0).failing_seed.unwrap();
@@ -33,16 +33,16 @@ fn search_starts_at_first_seed_of_range() {
 
 #[test]
 fn detects_truncation_to_high_watermark() {
-    assert_detected(Era::TruncateToHw, 2, "S16");
+    assert_detected(LegacyBehavior::TruncateToHw, 2, "S16");
     // This loss follows the election of a last known leader, which is exempt only if it lost power.
-    assert_detected(Era::TruncateToHw, 1, "S2");
+    assert_detected(LegacyBehavior::TruncateToHw, 1, "S2");
 }
 
 #[test]
 fn detects_log_divergence_after_consecutive_elections() {
-    assert_detected(Era::Kip101Only, 3, "S1");
+    assert_detected(LegacyBehavior::Kip101Only, 3, "S1");
     assert_eq!(
-        first_violation_without(Era::Kip101Only, 3),
+        first_violation_without(LegacyBehavior::Kip101Only, 3),
         None,
         "the current behavior passes under the same faults"
     );
@@ -50,34 +50,34 @@ fn detects_log_divergence_after_consecutive_elections() {
 
 #[test]
 fn detects_end_offset_going_backwards() {
-    assert_detected(Era::NoOffsetGuard, 39, "S9");
+    assert_detected(LegacyBehavior::NoOffsetGuard, 39, "S9");
 }
 
 #[test]
 fn detects_follower_that_missed_an_election() {
-    assert_detected(Era::NoFetchFencing, 11, "S19");
+    assert_detected(LegacyBehavior::NoFetchFencing, 11, "S19");
 }
 
 #[test]
 fn detects_commit_without_maximal_isr() {
-    assert_detected(Era::NoMaximalIsr, 2, "S4");
+    assert_detected(LegacyBehavior::NoMaximalIsr, 2, "S4");
 }
 
 #[test]
 fn detects_fenced_isr_members() {
-    assert_detected(Era::NoIsrFencing, 3, "S15");
+    assert_detected(LegacyBehavior::NoIsrFencing, 3, "S15");
 }
 
 #[test]
 fn detects_isr_member_missing_committed_records() {
-    assert_detected(Era::IsrExpandHwOnly, 35, "S3");
+    assert_detected(LegacyBehavior::IsrExpandHwOnly, 35, "S3");
 }
 
 #[test]
 fn detects_isr_expansion_based_on_stale_broker_epoch() {
-    assert_detected(Era::NoBrokerEpoch, 9, "S17");
+    assert_detected(LegacyBehavior::NoBrokerEpoch, 9, "S17");
     assert_eq!(
-        first_violation_without(Era::NoBrokerEpoch, 9),
+        first_violation_without(LegacyBehavior::NoBrokerEpoch, 9),
         None,
         "the current behavior passes under the same faults"
     );
@@ -85,17 +85,17 @@ fn detects_isr_expansion_based_on_stale_broker_epoch() {
 
 #[test]
 fn detects_high_watermark_advancing_below_min_isr() {
-    assert_detected(Era::StrictMinIsr, 1, "S10");
+    assert_detected(LegacyBehavior::StrictMinIsr, 1, "S10");
 }
 
 #[test]
 fn detects_last_isr_member_returning_without_its_records() {
-    assert_detected(Era::Elr, 5, "S5");
+    assert_detected(LegacyBehavior::Elr, 5, "S5");
 }
 
 #[test]
 fn detects_disruption_of_healthy_quorum_leader() {
-    assert_detected(Era::Prevote, 3, "K11");
+    assert_detected(LegacyBehavior::Prevote, 3, "K11");
 }
 
 #[test]

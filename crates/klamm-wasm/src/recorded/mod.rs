@@ -10,7 +10,7 @@ use klamm_history::{History, LastLog, MAX_INSTANTS, fidelity_note};
 use klamm_scenario::report::{LogState, Report, State};
 use klamm_scenario::{Timeline, records_per_log};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};
-use klamm_world::{CannotFork, Input, World};
+use klamm_world::{ForkError, Input, World};
 
 use self::timeline::BoundedTimeline;
 
@@ -44,7 +44,7 @@ pub(crate) struct ReplayResult {
 }
 
 impl Checkpoint {
-    fn fork(&self) -> Result<Self, CannotFork> {
+    fn fork(&self) -> Result<Self, ForkError> {
         Ok(Self { replay: self.replay.fork()?, instants: self.instants })
     }
 

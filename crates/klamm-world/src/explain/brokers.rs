@@ -7,7 +7,7 @@ use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::Explainer;
-use crate::fault::{Asked, Fault, FaultId};
+use crate::fault::{Fault, FaultId, MatchedRequest};
 use crate::status::NodeState;
 
 impl<'a> Explainer<'a> {
@@ -101,7 +101,7 @@ impl<'a> Explainer<'a> {
 
     /// Returns the active faults that affect a follower's fetches of a partition.
     fn faults_between(&self, at: &TopicPartition, follower: NodeId, leader: NodeId) -> Vec<FaultId> {
-        let request = Asked {
+        let request = MatchedRequest {
             api: Some(ApiKey::Fetch),
             client_id: None,
             connection: None,

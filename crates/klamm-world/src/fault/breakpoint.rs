@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{NodeId, TopicPartition};
 
 /// A breakpoint: holds the work that follows a named point until it is healed (released).
@@ -10,7 +10,7 @@ use klamm_common::{NodeId, TopicPartition};
 #[must_use]
 pub struct Breakpoint {
     /// The point to stop at.
-    pub at: PausePoint,
+    pub at: BreakpointKind,
     /// If set, the breakpoint applies only to this node.
     pub node: Option<NodeId>,
     /// If set, the breakpoint applies only to this partition.
@@ -21,7 +21,7 @@ pub struct Breakpoint {
 
 impl Breakpoint {
     /// Creates a breakpoint that holds the first arrival at a point.
-    pub const fn at(at: PausePoint) -> Self {
+    pub const fn at(at: BreakpointKind) -> Self {
         Self { at, node: None, partition: None, nth: 1 }
     }
 

@@ -50,7 +50,7 @@ impl fmt::Display for DiskOperation {
 
 /// The part of the unflushed data that survives a power loss. Flushed data always survives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Keep {
+pub enum PowerLossPolicy {
     /// No unflushed data survives.
     Nothing,
     /// All unflushed data survives.
@@ -71,7 +71,7 @@ pub enum Keep {
     },
 }
 
-impl fmt::Display for Keep {
+impl fmt::Display for PowerLossPolicy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Nothing => f.write_str("nothing"),
@@ -87,7 +87,7 @@ impl fmt::Display for Keep {
 
 /// The location of a byte on a disk.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Place {
+pub enum DiskLocation {
     /// A byte of the batch that contains a given record.
     Batch {
         /// The partition.
@@ -107,7 +107,7 @@ pub enum Place {
     },
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for DiskLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Batch { partition, offset, byte } => {
@@ -148,15 +148,15 @@ pub enum DiskFault {
     },
     /// Determines which unflushed data survives the next power loss.
     AtPowerLoss {
-        /// The affected files. This must be a partition for the offset-based variants of [`Keep`].
+        /// The affected files. This must be a partition for the offset-based variants of [`PowerLossPolicy`].
         scope: DiskScope,
         /// The data that survives.
-        keep: Keep,
+        keep: PowerLossPolicy,
     },
     /// Silently flips bits of a stored byte. Healing the fault does not restore them.
     BitRot {
         /// The byte to corrupt.
-        place: Place,
+        place: DiskLocation,
         /// The bits to flip. 0 flips all of them.
         mask: u8,
     },
@@ -181,10 +181,14 @@ impl fmt::Display for DiskFault {
             Self::AtPowerLoss { scope, keep } => {
                 f.write_str("the next power loss ")?;
                 match (keep, scope) {
-                    (Keep::Nothing, DiskScope::Everything) => f.write_str("discards all unflushed data"),
-                    (Keep::Everything, DiskScope::Everything) => f.write_str("preserves all unflushed data"),
-                    (Keep::Nothing, _) => write!(f, "discards the unflushed data of {scope}"),
-                    (Keep::Everything, _) => write!(f, "preserves the unflushed data of {scope}"),
+                    (PowerLossPolicy::Nothing, DiskScope::Everything) => {
+                        f.write_str("discards all unflushed data")
+                    }
+                    (PowerLossPolicy::Everything, DiskScope::Everything) => {
+                        f.write_str("preserves all unflushed data")
+                    }
+                    (PowerLossPolicy::Nothing, _) => write!(f, "discards the unflushed data of {scope}"),
+                    (PowerLossPolicy::Everything, _) => write!(f, "preserves the unflushed data of {scope}"),
                     (_, DiskScope::Everything) => write!(f, "preserves {keep} of each file"),
                     _ => write!(f, "preserves {keep} of {scope}"),
                 }

@@ -33,17 +33,17 @@ pub use armed::{Aim, NetworkRules, Passage};
 pub use breakpoint::Breakpoint;
 pub use certificate::WrongCertificate;
 pub use cluster::{ClusterFault, LogWork};
-pub use disk::{DiskFault, DiskOperation, DiskScope, Keep as PowerLossPolicy, Place as DiskLocation};
+pub use disk::{DiskFault, DiskLocation, DiskOperation, DiskScope, PowerLossPolicy};
 #[doc(hidden)]
-pub use disk::{Keep, Place};
+pub use disk::{DiskLocation as Place, PowerLossPolicy as Keep};
 pub use error::FaultError;
-pub use network::{Fate as CutMode, Link, Messages as MessageFilter, NetworkFault, Peer};
+pub use network::{CutMode, Link, MessageFilter, NetworkFault, Peer};
 #[doc(hidden)]
-pub use network::{Fate, Messages};
+pub use network::{CutMode as Fate, MessageFilter as Messages};
 pub use node::NodeFault;
-#[doc(hidden)]
-pub use request::Asked;
 pub use request::{Chance, RequestAction, RequestFault, RequestMatch, RequestOrigin};
+#[doc(hidden)]
+pub use request::{MatchedRequest, MatchedRequest as Asked};
 #[doc(hidden)]
 pub use request_text::FiredRequest;
 #[doc(hidden)]

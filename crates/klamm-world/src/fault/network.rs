@@ -74,7 +74,7 @@ impl fmt::Display for Link {
 /// The handling of messages on a cut link. In both cases neither side is notified, and requests
 /// time out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Fate {
+pub enum CutMode {
     /// The message is held and arrives when the fault is healed, as with TCP retransmission.
     #[default]
     Held,
@@ -84,7 +84,7 @@ pub enum Fate {
 
 /// The kinds of messages that a cut affects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Messages {
+pub enum MessageFilter {
     /// Requests and responses.
     #[default]
     All,
@@ -103,9 +103,9 @@ pub enum NetworkFault {
         /// The affected link.
         link: Link,
         /// The affected kinds of messages.
-        messages: Messages,
+        messages: MessageFilter,
         /// Whether the messages are held or dropped.
-        fate: Fate,
+        fate: CutMode,
     },
     /// A network partition: no messages are delivered between groups. A peer that is in no group
     /// can reach all others.
@@ -113,7 +113,7 @@ pub enum NetworkFault {
         /// The groups of peers.
         groups: Vec<Vec<Peer>>,
         /// Whether messages between groups are held or dropped.
-        fate: Fate,
+        fate: CutMode,
     },
     /// Adds a fixed delay to each message.
     Latency {
@@ -147,29 +147,29 @@ pub enum NetworkFault {
 impl NetworkFault {
     /// Creates a fault that cuts a link and holds all messages until it is healed.
     pub const fn cut(link: Link) -> Self {
-        Self::Cut { link, messages: Messages::All, fate: Fate::Held }
+        Self::Cut { link, messages: MessageFilter::All, fate: CutMode::Held }
     }
 
     /// Creates the first half of a silent power loss: a partition between `node` and all other
     /// peers, which loses messages. Cut the node's power next, and heal this fault before the node
     /// starts. Servers and scenario runners heal it automatically.
     pub fn silence(node: NodeId) -> Self {
-        Self::Partition { groups: vec![vec![Peer::Node(node)], vec![Peer::Anyone]], fate: Fate::Lost }
+        Self::Partition { groups: vec![vec![Peer::Node(node)], vec![Peer::Anyone]], fate: CutMode::Lost }
     }
 }
 
 impl fmt::Display for NetworkFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let fate = |fate: &Fate| match fate {
-            Fate::Held => "",
-            Fate::Lost => ", messages are lost",
+        let fate = |fate: &CutMode| match fate {
+            CutMode::Held => "",
+            CutMode::Lost => ", messages are lost",
         };
         match self {
             Self::Cut { link, messages, fate: message_fate } => {
                 let detail = match messages {
-                    Messages::All => "",
-                    Messages::Requests => " for requests",
-                    Messages::Answers => " for responses",
+                    MessageFilter::All => "",
+                    MessageFilter::Requests => " for requests",
+                    MessageFilter::Answers => " for responses",
                 };
                 write!(f, "cut {link}{detail}{}", fate(message_fate))
             }

@@ -100,7 +100,7 @@ pub enum RequestOrigin {
 
 /// The attributes of a request that are known before its body is decoded.
 #[derive(Debug, Clone, Copy)]
-pub struct Asked<'a> {
+pub struct MatchedRequest<'a> {
     /// The request's API, or `None` if klamm does not know the API key.
     pub api: Option<ApiKey>,
     /// The sender's `client.id`.
@@ -226,7 +226,7 @@ impl RequestMatch {
     }
 
     /// Returns `true` if a request matches all filters other than topic and partition.
-    pub fn fits(&self, request: &Asked<'_>) -> bool {
+    pub fn fits(&self, request: &MatchedRequest<'_>) -> bool {
         let origin_matches = match self.from {
             None => true,
             Some(RequestOrigin::Clients) => request.from.is_none(),

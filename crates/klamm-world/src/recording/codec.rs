@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use klamm_common::{Address, ClientAddress, ConnectionId, Eras, NodeId, Timestamp, WallTime};
+use klamm_common::{Address, ClientAddress, ConnectionId, LegacyBehaviors, NodeId, Timestamp, WallTime};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
 use klamm_sim_client::{ClientId, ClientSpec, ConsumerSpec, ProducerSpec, WatcherSpec};
 use klamm_sorted::SortedMap;
@@ -516,8 +516,8 @@ impl Decoder {
         u16::try_from(self.varint()?).or_else(|_| invalid("port is out of range"))
     }
 
-    fn eras(&mut self) -> Decoded<Eras> {
-        let mut eras = Eras::NEWEST;
+    fn eras(&mut self) -> Decoded<LegacyBehaviors> {
+        let mut eras = LegacyBehaviors::NEWEST;
         for text in self.list(Self::text)? {
             eras.set(&text).or_else(|error| invalid(error.to_string()))?;
         }

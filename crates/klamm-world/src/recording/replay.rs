@@ -8,7 +8,7 @@ use klamm_sorted::SortedMap;
 
 use super::{Recorded, RecordingError, RecordingOrigin, RecordingReader, TEXT_DIGESTED};
 use crate::input::{DriverInput, Input, Output};
-use crate::world::{CannotFork, World};
+use crate::world::{ForkError, World};
 
 /// The result of comparing a replay with the recorded run.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -164,7 +164,7 @@ impl<R: Read> Replay<R> {
     /// # Errors
     ///
     /// Same as [`World::fork`].
-    pub fn fork(&self) -> Result<Self, CannotFork>
+    pub fn fork(&self) -> Result<Self, ForkError>
     where
         R: Clone,
     {

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use klamm_common::{Address, ClientAddress, ConnectionId, Era, Eras, NodeId, TopicPartition, WallTime};
+use klamm_common::{
+    Address, ClientAddress, ConnectionId, LegacyBehavior, LegacyBehaviors, NodeId, TopicPartition, WallTime,
+};
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
 use klamm_sim_client::login::{Credentials, Mechanism};
 use klamm_sim_client::scripted::{
@@ -33,7 +35,7 @@ fn settings() -> WorldSettings {
         own_certificates: true,
         config: [("a.b".to_owned(), "c".to_owned())].into(),
         kafka_version: KafkaVersion::V3_6,
-        eras: Eras::NEWEST.with_old(Era::Elr).with_old(Era::TruncateToHw),
+        eras: LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Elr).with_old(LegacyBehavior::TruncateToHw),
         link: LinkSettings { latency: Duration::from_micros(3), jitter: Duration::from_secs(9) },
         wall_epoch: WallTime(-1),
         trace_capacity: 17,
@@ -49,7 +51,7 @@ fn client_op(op: ClientOp) -> Input {
 
 /// Returns one fault of every kind, covering every type of field.
 fn faults() -> Vec<crate::Fault> {
-    use klamm_common::{PausePoint, TopicPartition};
+    use klamm_common::{BreakpointKind, TopicPartition};
     use klamm_wire::ErrorCode;
 
     use crate::fault::*;
@@ -102,12 +104,12 @@ fn faults() -> Vec<crate::Fault> {
         ]
         .map(node),
     );
-    let (messages, fate) = (Messages::Answers, Fate::Lost);
+    let (messages, fate) = (MessageFilter::Answers, CutMode::Lost);
     faults.extend(
         [
             NetworkFault::cut(Link::between(Peer::Clients, Peer::Anyone)),
             NetworkFault::Cut { link, messages, fate },
-            NetworkFault::Cut { link, messages: Messages::Requests, fate },
+            NetworkFault::Cut { link, messages: MessageFilter::Requests, fate },
             NetworkFault::Partition { groups: vec![vec![], vec![1.into(), Peer::Clients]], fate },
             NetworkFault::Latency { link, by: ms },
             NetworkFault::Jitter { link, up_to: ms },
@@ -129,18 +131,20 @@ fn faults() -> Vec<crate::Fault> {
             .map(disk),
         );
         let keeps = [
-            Keep::Nothing,
-            Keep::Everything,
-            Keep::Bytes(4),
-            Keep::UpTo { offset: 8 },
-            Keep::Torn { offset: 8, bytes: 3 },
+            PowerLossPolicy::Nothing,
+            PowerLossPolicy::Everything,
+            PowerLossPolicy::Bytes(4),
+            PowerLossPolicy::UpTo { offset: 8 },
+            PowerLossPolicy::Torn { offset: 8, bytes: 3 },
         ];
         faults.extend(keeps.map(|keep| disk(DiskFault::AtPowerLoss { scope: scope.clone(), keep })));
     }
-    let place = Place::Batch { partition: t.clone(), offset: 3, byte: 61 };
+    let place = DiskLocation::Batch { partition: t.clone(), offset: 3, byte: 61 };
     faults.push(disk(DiskFault::BitRot { place, mask: 1 }));
-    faults
-        .push(disk(DiskFault::BitRot { place: Place::File { path: "p".to_owned(), position: 5 }, mask: 0 }));
+    faults.push(disk(DiskFault::BitRot {
+        place: DiskLocation::File { path: "p".to_owned(), position: 5 },
+        mask: 0,
+    }));
     faults.extend(
         [
             ClusterFault::MoveLeader { partition: t.clone(), to: NodeId(1) },
@@ -157,7 +161,7 @@ fn faults() -> Vec<crate::Fault> {
         .map(Fault::Cluster),
     );
     faults.extend(
-        PausePoint::ALL
+        BreakpointKind::ALL
             .iter()
             .map(|at| Breakpoint::at(*at).node(NodeId(1)).partition(t.clone()).nth(2).into()),
     );

@@ -4,17 +4,17 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{Address, ConnectionId, NodeId, TopicPartition};
 use klamm_sim_client::ClientId;
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::codec::{Decoded, Decoder, Encoder, invalid};
 use crate::fault::{
-    Breakpoint, Chance, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Fault, FaultId, FaultSpec,
-    Keep, Link, LogWork, Messages, NetworkFault, NodeFault, Peer, Place, RequestAction, RequestFault,
-    RequestMatch, RequestOrigin, SchemaRegistryAction, SchemaRegistryFault, SchemaRegistryMatch,
-    SchemaRegistryRequest, Trigger, WrongCertificate,
+    Breakpoint, Chance, ClusterFault, CutMode, DiskFault, DiskLocation, DiskOperation, DiskScope, Fault,
+    FaultId, FaultSpec, Link, LogWork, MessageFilter, NetworkFault, NodeFault, Peer, PowerLossPolicy,
+    RequestAction, RequestFault, RequestMatch, RequestOrigin, SchemaRegistryAction, SchemaRegistryFault,
+    SchemaRegistryMatch, SchemaRegistryRequest, Trigger, WrongCertificate,
 };
 use crate::input::SchemaRegistryInput;
 
@@ -157,7 +157,7 @@ impl Value for ErrorCode {
     }
 }
 
-impl Value for PausePoint {
+impl Value for BreakpointKind {
     fn put(&self, to: &mut Encoder) {
         to.bytes(self.name().as_bytes());
     }
@@ -312,11 +312,11 @@ variants! {
         2 Clients {}
         3 Anyone {}
     }
-    Fate {
+    CutMode {
         0 Held {}
         1 Lost {}
     }
-    Messages {
+    MessageFilter {
         0 All {}
         1 Requests {}
         2 Answers {}
@@ -339,14 +339,14 @@ variants! {
         1 Write {}
         2 Flush {}
     }
-    Keep {
+    PowerLossPolicy {
         0 Nothing {}
         1 Everything {}
         2 Bytes { 0: bytes }
         3 UpTo { offset: offset }
         4 Torn { offset: offset, bytes: bytes }
     }
-    Place {
+    DiskLocation {
         0 Batch { partition: partition, offset: offset, byte: byte }
         1 File { path: path, position: position }
     }

@@ -5,7 +5,7 @@ use klamm_common::{NodeId, Timestamp};
 use super::World;
 use crate::capture::CapturedMessage;
 use crate::event::Event;
-use crate::fault::Fate;
+use crate::fault::CutMode;
 
 impl World {
     /// Starts capturing network messages. Traffic in skipped idle time ([`World::skip_idle`]) is
@@ -30,7 +30,7 @@ impl World {
         from: NodeId,
         to: NodeId,
         event: &Event,
-        arrives: Result<Timestamp, Fate>,
+        arrives: Result<Timestamp, CutMode>,
     ) {
         let now = self.now();
         if let Some(capture) = &mut self.capture {

@@ -22,8 +22,8 @@ use klamm_wire::{Request, Response, StrBytes};
 use super::World;
 use crate::connection::MAX_QUEUED;
 use crate::event::Event;
-use crate::fault::Messages;
-use crate::input::{ClientRequest, Damage, Output};
+use crate::fault::MessageFilter;
+use crate::input::{ClientRequest, Output, ResponseCorruption};
 use crate::network::OUTSIDE;
 use crate::node::Node;
 use crate::requests::ActiveRequest;
@@ -142,7 +142,7 @@ impl World {
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(id).map(|connection| connection.broker)
         {
-            self.transmit_with_faults(OUTSIDE, broker, Messages::Requests, Event::ClosedByClient(id));
+            self.transmit_with_faults(OUTSIDE, broker, MessageFilter::Requests, Event::ClosedByClient(id));
         } else {
             self.close_connection(id, out);
         }
@@ -192,7 +192,7 @@ impl World {
             && let Some(broker) = self.connections.get(request.connection).map(|connection| connection.broker)
         {
             let event = Event::FromExternalClient { broker, request: Box::new(request) };
-            self.transmit_with_faults(OUTSIDE, broker, Messages::Requests, event);
+            self.transmit_with_faults(OUTSIDE, broker, MessageFilter::Requests, event);
         } else {
             if let Some(capture) = &mut self.capture
                 && let Some(connection) = self.connections.get(request.connection)
@@ -268,7 +268,7 @@ impl World {
         connection: ConnectionId,
         ordinal: u64,
         response: Option<Response>,
-        damage: Option<Damage>,
+        damage: Option<ResponseCorruption>,
         out: &mut Vec<Output>,
     ) {
         let Some(open) = self.connections.get(connection) else { return };
@@ -282,7 +282,7 @@ impl World {
                 ActiveRequest { key: request.api_key, version: request.api_version, timing: request.timing };
             self.slots[slot].requests.completed(self.now, &completed, false);
         }
-        if let Some(Damage::Truncate { .. }) = damage {
+        if let Some(ResponseCorruption::Truncate { .. }) = damage {
             self.close_from_broker(broker, connection);
         }
         let output = match (response, damage) {
@@ -323,7 +323,7 @@ impl World {
                 self.transmit_with_faults(
                     broker,
                     OUTSIDE,
-                    Messages::Answers,
+                    MessageFilter::Answers,
                     Event::ToExternalClient { broker, output },
                 );
                 return;
@@ -338,6 +338,6 @@ impl World {
         };
         let Some(owner) = owner else { return };
         let Some(client) = self.client_node(owner) else { return };
-        self.transmit(broker, client, Messages::Answers, Event::ToClient(owner, event));
+        self.transmit(broker, client, MessageFilter::Answers, Event::ToClient(owner, event));
     }
 }

@@ -15,7 +15,7 @@ use crate::node::{Node, Slot};
     "cannot fork the cluster: node {node} stores its log in files; use an in-memory cluster, or \
      replay a recording"
 )]
-pub struct CannotFork {
+pub struct ForkError {
     /// The node that uses files.
     pub node: NodeId,
 }
@@ -34,10 +34,10 @@ impl World {
     // Inlined so that the code that clones each part of a world is compiled only by crates that
     // fork one.
     #[inline]
-    pub fn fork(&self) -> Result<Self, CannotFork> {
+    pub fn fork(&self) -> Result<Self, ForkError> {
         let real = |slot: &&Slot| slot.disk_ref().is_some_and(|disk| disk.is_real());
         if let Some(slot) = self.slots.iter().find(real) {
-            return Err(CannotFork { node: slot.id });
+            return Err(ForkError { node: slot.id });
         }
         // Destructure exhaustively, so that adding a field forces a decision about how it is
         // forked.

@@ -25,8 +25,8 @@ use klamm_wire::{Request, Response};
 
 use super::World;
 use crate::event::Event;
-use crate::fault::Messages;
-use crate::input::{Damage, Output};
+use crate::fault::MessageFilter;
+use crate::input::{Output, ResponseCorruption};
 use crate::network::{Body, Message};
 use crate::requests::{ActiveRequest, Timing};
 use crate::tap::Traffic;
@@ -34,13 +34,17 @@ use crate::tap::Traffic;
 impl World {
     /// Sends a message from one node to another.
     pub(super) fn send(&mut self, from: NodeId, to: NodeId, body: Body) {
-        let kind = if matches!(body, Body::Request { .. }) { Messages::Requests } else { Messages::Answers };
+        let kind = if matches!(body, Body::Request { .. }) {
+            MessageFilter::Requests
+        } else {
+            MessageFilter::Answers
+        };
         self.transmit(from, to, kind, Event::Arrival(Message { from, to, body }));
     }
 
     /// Sends a message over the network, scheduling `event` for its arrival. Clients' messages use
     /// this too.
-    pub(super) fn transmit(&mut self, from: NodeId, to: NodeId, kind: Messages, event: Event) {
+    pub(super) fn transmit(&mut self, from: NodeId, to: NodeId, kind: MessageFilter, event: Event) {
         if self.faults.network.is_armed() {
             self.transmit_with_faults(from, to, kind, event);
             return;
@@ -168,7 +172,7 @@ impl World {
         node: NodeId,
         to: ReplyTo,
         response: Response,
-        damage: Option<Damage>,
+        damage: Option<ResponseCorruption>,
         out: &mut Vec<Output>,
     ) {
         match to {

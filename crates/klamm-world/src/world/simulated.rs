@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_common::{ClientDid, ConnectionId, NodeId, TopicPartition, WallTime};
+use klamm_common::{ClientTraceEvent, ConnectionId, NodeId, TopicPartition, WallTime};
 use klamm_sim_client::scripted::{
     ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord,
 };
@@ -14,7 +14,7 @@ use klamm_sim_client::{
 
 use super::World;
 use crate::event::Event;
-use crate::fault::Messages;
+use crate::fault::MessageFilter;
 use crate::input::ClientRequest;
 
 impl World {
@@ -73,7 +73,12 @@ impl World {
                 request,
                 inspected: None,
             });
-            self.transmit(from, broker, Messages::Requests, Event::FromClient { broker, opens, request });
+            self.transmit(
+                from,
+                broker,
+                MessageFilter::Requests,
+                Event::FromClient { broker, opens, request },
+            );
         }
         for connection in actions.closed.drain(..) {
             self.close_from_client(id, connection);
@@ -84,7 +89,7 @@ impl World {
     fn close_from_client(&mut self, client: ClientId, connection: ConnectionId) {
         let broker = self.connections.get(connection).map(|open| open.broker);
         if let (Some(broker), Some(from)) = (broker, self.client_node(client)) {
-            self.transmit(from, broker, Messages::Requests, Event::ClosedByClient(connection));
+            self.transmit(from, broker, MessageFilter::Requests, Event::ClosedByClient(connection));
         }
     }
 
@@ -94,26 +99,30 @@ impl World {
         }
         let client = self.clients[index].name();
         let kind = match event {
-            HistoryEvent::Sent { partition, to, records, attempt, .. } => ClientDid::ClientSent {
+            HistoryEvent::Sent { partition, to, records, attempt, .. } => ClientTraceEvent::ClientSent {
                 client,
                 partition: partition.clone(),
                 to: *to,
                 records: *records,
                 attempt: *attempt,
             },
-            HistoryEvent::Acked { partition, base_offset, records, .. } => ClientDid::ClientAcked {
+            HistoryEvent::Acked { partition, base_offset, records, .. } => ClientTraceEvent::ClientAcked {
                 client,
                 partition: partition.clone(),
                 offset: base_offset.unwrap_or(-1),
                 records: *records,
             },
-            HistoryEvent::SendFailed { partition, error, .. } => {
-                ClientDid::ClientFailed { client, what: partition.to_string(), error: error.to_string() }
-            }
-            HistoryEvent::Ended { error: Some(error), .. } => {
-                ClientDid::ClientFailed { client, what: "operation".to_owned(), error: error.to_string() }
-            }
-            HistoryEvent::Read { partition, offset, leader_epoch, .. } => ClientDid::ClientConsumed {
+            HistoryEvent::SendFailed { partition, error, .. } => ClientTraceEvent::ClientFailed {
+                client,
+                what: partition.to_string(),
+                error: error.to_string(),
+            },
+            HistoryEvent::Ended { error: Some(error), .. } => ClientTraceEvent::ClientFailed {
+                client,
+                what: "operation".to_owned(),
+                error: error.to_string(),
+            },
+            HistoryEvent::Read { partition, offset, leader_epoch, .. } => ClientTraceEvent::ClientConsumed {
                 client,
                 partition: partition.clone(),
                 offset: *offset,

@@ -7,14 +7,14 @@
 
 use std::time::Duration;
 
-use klamm_common::{Era, NodeId};
+use klamm_common::{LegacyBehavior, NodeId};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::{
     FindCoordinatorRequest, GroupId, InitProducerIdRequest, OffsetCommitRequest, ResponseKind, TopicName,
     TransactionalId,
 };
 use klamm_wire::{ApiKey, BatchBuilder, ErrorCode, Request, Response};
-use klamm_world::fault::{Fate, Link, Messages, NetworkFault};
+use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault};
 use klamm_world::{Command, Input};
 
 use crate::idle::{Cluster, WALL, produce_request, settings};
@@ -33,7 +33,7 @@ fn start(strict: bool) -> Cluster {
         ("replica.lag.time.max.ms", "1000"),
     ];
     let mut settings = settings(2, 1, &config.map(|(key, value)| (key, value.to_owned())));
-    settings.eras = settings.eras.with(Era::StrictMinIsr, strict);
+    settings.eras = settings.eras.with(LegacyBehavior::StrictMinIsr, strict);
     let mut cluster = Cluster::start(settings);
     cluster.create(NAME, 1, 2, &[]);
     cluster
@@ -105,7 +105,7 @@ fn send_without_follower(
     cluster.run(3 * SECOND);
     assert_eq!(code(cluster.send(leader, key, version, request())), ErrorCode::None);
     let link = Link::between(NodeId(1), NodeId(2));
-    let cut = NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost };
+    let cut = NetworkFault::Cut { link, messages: MessageFilter::All, fate: CutMode::Lost };
     let cut = cluster.world.inject(cluster.world.now(), cut, &mut Vec::new()).unwrap();
     let reply = code(cluster.send(leader, key, version, request()));
     cluster.input(Input::Command(Command::Heal(cut)));

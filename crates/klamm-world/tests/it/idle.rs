@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{ConnectionId, NodeId, Rng, Timestamp, TopicPartition, TraceKind, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
@@ -16,8 +16,8 @@ use klamm_wire::messages::{
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::fault::{
-    Breakpoint, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Fault, Keep, Link, NetworkFault,
-    NodeFault, Peer, RequestAction, RequestMatch,
+    Breakpoint, ClusterFault, CutMode, DiskFault, DiskOperation, DiskScope, Fault, Link, NetworkFault,
+    NodeFault, Peer, PowerLossPolicy, RequestAction, RequestMatch,
 };
 use klamm_world::{
     BrokerSpec, ClientRequest, Command, Input, LinkSettings, Output, Snapshot, World, WorldSettings,
@@ -389,15 +389,15 @@ fn faults_that_spare_idle_traffic(topic: &str) -> Vec<Fault> {
         Fault::Network(NetworkFault::Jitter { link: clients, up_to: SECOND }),
         Fault::Network(NetworkFault::Partition {
             groups: vec![vec![Peer::Clients], vec![Peer::Anyone]],
-            fate: Fate::Lost,
+            fate: CutMode::Lost,
         }),
         Fault::Cluster(ClusterFault::HoldIsr { partition }),
-        Fault::Breakpoint(Breakpoint::at(PausePoint::FollowerFetchAnswerInFlight)),
-        Fault::Breakpoint(Breakpoint::at(PausePoint::CoordinatorLoading)),
+        Fault::Breakpoint(Breakpoint::at(BreakpointKind::FollowerFetchAnswerInFlight)),
+        Fault::Breakpoint(Breakpoint::at(BreakpointKind::CoordinatorLoading)),
         Fault::Node { node, fault: NodeFault::WallClock { millis: 5_000 } },
         Fault::Disk {
             node,
-            fault: DiskFault::AtPowerLoss { scope: DiskScope::Everything, keep: Keep::Nothing },
+            fault: DiskFault::AtPowerLoss { scope: DiskScope::Everything, keep: PowerLossPolicy::Nothing },
         },
         Fault::Disk { node, fault: DiskFault::Full { scope: scope.clone(), after_bytes: 1 << 20 } },
         Fault::Disk { node, fault: DiskFault::Slow { scope, on: DiskOperation::Read, by: SECOND / 1_000 } },

@@ -11,7 +11,7 @@ use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, Delet
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::{BrokerId, DeleteRecordsRequest, ListOffsetsRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Response};
-use klamm_world::fault::{Fate, Link, Messages, NetworkFault};
+use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault};
 use klamm_world::{Command, Input};
 
 use crate::idle::{Cluster, WALL, produce_request, settings};
@@ -187,7 +187,7 @@ fn records_truncated_by_follower_are_ignored() {
     let (first, second) = (log.leader, NodeId(3 - log.leader.0));
     // Only the leader gets the record with the largest timestamp, and then it crashes.
     let link = Link::between(first, second);
-    let cut = NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost };
+    let cut = NetworkFault::Cut { link, messages: MessageFilter::All, fate: CutMode::Lost };
     let cut = log.cluster.world.inject(log.cluster.world.now(), cut, &mut Vec::new()).unwrap();
     log.append(&[("e", 5), ("f", 99)]);
     log.append(&[("g", 98)]);

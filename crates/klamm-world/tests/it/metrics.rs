@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, PausePoint, Timestamp, TopicPartition};
+use klamm_common::{BreakpointKind, NodeId, Timestamp, TopicPartition};
 use klamm_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use klamm_wire::messages::{AlterClientQuotasRequest, ResponseKind};
 use klamm_wire::{ApiKey, StrBytes};
@@ -250,7 +250,7 @@ fn coordinator_reports_partition_load_time() {
     harness.run(2 * MINUTE);
     let longest = "partition-load-time-max";
     assert!(matches!(harness.world.metric(longest, None), Err(MetricError::NoValue { .. })));
-    let hold = harness.inject(Breakpoint::at(PausePoint::CoordinatorLoading).node(NodeId(2)));
+    let hold = harness.inject(Breakpoint::at(BreakpointKind::CoordinatorLoading).node(NodeId(2)));
     let partition = TopicPartition::new("__transaction_state", 0);
     harness.inject(ClusterFault::MoveLeader { partition, to: NodeId(2) });
     harness.run(Duration::from_secs(3));

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, Era, Eras, NodeId, Timestamp, TopicPartition, TraceKind, WallTime};
+use klamm_common::{
+    ConnectionId, LegacyBehavior, LegacyBehaviors, NodeId, Timestamp, TopicPartition, TraceKind, WallTime,
+};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
-use klamm_world::fault::{ClusterFault, Fate, Fault, Link, NetworkFault, NodeFault, Peer};
+use klamm_world::fault::{ClusterFault, CutMode, Fault, Link, NetworkFault, NodeFault, Peer};
 use klamm_world::{
     BrokerSpec, ClientRequest, Command, FaultId, Input, LinkSettings, Output, QuorumView, World,
     WorldSettings,
@@ -116,7 +118,7 @@ impl Cluster {
         let all = settings.controllers.iter().copied().chain(settings.brokers.iter().map(|b| b.node));
         let others = all.filter(|node| !nodes.contains(node)).map(Peer::Node).collect();
         let nodes = nodes.iter().copied().map(Peer::Node).collect();
-        let fault = NetworkFault::Partition { groups: vec![nodes, others], fate: Fate::Lost };
+        let fault = NetworkFault::Partition { groups: vec![nodes, others], fate: CutMode::Lost };
         self.world.inject(self.world.now(), fault, &mut self.out).unwrap()
     }
 
@@ -326,7 +328,7 @@ fn leader_resigns_without_fetches_from_majority() {
 
     // Without check-quorum, the isolated leader stays leader.
     let mut old_rule = settings(4, 1);
-    old_rule.eras = Eras::NEWEST.with_old(Era::CheckQuorum);
+    old_rule.eras = LegacyBehaviors::NEWEST.with_old(LegacyBehavior::CheckQuorum);
     let mut cluster = Cluster::ready(old_rule);
     let zombie = cluster.active();
     cluster.isolate(&[zombie]);
@@ -337,7 +339,7 @@ fn leader_resigns_without_fetches_from_majority() {
 /// CTL-05
 #[test]
 fn pre_vote_prevents_disruption_by_rejoining_follower() {
-    let run = |eras: Eras| {
+    let run = |eras: LegacyBehaviors| {
         let mut settings = settings(5, 1);
         settings.eras = eras;
         let mut cluster = Cluster::ready(settings);
@@ -351,8 +353,8 @@ fn pre_vote_prevents_disruption_by_rejoining_follower() {
         let now = cluster.active();
         (away.epoch - epoch, cluster.view(now).epoch - epoch, now == leader)
     };
-    assert_eq!(run(Eras::NEWEST), (0, 0, true), "with pre-votes");
-    let (away, now, _) = run(Eras::NEWEST.with_old(Era::Prevote));
+    assert_eq!(run(LegacyBehaviors::NEWEST), (0, 0, true), "with pre-votes");
+    let (away, now, _) = run(LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Prevote));
     assert!(away > 5, "without pre-vote it keeps starting elections: {away}");
     assert!(now > away, "without pre-vote it forces a later epoch when it rejoins: {now}");
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::{NodeId, Rng};
 use klamm_world::fault::{
-    DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault, NodeFault,
+    CutMode, DiskFault, DiskOperation, DiskScope, Link, MessageFilter, NetworkFault, NodeFault,
 };
 use klamm_world::{
     ClientSpec, Command, ConsumerSpec, Fault, FaultId, Input, ProducerSpec, TransactionalSpec,
@@ -88,8 +88,8 @@ impl Twins {
     }
 }
 
-fn cut(link: Link, fate: Fate) -> Fault {
-    Fault::Network(NetworkFault::Cut { link, messages: Messages::All, fate })
+fn cut(link: Link, fate: CutMode) -> Fault {
+    Fault::Network(NetworkFault::Cut { link, messages: MessageFilter::All, fate })
 }
 
 /// Returns a random fault that interrupts communication between nodes until it is healed.
@@ -97,8 +97,8 @@ fn fault(rng: &mut Rng, node: NodeId) -> Fault {
     let other = NodeId(1 + node.0 % BROKERS as i32);
     match rng.below(3) {
         0 => Fault::Node { node, fault: NodeFault::Pause },
-        1 => cut(Link::between(node, other), Fate::Held),
-        _ => cut(Link::one_way(node, other), Fate::Lost),
+        1 => cut(Link::between(node, other), CutMode::Held),
+        _ => cut(Link::one_way(node, other), CutMode::Lost),
     }
 }
 

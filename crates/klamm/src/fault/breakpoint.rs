@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::PausePoint;
+use klamm_common::BreakpointKind;
 use klamm_server::block_on;
 use klamm_world::fault::Breakpoint;
 
@@ -24,7 +24,7 @@ pub struct BreakpointBuilder<'a> {
 
 impl<'a> BreakpointBuilder<'a> {
     pub(super) fn new(handle: &'a ServerHandle, name: &str) -> Self {
-        let point = name.parse::<PausePoint>();
+        let point = name.parse::<BreakpointKind>();
         Self { handle, breakpoint: point.map(Breakpoint::at).map_err(|error| error.to_string()) }
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer};
+use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault, Peer};
 use klamm_world::{Command, Fault};
 
 use super::{FaultHandle, inject};
@@ -57,9 +57,9 @@ impl<'a> Network<'a> {
         self,
         a: impl Into<Peer>,
         b: impl Into<Peer>,
-        messages: Messages,
+        messages: MessageFilter,
     ) -> Result<FaultHandle<'a>, Error> {
-        inject(self.handle, NetworkFault::Cut { link: Link::between(a, b), messages, fate: Fate::Lost })
+        inject(self.handle, NetworkFault::Cut { link: Link::between(a, b), messages, fate: CutMode::Lost })
     }
 
     /// Partitions the network so that no messages are delivered between the groups. A peer that is
@@ -67,7 +67,7 @@ impl<'a> Network<'a> {
     #[track_caller]
     pub fn partition<P: Into<Peer> + Clone>(self, groups: &[&[P]]) -> Result<FaultHandle<'a>, Error> {
         let groups = groups.iter().map(|group| group.iter().cloned().map(Into::into).collect()).collect();
-        inject(self.handle, NetworkFault::Partition { groups, fate: Fate::Held })
+        inject(self.handle, NetworkFault::Partition { groups, fate: CutMode::Held })
     }
 
     /// Adds a fixed delay to each message between two peers.

@@ -8,7 +8,7 @@ use klamm_wire::ApiKey;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::{CreateTopicsRequest, IncrementalAlterConfigsRequest, ResponseKind, TopicName};
-use klamm_world::fault::Place;
+use klamm_world::fault::DiskLocation;
 
 use crate::client::Client;
 use crate::cluster::{leader, speed_up_clock};
@@ -51,7 +51,7 @@ fn bit_rot_is_detected_on_restart_and_refetched_from_leader() {
     let before = std::fs::read(&intact).unwrap();
     assert_eq!(std::fs::read(&corrupted).unwrap(), before);
 
-    let place = Place::Batch { partition: TopicPartition::new("t", 0), offset: 1, byte: 65 };
+    let place = DiskLocation::Batch { partition: TopicPartition::new("t", 0), offset: 1, byte: 65 };
     let fault = cluster.broker(follower).unwrap().disk(DiskFault::BitRot { place, mask: 0x01 }).unwrap();
     assert_eq!(fault.fired(), 1);
     let flipped = std::fs::read(&corrupted).unwrap();

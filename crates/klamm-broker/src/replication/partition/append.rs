@@ -2,7 +2,7 @@
 //! records.
 
 use bytes::Bytes;
-use klamm_common::{Era, NodeId};
+use klamm_common::{LegacyBehavior, NodeId};
 use klamm_log::{AppendError, AppendOptions, Disk, LogAppendInfo};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::inspect::InspectedBatch;
@@ -77,7 +77,7 @@ impl Partition {
     ) -> Result<LogAppendInfo, AppendError> {
         let log_end = self.log.log_end_offset();
         // Before fetches carried a leader epoch, followers accepted batches from any epoch.
-        let newest_epoch = if self.eras.on(Era::NoFetchFencing) { i32::MAX } else { leader_epoch };
+        let newest_epoch = if self.eras.on(LegacyBehavior::NoFetchFencing) { i32::MAX } else { leader_epoch };
         let info = self.log.append_as_follower(disk, records, newest_epoch, now_ms)?;
         if self.log.log_end_offset() != log_end {
             self.changes.add(Changes::LOG_END);

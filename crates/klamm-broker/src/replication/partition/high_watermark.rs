@@ -1,6 +1,6 @@
 //! The high watermark on leaders and followers, and the low watermark that DeleteRecords waits for.
 
-use klamm_common::Era;
+use klamm_common::LegacyBehavior;
 use klamm_metadata::ClusterImage;
 
 use crate::replication::partition::isr::is_eligible;
@@ -41,7 +41,7 @@ impl Partition {
 
     /// Whether the high watermark cannot advance because too few replicas are in sync.
     pub(crate) fn is_high_watermark_stalled(&self) -> bool {
-        self.is_under_min_isr() && self.eras.on(Era::StrictMinIsr)
+        self.is_under_min_isr() && self.eras.on(LegacyBehavior::StrictMinIsr)
     }
 
     /// Whether the high watermark must wait for this follower. `log_end` is the leader's log end

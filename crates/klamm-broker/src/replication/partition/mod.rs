@@ -11,7 +11,7 @@ pub(crate) mod isr;
 pub(crate) mod proposal;
 pub(crate) mod replica;
 
-use klamm_common::{Ctx, Era, Eras, NodeId, TopicPartition};
+use klamm_common::{Ctx, LegacyBehavior, LegacyBehaviors, NodeId, TopicPartition};
 use klamm_log::{Disk, Log, LogError};
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, PartitionRegistration};
 use klamm_wire::{ErrorCode, Uuid};
@@ -136,7 +136,7 @@ pub(crate) struct Partition {
     /// The future log, while the replica is moving to another directory.
     pub(crate) future: Option<Box<FutureReplica>>,
     /// The enabled legacy behaviors.
-    pub(crate) eras: Eras,
+    pub(crate) eras: LegacyBehaviors,
     /// The leader's ID, or -1 if there is none.
     pub(crate) leader: NodeId,
     /// The leader epoch, or -1 if not known yet.
@@ -173,7 +173,13 @@ pub(crate) struct Partition {
 
 impl Partition {
     /// Creates a replica that has no role yet.
-    pub(crate) fn new(name: TopicPartition, topic_id: Uuid, dir: Dir, log: Log, eras: Eras) -> Self {
+    pub(crate) fn new(
+        name: TopicPartition,
+        topic_id: Uuid,
+        dir: Dir,
+        log: Log,
+        eras: LegacyBehaviors,
+    ) -> Self {
         let is_internal = klamm_coordinator::host::is_internal(&name.topic);
         Self {
             seen_log_end: log.log_end_offset(),
@@ -213,7 +219,7 @@ impl Partition {
     /// Checks a request's leader epoch against the local one (`Partition.checkCurrentLeaderEpoch`,
     /// KIP-320).
     pub(crate) const fn check_epoch(&self, known: Option<i32>) -> Result<(), ErrorCode> {
-        if self.eras.on(Era::NoFetchFencing) {
+        if self.eras.on(LegacyBehavior::NoFetchFencing) {
             return Ok(());
         }
         match known {

@@ -1,18 +1,18 @@
 //! Describes the events of simulated clients.
 
-use super::super::ClientDid;
+use super::super::ClientTraceEvent;
 use super::phrases::{count, ordinal};
 
-pub(super) fn clause(event: &ClientDid) -> String {
+pub(super) fn clause(event: &ClientTraceEvent) -> String {
     match event {
-        ClientDid::ClientSent { client, partition, to, records, attempt } => {
+        ClientTraceEvent::ClientSent { client, partition, to, records, attempt } => {
             let again = if *attempt > 1 { format!(", for the {}", nth(*attempt)) } else { String::new() };
             format!(
                 "client {client} sent {} for {partition} to broker {to}{again}",
                 count(*records, "record")
             )
         }
-        ClientDid::ClientAcked { client, partition, offset, records } => {
+        ClientTraceEvent::ClientAcked { client, partition, offset, records } => {
             let at = if *offset < 0 { String::new() } else { format!(" at offset {offset}") };
             format!(
                 "client {client}'s {} for {partition} {} acknowledged{at}",
@@ -20,10 +20,10 @@ pub(super) fn clause(event: &ClientDid) -> String {
                 if *records == 1 { "was" } else { "were" }
             )
         }
-        ClientDid::ClientFailed { client, what, error } => {
+        ClientTraceEvent::ClientFailed { client, what, error } => {
             format!("client {client} failed ({what}): {error}")
         }
-        ClientDid::ClientConsumed { client, partition, offset, .. } => {
+        ClientTraceEvent::ClientConsumed { client, partition, offset, .. } => {
             format!("client {client} consumed offset {offset} of {partition}")
         }
     }

@@ -1,7 +1,7 @@
 //! Plans cluster-level faults and breakpoints.
 
 use klamm_common::TopicPartition;
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_world::fault::{Breakpoint, ClusterFault, LogWork};
 
 use crate::error::ScenarioError;
@@ -48,14 +48,14 @@ impl Planner<'_> {
 
     pub(super) fn breakpoint(&mut self, line: &Line) -> Option<Step> {
         let (name, point) = (line.text(0), line.text(1));
-        let Ok(at) = point.parse::<PausePoint>() else {
+        let Ok(at) = point.parse::<BreakpointKind>() else {
             let diagnostic = ScenarioError::new(
                 format!("unknown breakpoint `{point}`"),
                 line.args.get(1)?.span,
                 "unknown breakpoint",
             );
             self.diagnostics
-                .push(diagnostic.suggest(&point, PausePoint::ALL.iter().map(|point| point.name())));
+                .push(diagnostic.suggest(&point, BreakpointKind::ALL.iter().map(|point| point.name())));
             return None;
         };
         let mut breakpoint = Breakpoint::at(at);

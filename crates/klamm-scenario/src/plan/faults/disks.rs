@@ -1,7 +1,7 @@
 //! Plans disk faults.
 
 use klamm_world::Fault;
-use klamm_world::fault::{DiskFault, DiskOperation, DiskScope, Place};
+use klamm_world::fault::{DiskFault, DiskLocation, DiskOperation, DiskScope};
 
 use crate::error::ScenarioError;
 use crate::line::Line;
@@ -65,7 +65,7 @@ impl Planner<'_> {
             let partition = self.partition_prop(line, "of")?;
             let byte = count("byte").and_then(|byte| u32::try_from(byte).ok()).unwrap_or(61);
             let mask = count("mask").and_then(|mask| u8::try_from(mask).ok()).unwrap_or(0);
-            faults.push(DiskFault::BitRot { place: Place::Batch { partition, offset, byte }, mask });
+            faults.push(DiskFault::BitRot { place: DiskLocation::Batch { partition, offset, byte }, mask });
         }
         if faults.len() != 1 {
             self.diagnostics.push(

@@ -2,7 +2,9 @@
 
 use klamm_common::NodeId;
 use klamm_wire::ApiKey;
-use klamm_world::fault::{Fate, FaultSpec, Link, Messages, NetworkFault, Peer, RequestAction, RequestMatch};
+use klamm_world::fault::{
+    CutMode, FaultSpec, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch,
+};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Value};
@@ -43,10 +45,10 @@ impl Planner<'_> {
 
     pub(super) fn cut(&mut self, line: &Line) -> Option<Step> {
         let messages = match line.prop_text("messages").as_deref() {
-            None | Some("all") => Messages::All,
-            Some("requests") => Messages::Requests,
+            None | Some("all") => MessageFilter::All,
+            Some("requests") => MessageFilter::Requests,
             // `answers` is the old name.
-            Some("responses" | "answers") => Messages::Answers,
+            Some("responses" | "answers") => MessageFilter::Answers,
             Some(other) => {
                 let span = line.get("messages")?.span;
                 let diagnostic =
@@ -172,6 +174,6 @@ fn held_fetches_name(node: NodeId) -> String {
     format!("fetches of {node}")
 }
 
-fn cut_mode(line: &Line) -> Fate {
-    if line.prop_flag("lost").unwrap_or(false) { Fate::Lost } else { Fate::Held }
+fn cut_mode(line: &Line) -> CutMode {
+    if line.prop_flag("lost").unwrap_or(false) { CutMode::Lost } else { CutMode::Held }
 }

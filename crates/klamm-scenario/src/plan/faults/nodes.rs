@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_world::Fault;
-use klamm_world::fault::{DiskFault, DiskScope, Keep, NetworkFault, NodeFault, WrongCertificate};
+use klamm_world::fault::{DiskFault, DiskScope, NetworkFault, NodeFault, PowerLossPolicy, WrongCertificate};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span};
@@ -94,8 +94,8 @@ impl Planner<'_> {
                 continue;
             };
             let keep = match child.prop_int("torn-bytes").and_then(|bytes| u64::try_from(bytes).ok()) {
-                Some(bytes) => Keep::Torn { offset, bytes },
-                None => Keep::UpTo { offset },
+                Some(bytes) => PowerLossPolicy::Torn { offset, bytes },
+                None => PowerLossPolicy::UpTo { offset },
             };
             all.extend(nodes.iter().map(|node| disk(*node, DiskScope::Partition(partition.clone()), keep)));
         }
@@ -103,8 +103,8 @@ impl Planner<'_> {
         let name = if line.get("survives").is_some() { "survives" } else { "keeps" };
         let survives = match line.prop_text(name).as_deref() {
             None => None,
-            Some("nothing") => Some(Keep::Nothing),
-            Some("everything") => Some(Keep::Everything),
+            Some("nothing") => Some(PowerLossPolicy::Nothing),
+            Some("everything") => Some(PowerLossPolicy::Everything),
             Some(other) => {
                 let span = line.get(name)?.span;
                 let diagnostic =

@@ -14,7 +14,7 @@ use klamm_log::disk::{
 use klamm_sorted::SortedMap;
 
 use super::batches;
-use crate::fault::{DiskFault, DiskOperation, DiskScope, FaultId, Keep, Place};
+use crate::fault::{DiskFault, DiskLocation, DiskOperation, DiskScope, FaultId, PowerLossPolicy};
 
 /// The effects of disk faults since the world last collected them.
 #[derive(Debug, Default)]
@@ -145,11 +145,11 @@ impl FaultyDisk {
     /// # Errors
     ///
     /// Returns a human-readable message if the location does not exist.
-    pub(crate) fn flip_bits(&mut self, location: &Place, mask: u8) -> Result<String, String> {
+    pub(crate) fn flip_bits(&mut self, location: &DiskLocation, mask: u8) -> Result<String, String> {
         let mask = if mask == 0 { 0xff } else { mask };
         let (path, position) = match location {
-            Place::File { path, position } => (path.clone(), *position),
-            Place::Batch { partition, offset, byte } => self.find_batch(partition, *offset, *byte)?,
+            DiskLocation::File { path, position } => (path.clone(), *position),
+            DiskLocation::Batch { partition, offset, byte } => self.find_batch(partition, *offset, *byte)?,
         };
         self.inner.corrupt(&path, position, mask).map_err(|error| error.to_string())?;
         Ok(format!("byte {position} of {path}"))
@@ -243,9 +243,11 @@ impl FaultyDisk {
         for armed in self.faults.borrow().iter() {
             let DiskFault::AtPowerLoss { scope, keep } = &armed.fault else { continue };
             let (offset, torn) = match *keep {
-                Keep::UpTo { offset } => (offset, 0),
-                Keep::Torn { offset, bytes } => (offset, bytes),
-                Keep::Nothing | Keep::Everything | Keep::Bytes(_) => continue,
+                PowerLossPolicy::UpTo { offset } => (offset, 0),
+                PowerLossPolicy::Torn { offset, bytes } => (offset, bytes),
+                PowerLossPolicy::Nothing | PowerLossPolicy::Everything | PowerLossPolicy::Bytes(_) => {
+                    continue;
+                }
             };
             for path in self.segments(scope) {
                 let contents = self.inner.read_file(&path).ok().flatten().unwrap_or_default();
@@ -432,11 +434,11 @@ impl Disk for FaultyDisk {
             });
             let Some((id, chosen)) = armed else { return keep(path, unflushed) };
             let kept = match chosen {
-                Keep::Nothing => 0,
-                Keep::Everything => unflushed,
-                Keep::Bytes(bytes) => bytes.min(unflushed),
+                PowerLossPolicy::Nothing => 0,
+                PowerLossPolicy::Everything => unflushed,
+                PowerLossPolicy::Bytes(bytes) => bytes.min(unflushed),
                 // Indexes are rebuilt from the log.
-                Keep::UpTo { .. } | Keep::Torn { .. } => {
+                PowerLossPolicy::UpTo { .. } | PowerLossPolicy::Torn { .. } => {
                     let (target, len) = lengths.get(path).copied().unwrap_or((0, unflushed));
                     target.saturating_sub(len.saturating_sub(unflushed)).min(unflushed)
                 }

@@ -8,7 +8,7 @@ use klamm_sim_client::{is_client, node_of};
 use klamm_sorted::SortedMap;
 
 use crate::event::Event;
-use crate::fault::{Fate, FaultId, Link, Messages, NetworkFault, Peer};
+use crate::fault::{CutMode, FaultId, Link, MessageFilter, NetworkFault, Peer};
 use crate::network::OUTSIDE;
 
 /// The armed network faults and the messages that they hold.
@@ -56,7 +56,7 @@ pub(crate) struct HeldMessage {
     pub(crate) by: FaultId,
     pub(crate) from: NodeId,
     pub(crate) to: NodeId,
-    pub(crate) kind: Messages,
+    pub(crate) kind: MessageFilter,
     pub(crate) event: Event,
 }
 
@@ -66,7 +66,7 @@ pub enum Passage {
     /// The message arrives, delayed by each of these faults for the given duration.
     Arrives(Vec<(FaultId, Duration)>),
     /// A fault holds or drops the message.
-    Stopped(FaultId, Fate),
+    Stopped(FaultId, CutMode),
 }
 
 impl Peer {
@@ -116,8 +116,8 @@ impl NetworkFaults {
 
     /// Returns the fault that blocks requests from `from` to `to`, or their responses.
     pub(crate) fn blocking_fault(&self, from: NodeId, to: NodeId) -> Option<FaultId> {
-        let stopped = self.rules.stopped(from, to, Messages::Requests);
-        stopped.or_else(|| self.rules.stopped(to, from, Messages::Answers)).map(|(fault, _)| fault)
+        let stopped = self.rules.stopped(from, to, MessageFilter::Requests);
+        stopped.or_else(|| self.rules.stopped(to, from, MessageFilter::Answers)).map(|(fault, _)| fault)
     }
 
     /// Holds a message until its fault is healed.
@@ -137,7 +137,7 @@ impl NetworkFaults {
         &mut self,
         now_and_seed: (Timestamp, u64),
         direction: (NodeId, NodeId),
-        kind: Messages,
+        kind: MessageFilter,
         event: &Event,
     ) -> Passage {
         self.rules.passage(now_and_seed, direction, kind, || event.approximate_size())
@@ -157,10 +157,10 @@ impl NetworkRules {
         self.armed.retain(|rule| rule.id != id);
     }
 
-    fn stopped(&self, from: NodeId, to: NodeId, kind: Messages) -> Option<(FaultId, Fate)> {
+    fn stopped(&self, from: NodeId, to: NodeId, kind: MessageFilter) -> Option<(FaultId, CutMode)> {
         self.armed.iter().find_map(|rule| match &rule.fault {
             NetworkFault::Cut { link, messages, fate } => {
-                let matches_kind = *messages == Messages::All || *messages == kind;
+                let matches_kind = *messages == MessageFilter::All || *messages == kind;
                 (matches_kind && link.carries(from, to)).then_some((rule.id, *fate))
             }
             NetworkFault::Partition { groups, fate } => {
@@ -181,7 +181,7 @@ impl NetworkRules {
         &mut self,
         (now, seed): (Timestamp, u64),
         (from, to): (NodeId, NodeId),
-        kind: Messages,
+        kind: MessageFilter,
         weight: impl Fn() -> u64,
     ) -> Passage {
         if let Some((id, fate)) = self.stopped(from, to, kind) {

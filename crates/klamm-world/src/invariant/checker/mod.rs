@@ -17,7 +17,7 @@ mod transactions;
 
 use klamm_broker::Broker;
 use klamm_common::config::{BrokerConfig, repair};
-use klamm_common::era::{Era, Eras};
+use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::MetadataPublisher;
 use klamm_sim_client::DELIVERY_TIMEOUT;
@@ -125,7 +125,8 @@ impl Checker {
             nodes: SortedMap::new(),
             retains_epoch_starts: config.get(repair::COMPACTED_EPOCH),
             config,
-            elr_disabled: Eras::of(settings.kafka_version).on(Era::Elr) && !settings.eras.on(Era::Elr),
+            elr_disabled: LegacyBehaviors::of(settings.kafka_version).on(LegacyBehavior::Elr)
+                && !settings.eras.on(LegacyBehavior::Elr),
             metadata: MetadataPublisher::new(),
             quorum: k01_quorum::Quorum::default(),
             stability: k11_stable_leadership::Stability::default(),

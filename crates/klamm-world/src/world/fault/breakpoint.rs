@@ -1,7 +1,7 @@
 //! Breakpoints. Most hold the message that leaves or reaches the named point. The others hold a
 //! continuation inside the broker.
 
-use klamm_common::breakpoint::PausePoint;
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
@@ -15,23 +15,23 @@ impl World {
     pub(crate) fn arm_breakpoint(&mut self, id: FaultId, breakpoint: Breakpoint, out: &mut Vec<Output>) {
         let Breakpoint { at, node, partition, nth } = breakpoint;
         let mut on = match at {
-            PausePoint::AfterAppendBeforeAck => {
+            BreakpointKind::AfterAppendBeforeAck => {
                 RequestMatch { to: node, ..RequestMatch::api(ApiKey::Produce) }
             }
-            PausePoint::AlterPartitionInFlight | PausePoint::AlterPartitionAnswerInFlight => {
+            BreakpointKind::AlterPartitionInFlight | BreakpointKind::AlterPartitionAnswerInFlight => {
                 let from = node.map(RequestOrigin::Node);
                 RequestMatch { from, ..RequestMatch::api(ApiKey::AlterPartition) }
             }
-            PausePoint::FollowerFetchAnswerInFlight => {
+            BreakpointKind::FollowerFetchAnswerInFlight => {
                 let from = node.map(RequestOrigin::Node);
                 RequestMatch { from, ..RequestMatch::api(ApiKey::Fetch) }
             }
-            PausePoint::AfterMetadataAppendBeforeReplication => {
+            BreakpointKind::AfterMetadataAppendBeforeReplication => {
                 RequestMatch { to: node, ..RequestMatch::api(ApiKey::Fetch) }
             }
-            PausePoint::AfterHwAdvanceBeforePurgatory
-            | PausePoint::BetweenTruncateAndFetch
-            | PausePoint::CoordinatorLoading => {
+            BreakpointKind::AfterHwAdvanceBeforePurgatory
+            | BreakpointKind::BetweenTruncateAndFetch
+            | BreakpointKind::CoordinatorLoading => {
                 for slot in 0..self.slots.len() {
                     if node.is_none_or(|node| self.slots[slot].id == node) {
                         self.arm_in_broker(slot, id, at, partition.as_ref(), nth, out);
@@ -45,11 +45,11 @@ impl World {
         }
         on.skip = nth.saturating_sub(1);
         let (only, action) = match at {
-            PausePoint::AlterPartitionInFlight => (ExtraFilter::All, RequestAction::Hold),
-            PausePoint::FollowerFetchAnswerInFlight => {
+            BreakpointKind::AlterPartitionInFlight => (ExtraFilter::All, RequestAction::Hold),
+            BreakpointKind::FollowerFetchAnswerInFlight => {
                 (ExtraFilter::ReplicaFetchResponses, RequestAction::HoldAnswer)
             }
-            PausePoint::AfterMetadataAppendBeforeReplication => {
+            BreakpointKind::AfterMetadataAppendBeforeReplication => {
                 (ExtraFilter::QuorumFetchResponses, RequestAction::HoldAnswer)
             }
             _ => (ExtraFilter::All, RequestAction::HoldAnswer),
@@ -61,7 +61,7 @@ impl World {
         &mut self,
         slot: usize,
         id: FaultId,
-        at: PausePoint,
+        at: BreakpointKind,
         partition: Option<&TopicPartition>,
         nth: u32,
         _: &mut Vec<Output>,
@@ -88,9 +88,9 @@ impl World {
         for (id, Breakpoint { at, partition, nth, .. }) in armed {
             if matches!(
                 at,
-                PausePoint::AfterHwAdvanceBeforePurgatory
-                    | PausePoint::BetweenTruncateAndFetch
-                    | PausePoint::CoordinatorLoading
+                BreakpointKind::AfterHwAdvanceBeforePurgatory
+                    | BreakpointKind::BetweenTruncateAndFetch
+                    | BreakpointKind::CoordinatorLoading
             ) {
                 self.arm_in_broker(slot, id, at, partition.as_ref(), nth, out);
             }
@@ -102,12 +102,13 @@ impl World {
         &mut self,
         node: NodeId,
         fault: u32,
-        at: PausePoint,
+        at: BreakpointKind,
         partition: &TopicPartition,
     ) {
         let id = FaultId(fault);
         self.fired(id, Some(node), || format!("{at} at {partition}"));
-        if at == PausePoint::BetweenTruncateAndFetch && !self.faults.requests.iter().any(|rule| rule.id == id)
+        if at == BreakpointKind::BetweenTruncateAndFetch
+            && !self.faults.requests.iter().any(|rule| rule.id == id)
         {
             // The step continues, but the next fetch is held in transit.
             let fetches = RequestMatch::api(ApiKey::Fetch).from_node(node);

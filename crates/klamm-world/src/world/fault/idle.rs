@@ -5,7 +5,7 @@ use klamm_metadata::METADATA_TOPIC;
 use klamm_wire::ApiKey;
 
 use crate::fault::armed::RequestRule;
-use crate::fault::{Asked, DiskFault, DiskScope, Fault, NetworkFault, NodeFault};
+use crate::fault::{DiskFault, DiskScope, Fault, MatchedRequest, NetworkFault, NodeFault};
 use crate::world::World;
 
 impl World {
@@ -45,7 +45,8 @@ impl World {
         if rule.is_exhausted() || rule.extra_filter.matches_responses() {
             return false;
         }
-        let request = Asked { api: Some(api), client_id: None, connection: None, from: Some(from), to };
+        let request =
+            MatchedRequest { api: Some(api), client_id: None, connection: None, from: Some(from), to };
         let may_include_topic = match &rule.on.topic {
             _ if !rule.on.names_topics() => true,
             _ if api != ApiKey::Fetch => false,

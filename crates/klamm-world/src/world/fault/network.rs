@@ -7,7 +7,7 @@ use klamm_sim_client::{self as client, ClientEvent};
 
 use crate::event::Event;
 use crate::fault::armed::{HeldMessage, Passage};
-use crate::fault::{Fate, Fault, FaultId, Link, Messages, NetworkFault};
+use crate::fault::{CutMode, Fault, FaultId, Link, MessageFilter, NetworkFault};
 use crate::input::Output;
 use crate::network::{Body, Message, OUTSIDE, PeerName, client_of};
 use crate::world::World;
@@ -55,7 +55,7 @@ impl World {
         &mut self,
         from: NodeId,
         to: NodeId,
-        kind: Messages,
+        kind: MessageFilter,
         event: Event,
     ) {
         let now_and_seed = (self.now(), self.settings.seed);
@@ -73,13 +73,13 @@ impl World {
             }
             Passage::Stopped(by, fate) => {
                 // TCP retransmits a close until it is acknowledged, so a close is never lost.
-                let fate = if event.closes().is_some() { Fate::Held } else { fate };
+                let fate = if event.closes().is_some() { CutMode::Held } else { fate };
                 self.fired(by, None, || {
-                    let fate = if fate == Fate::Held { "held" } else { "lost" };
+                    let fate = if fate == CutMode::Held { "held" } else { "lost" };
                     format!("a message {} -> {} is {fate}", PeerName(from), PeerName(to))
                 });
                 self.capture_message(from, to, &event, Err(fate));
-                if fate == Fate::Held {
+                if fate == CutMode::Held {
                     self.faults.network.hold(HeldMessage { by, from, to, kind, event });
                 }
             }

@@ -10,8 +10,8 @@ use klamm_wire::{ApiKey, FetchResponse, Request, Response, StrBytes};
 
 use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
-use crate::fault::{Asked, FaultId, RequestAction, RequestMatch, RequestOrigin};
-use crate::input::{Damage, Output};
+use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestMatch, RequestOrigin};
+use crate::input::{Output, ResponseCorruption};
 use crate::world::World;
 
 impl World {
@@ -88,7 +88,7 @@ impl World {
             Origin::Node(node) | Origin::Forwarded { by: node, .. } => (None, Some(*node)),
         };
         let client_id = incoming.client_id.as_ref();
-        if !rule.on.fits(&Asked { api: Some(api), client_id, connection, from, to: node }) {
+        if !rule.on.fits(&MatchedRequest { api: Some(api), client_id, connection, from, to: node }) {
             return false;
         }
         let is_controller = |node: NodeId| self.settings.controllers.contains(&node);
@@ -192,7 +192,7 @@ impl World {
             RequestAction::CloseAfter => self.disconnect_caller(node, to, out),
             RequestAction::Truncate { bytes } => match to {
                 ReplyTo::Client { connection, .. } if client::owner(connection).is_none() => {
-                    self.reply(node, to, response, Some(Damage::Truncate { bytes }), out);
+                    self.reply(node, to, response, Some(ResponseCorruption::Truncate { bytes }), out);
                 }
                 // A simulated message has no bytes to truncate, so its connection is closed
                 // instead.
@@ -202,7 +202,7 @@ impl World {
                 let mask = if mask == 0 { 0xff } else { mask };
                 match to {
                     ReplyTo::Client { connection, .. } if client::owner(connection).is_none() => {
-                        self.reply(node, to, response, Some(Damage::Corrupt { byte, mask }), out);
+                        self.reply(node, to, response, Some(ResponseCorruption::Corrupt { byte, mask }), out);
                     }
                     _ if corrupt_records(&mut response, byte, mask) => {
                         self.reply(node, to, response, None, out);

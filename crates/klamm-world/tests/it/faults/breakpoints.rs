@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, PausePoint, TopicPartition};
+use klamm_common::{BreakpointKind, NodeId, TopicPartition};
 use klamm_wire::messages::read_share_group_state_request::{PartitionData, ReadStateData};
 use klamm_wire::messages::{
     DescribeGroupsRequest, FindCoordinatorRequest, GroupId, InitProducerIdRequest,
     ReadShareGroupStateRequest, ResponseKind, TransactionalId,
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Uuid};
-use klamm_world::fault::{Breakpoint, ClusterFault, Fate, Link, Messages, NetworkFault};
+use klamm_world::fault::{Breakpoint, ClusterFault, CutMode, Link, MessageFilter, NetworkFault};
 use klamm_world::{Command, FaultId};
 
 use super::{partition, with_retries, without_retries};
@@ -27,7 +27,7 @@ fn breakpoint_holds_ack_after_append() {
     let mut harness = Harness::with_topic(1, &[]);
     let producer = harness.warm_producer(without_retries());
     let id = harness
-        .inject(Breakpoint::at(PausePoint::AfterAppendBeforeAck).partition(partition()).node(NodeId(1)));
+        .inject(Breakpoint::at(BreakpointKind::AfterAppendBeforeAck).partition(partition()).node(NodeId(1)));
     let op = harness.send(producer, "a");
     wait_for(&mut harness, id);
     assert_eq!(harness.partition().high_watermark(), Some(2));
@@ -48,7 +48,7 @@ fn isr_shrink_after_high_watermark_advance_fails_produce() {
         ..super::ScriptedProducerSpec::default()
     });
     let point =
-        Breakpoint::at(PausePoint::AfterHwAdvanceBeforePurgatory).node(NodeId(1)).partition(partition());
+        Breakpoint::at(BreakpointKind::AfterHwAdvanceBeforePurgatory).node(NodeId(1)).partition(partition());
     let id = harness.inject(point);
     let op = harness.send(producer, "a");
     wait_for(&mut harness, id);
@@ -70,7 +70,8 @@ fn isr_shrink_after_high_watermark_advance_fails_produce() {
 
 #[test]
 fn breakpoints_hold_alter_partition_request_and_response() {
-    for (at, seen) in [(PausePoint::AlterPartitionInFlight, 3), (PausePoint::AlterPartitionAnswerInFlight, 2)]
+    for (at, seen) in
+        [(BreakpointKind::AlterPartitionInFlight, 3), (BreakpointKind::AlterPartitionAnswerInFlight, 2)]
     {
         let mut harness = Harness::with_topic(3, MIN_ISR_2);
         harness.warm_producer(without_retries());
@@ -85,7 +86,7 @@ fn breakpoints_hold_alter_partition_request_and_response() {
         let ended = harness.world.client_op(producer, op).unwrap().ended.is_some();
         assert_eq!(
             ended,
-            at == PausePoint::AlterPartitionAnswerInFlight,
+            at == BreakpointKind::AlterPartitionAnswerInFlight,
             "the leader waits for the maximal ISR"
         );
         harness.heal(id);
@@ -107,12 +108,12 @@ fn breakpoint_holds_follower_between_truncate_and_fetch() {
     // Broker 1 appends a record that is not replicated, then loses the leadership.
     let cuts = [2, 3].map(|node| {
         let link = Link::between(1, node);
-        harness.inject(NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost })
+        harness.inject(NetworkFault::Cut { link, messages: MessageFilter::All, fate: CutMode::Lost })
     });
     harness.sent(producer, "lost");
     harness.inject(ClusterFault::MoveLeader { partition: partition(), to: NodeId(2) });
     harness.run(SECOND);
-    let id = harness.inject(Breakpoint::at(PausePoint::BetweenTruncateAndFetch).node(NodeId(1)));
+    let id = harness.inject(Breakpoint::at(BreakpointKind::BetweenTruncateAndFetch).node(NodeId(1)));
     for cut in cuts {
         harness.heal(cut);
     }
@@ -138,7 +139,7 @@ fn breakpoint_holds_follower_fetch_response() {
     let producer = harness.warm_producer(without_retries());
     harness.run(SECOND);
     let point =
-        Breakpoint::at(PausePoint::FollowerFetchAnswerInFlight).node(NodeId(2)).partition(partition());
+        Breakpoint::at(BreakpointKind::FollowerFetchAnswerInFlight).node(NodeId(2)).partition(partition());
     let id = harness.inject(point);
     let op = harness.send(producer, "a");
     wait_for(&mut harness, id);
@@ -185,7 +186,7 @@ fn with_coordinator(seed: u64, topic: &str) -> (Harness, FaultId) {
     let mut harness = Harness::new(seed, &[]);
     harness.create_topic(topic, &[&[1, 2, 3]]);
     assert_eq!(coordinator_error(&mut harness, 2, topic), ErrorCode::NotCoordinator);
-    let id = harness.inject(Breakpoint::at(PausePoint::CoordinatorLoading).node(NodeId(2)));
+    let id = harness.inject(Breakpoint::at(BreakpointKind::CoordinatorLoading).node(NodeId(2)));
     (harness, id)
 }
 
@@ -264,7 +265,7 @@ fn unreplicated_metadata_is_not_committed() {
     let mut cluster = crate::quorum::Cluster::ready(settings);
     let active = cluster.world.quorum().into_iter().find(|(_, view)| view.state == "Leader").unwrap().0;
     let now = cluster.world.now();
-    let point = Breakpoint::at(PausePoint::AfterMetadataAppendBeforeReplication).node(active);
+    let point = Breakpoint::at(BreakpointKind::AfterMetadataAppendBeforeReplication).node(active);
     let id = cluster.world.inject(now, point, &mut Vec::new()).unwrap();
     let before = cluster.world.quorum()[&active];
     // The broker crashes. The record that fences it is appended but not replicated.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_world::fault::{DiskFault, DiskOperation, DiskScope, Keep, NodeFault, Place};
+use klamm_world::fault::{DiskFault, DiskLocation, DiskOperation, DiskScope, NodeFault, PowerLossPolicy};
 
 use super::{partition, without_retries};
 use crate::scripted::{Harness, TOPIC};
@@ -93,7 +93,7 @@ fn slow_disk_delays_produce() {
 
 #[test]
 fn power_loss_keeps_the_specified_data() {
-    let end_after = |keep: Keep| {
+    let end_after = |keep: PowerLossPolicy| {
         let mut harness = with_records(5);
         // Cut the power of all brokers together, or the others would restore the lost records.
         let ids =
@@ -111,17 +111,17 @@ fn power_loss_keeps_the_specified_data() {
         harness.run(30 * SECOND);
         harness.partition().logs[&NodeId(1)].log_end
     };
-    assert_eq!(end_after(Keep::Everything), 5);
-    assert_eq!(end_after(Keep::Nothing), 0);
-    assert_eq!(end_after(Keep::UpTo { offset: 3 }), 3);
-    assert_eq!(end_after(Keep::Torn { offset: 2, bytes: 30 }), 2, "the torn batch is truncated");
-    assert_eq!(end_after(Keep::Bytes(75)), 1, "one batch and part of the next survive");
+    assert_eq!(end_after(PowerLossPolicy::Everything), 5);
+    assert_eq!(end_after(PowerLossPolicy::Nothing), 0);
+    assert_eq!(end_after(PowerLossPolicy::UpTo { offset: 3 }), 3);
+    assert_eq!(end_after(PowerLossPolicy::Torn { offset: 2, bytes: 30 }), 2, "the torn batch is truncated");
+    assert_eq!(end_after(PowerLossPolicy::Bytes(75)), 1, "one batch and part of the next survive");
 }
 
 #[test]
 fn bit_rot_is_detected_during_recovery() {
     let mut harness = with_records(6);
-    let place = Place::Batch { partition: partition(), offset: 2, byte: 65 };
+    let place = DiskLocation::Batch { partition: partition(), offset: 2, byte: 65 };
     let id = harness.disk_fault(1, DiskFault::BitRot { place, mask: 0x01 });
     assert_eq!(harness.fired(id), 1);
     harness.node_fault(1, NodeFault::Crash);

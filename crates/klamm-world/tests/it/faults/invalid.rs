@@ -3,7 +3,7 @@
 use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 use klamm_world::fault::{
-    Breakpoint, ClusterFault, DiskFault, DiskScope, Fate, Link, NetworkFault, NodeFault, Place,
+    Breakpoint, ClusterFault, CutMode, DiskFault, DiskLocation, DiskScope, Link, NetworkFault, NodeFault,
     RequestAction, RequestMatch, WrongCertificate,
 };
 use klamm_world::{Command, Fault, FaultId};
@@ -48,7 +48,7 @@ fn invalid_fault_is_rejected_with_helpful_message() {
             "bandwidth must be at least 1 byte per second; use a cut to block the link",
         ),
         (
-            NetworkFault::Partition { groups: vec![vec![NodeId(1).into()]], fate: Fate::Held }.into(),
+            NetworkFault::Partition { groups: vec![vec![NodeId(1).into()]], fate: CutMode::Held }.into(),
             "invalid network partition: it needs at least two non-empty groups",
         ),
         (
@@ -80,7 +80,7 @@ fn invalid_fault_is_rejected_with_helpful_message() {
             Fault::Disk {
                 node: NodeId(1),
                 fault: DiskFault::BitRot {
-                    place: Place::Batch { partition: partition(), offset: 5, byte: 0 },
+                    place: DiskLocation::Batch { partition: partition(), offset: 5, byte: 0 },
                     mask: 1,
                 },
             },
@@ -94,7 +94,7 @@ fn invalid_fault_is_rejected_with_helpful_message() {
             "unknown topic u; known topics: t",
         ),
         (
-            Breakpoint::at(klamm_common::PausePoint::AfterAppendBeforeAck).nth(0).into(),
+            Breakpoint::at(klamm_common::BreakpointKind::AfterAppendBeforeAck).nth(0).into(),
             "a breakpoint's arrival number must be at least 1",
         ),
     ];

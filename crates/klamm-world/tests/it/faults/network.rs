@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId};
-use klamm_world::fault::{Fate, Link, Messages, NetworkFault, Peer};
+use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault, Peer};
 use klamm_world::{Command, Input, Output};
 
 use super::{with_retries, without_retries};
@@ -14,16 +14,16 @@ const LAG: &[(&str, &str)] = &[("replica.lag.time.max.ms", "5000"), ("min.insync
 
 #[test]
 fn disconnected_follower_leaves_and_rejoins_isr() {
-    for fate in [Fate::Held, Fate::Lost] {
+    for fate in [CutMode::Held, CutMode::Lost] {
         let mut harness = Harness::with_topic(1, LAG);
         let producer = harness.warm_producer(without_retries());
         let link = Link::between(3, 1);
-        let cut = harness.inject(NetworkFault::Cut { link, messages: Messages::All, fate });
+        let cut = harness.inject(NetworkFault::Cut { link, messages: MessageFilter::All, fate });
         let op = harness.send(producer, "a");
         harness.run_until("a smaller ISR", |world| world.partition(TOPIC, 0).unwrap().isr.len() == 2);
         let _ = harness.result(producer, op);
         assert!(harness.fired(cut) > 0);
-        assert_eq!(harness.held(cut) > 0, fate == Fate::Held);
+        assert_eq!(harness.held(cut) > 0, fate == CutMode::Held);
         harness.heal(cut);
         harness.run_until("the follower to rejoin", |world| world.partition(TOPIC, 0).unwrap().is_settled());
     }
@@ -46,7 +46,8 @@ fn one_way_cut_drops_requests_or_responses() {
     let leader = harness.partition().leader.unwrap();
     let end = harness.partition().log_end().unwrap();
     let link = Link::between(leader, Peer::Clients);
-    let lost = harness.inject(NetworkFault::Cut { link, messages: Messages::Answers, fate: Fate::Lost });
+    let lost =
+        harness.inject(NetworkFault::Cut { link, messages: MessageFilter::Answers, fate: CutMode::Lost });
     let op = harness.send(producer, "c");
     harness.run(SECOND);
     assert_eq!(harness.partition().log_end(), Some(end + 1), "the request was delivered");
@@ -62,7 +63,7 @@ fn partitioned_minority_loses_leadership() {
     let mut harness = Harness::with_topic(3, LAG);
     let majority = vec![NodeId(2).into(), NodeId(3).into(), CONTROLLER.into(), Peer::Clients];
     let groups = vec![vec![NodeId(1).into()], majority];
-    let partition = harness.inject(NetworkFault::Partition { groups, fate: Fate::Held });
+    let partition = harness.inject(NetworkFault::Partition { groups, fate: CutMode::Held });
     harness.run_until("another leader", |world| world.partition(TOPIC, 0).unwrap().leader == Some(NodeId(2)));
     assert!(harness.fired(partition) > 0);
     harness.heal(partition);
@@ -140,7 +141,7 @@ fn reset_notifies_both_ends_immediately() {
 #[test]
 fn connection_close_reaches_client_despite_network_faults() {
     let link = Link::between(1, Peer::Clients);
-    let lost = NetworkFault::Cut { link, messages: Messages::All, fate: Fate::Lost };
+    let lost = NetworkFault::Cut { link, messages: MessageFilter::All, fate: CutMode::Lost };
     let slow = NetworkFault::Latency { link, by: SECOND };
     for (fault, is_reset) in [(lost, false), (NetworkFault::cut(link), true), (slow, true)] {
         let mut harness = Harness::with_topic(7, &[]);

@@ -6,8 +6,8 @@ use std::time::Duration;
 use klamm_common::{NodeId, Rng};
 use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::fault::{
-    Chance, ClusterFault, DiskFault, DiskOperation, DiskScope, Fate, Link, Messages, NetworkFault, NodeFault,
-    Peer, RequestAction, RequestMatch,
+    Chance, ClusterFault, CutMode, DiskFault, DiskOperation, DiskScope, Link, MessageFilter, NetworkFault,
+    NodeFault, Peer, RequestAction, RequestMatch,
 };
 use klamm_world::{ClientSpec, Command, Fault, ProducerSpec};
 
@@ -23,7 +23,7 @@ fn random_fault(rng: &mut Rng) -> Fault {
     let from = rng.below(5) as usize;
     let to = (from + 1 + rng.below(4) as usize) % 5;
     let link = Link { from: ends[from], to: ends[to], both_ways: rng.below(2) == 0 };
-    let fate = if rng.below(2) == 0 { Fate::Held } else { Fate::Lost };
+    let fate = if rng.below(2) == 0 { CutMode::Held } else { CutMode::Lost };
     match rng.below(4) {
         0 => {
             let apis = [
@@ -62,7 +62,7 @@ fn random_fault(rng: &mut Rng) -> Fault {
             Fault::Node { node, fault }
         }
         2 => match rng.below(5) {
-            0 => NetworkFault::Cut { link, messages: Messages::All, fate }.into(),
+            0 => NetworkFault::Cut { link, messages: MessageFilter::All, fate }.into(),
             1 => NetworkFault::Latency { link, by: millis(rng, 500) }.into(),
             2 => NetworkFault::Jitter { link, up_to: millis(rng, 500) }.into(),
             3 => NetworkFault::Bandwidth { link, bytes_per_second: 1_000 + rng.below(100_000) }.into(),

@@ -13,9 +13,9 @@ use crate::config::edit_distance;
 
 /// The description of a legacy behavior switch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct EraInfo {
+pub struct LegacyBehaviorInfo {
     /// The switch.
-    pub era: Era,
+    pub era: LegacyBehavior,
     /// The name used in scenarios and on the command line, such as `truncate_to_hw`.
     pub name: &'static str,
     /// Whether the switch is on in the newest Kafka release, which is the default.
@@ -33,21 +33,21 @@ pub struct EraInfo {
     pub breaks: &'static [&'static str],
 }
 
-macro_rules! eras {
+macro_rules! switches {
     ($($era:ident $name:literal, newest $newest:ident, since $since:ident, replaced $replaced:literal, breaks [$($breaks:literal),*],
        loss $loss:literal, rule $rule:literal;)*) => {
         /// A legacy behavior switch.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub enum Era {
+        pub enum LegacyBehavior {
             $(#[doc = concat!("`", $name, "`: ", $rule, " Replaced by ", $replaced, ". ", $loss)] $era,)*
         }
 
-        impl Era {
+        impl LegacyBehavior {
             /// All switches, oldest rule first.
-            pub const ALL: &[EraInfo] = &[$(EraInfo {
+            pub const ALL: &[LegacyBehaviorInfo] = &[$(LegacyBehaviorInfo {
                 era: Self::$era,
                 name: $name,
-                newest: eras!(@ $newest),
+                newest: switches!(@ $newest),
                 since: KafkaVersion::$since,
                 old_rule: $rule,
                 replaced_by: $replaced,
@@ -60,7 +60,7 @@ macro_rules! eras {
     (@ off) => { false };
 }
 
-eras! {
+switches! {
     TruncateToHw "truncate_to_hw", newest off, since V3_3, replaced "KIP-101 (0.11)", breaks ["S16", "S2", "S1"],
         loss "A follower truncates a committed record that it does not yet know is committed. If it is \
              elected before it fetches the record again, the record is lost.",
@@ -125,9 +125,9 @@ eras! {
              ZooKeeper, instead of UNKNOWN_TOPIC_OR_PARTITION.";
 }
 
-impl Era {
+impl LegacyBehavior {
     /// Returns the description of this switch.
-    pub const fn info(self) -> &'static EraInfo {
+    pub const fn info(self) -> &'static LegacyBehaviorInfo {
         &Self::ALL[self as usize]
     }
 
@@ -136,20 +136,20 @@ impl Era {
     }
 }
 
-impl fmt::Display for Era {
+impl fmt::Display for LegacyBehavior {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.info().name)
     }
 }
 
-impl std::str::FromStr for Era {
-    type Err = UnknownEra;
+impl std::str::FromStr for LegacyBehavior {
+    type Err = UnknownLegacyBehavior;
 
-    fn from_str(name: &str) -> Result<Self, UnknownEra> {
-        let same = |info: &&EraInfo| info.name == name || info.name.replace('_', "-") == name;
+    fn from_str(name: &str) -> Result<Self, UnknownLegacyBehavior> {
+        let same = |info: &&LegacyBehaviorInfo| info.name == name || info.name.replace('_', "-") == name;
         match Self::ALL.iter().find(same) {
             Some(info) => Ok(info.era),
-            None => Err(UnknownEra(name.to_owned())),
+            None => Err(UnknownLegacyBehavior(name.to_owned())),
         }
     }
 }
@@ -157,25 +157,25 @@ impl std::str::FromStr for Era {
 /// An unknown switch name. The message suggests the closest known name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown legacy behavior {0:?}; did you mean {nearest}?", nearest = nearest(.0))]
-pub struct UnknownEra(pub String);
+pub struct UnknownLegacyBehavior(pub String);
 
 fn nearest(name: &str) -> &'static str {
-    let nearest = Era::ALL.iter().min_by_key(|info| edit_distance(name, info.name));
+    let nearest = LegacyBehavior::ALL.iter().min_by_key(|info| edit_distance(name, info.name));
     nearest.map_or("", |info| info.name)
 }
 
 /// The state of all switches. The default matches the newest Kafka release.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Eras(u32);
+pub struct LegacyBehaviors(u32);
 
-impl Eras {
+impl LegacyBehaviors {
     /// The behavior of the newest Kafka release.
     pub const NEWEST: Self = {
         let mut bits = 0;
         let mut at = 0;
-        while at < Era::ALL.len() {
-            if Era::ALL[at].newest {
-                bits |= Era::ALL[at].era.bit();
+        while at < LegacyBehavior::ALL.len() {
+            if LegacyBehavior::ALL[at].newest {
+                bits |= LegacyBehavior::ALL[at].era.bit();
             }
             at += 1;
         }
@@ -186,8 +186,8 @@ impl Eras {
     pub const fn of(release: KafkaVersion) -> Self {
         let mut eras = Self::NEWEST;
         let mut at = 0;
-        while at < Era::ALL.len() {
-            let info = &Era::ALL[at];
+        while at < LegacyBehavior::ALL.len() {
+            let info = &LegacyBehavior::ALL[at];
             if (info.since as u8) > (release as u8) {
                 eras = eras.with_old(info.era);
             }
@@ -197,25 +197,25 @@ impl Eras {
     }
 
     /// Returns whether a switch is on.
-    pub const fn on(self, era: Era) -> bool {
+    pub const fn on(self, era: LegacyBehavior) -> bool {
         self.0 & era.bit() != 0
     }
 
     /// Returns a copy with one switch turned on or off.
     #[must_use]
-    pub const fn with(self, era: Era, on: bool) -> Self {
+    pub const fn with(self, era: LegacyBehavior, on: bool) -> Self {
         if on { Self(self.0 | era.bit()) } else { Self(self.0 & !era.bit()) }
     }
 
     /// Returns a copy with one switch set to its legacy behavior.
     #[must_use]
-    pub const fn with_old(self, era: Era) -> Self {
+    pub const fn with_old(self, era: LegacyBehavior) -> Self {
         self.with(era, !era.info().newest)
     }
 
     /// Returns the switches that differ from the newest Kafka release, with their values.
-    pub fn old(self) -> impl Iterator<Item = (Era, bool)> {
-        Era::ALL
+    pub fn old(self) -> impl Iterator<Item = (LegacyBehavior, bool)> {
+        LegacyBehavior::ALL
             .iter()
             .filter(move |info| self.on(info.era) != info.newest)
             .map(move |info| (info.era, !info.newest))
@@ -227,23 +227,23 @@ impl Eras {
     /// # Errors
     ///
     /// Returns an error if the name is unknown or the value is invalid.
-    pub fn set(&mut self, text: &str) -> Result<(), EraError> {
+    pub fn set(&mut self, text: &str) -> Result<(), LegacyBehaviorError> {
         let (name, value) = match text.split_once('=') {
             Some((name, value)) => (name.trim(), Some(value.trim())),
             None => (text.trim(), None),
         };
-        let era: Era = name.parse()?;
+        let era: LegacyBehavior = name.parse()?;
         *self = match value {
             None => self.with_old(era),
             Some("on" | "true") => self.with(era, true),
             Some("off" | "false") => self.with(era, false),
-            Some(value) => return Err(EraError::Value { era, value: value.to_owned() }),
+            Some(value) => return Err(LegacyBehaviorError::Value { era, value: value.to_owned() }),
         };
         Ok(())
     }
 }
 
-impl Default for Eras {
+impl Default for LegacyBehaviors {
     fn default() -> Self {
         Self::NEWEST
     }
@@ -251,7 +251,7 @@ impl Default for Eras {
 
 /// Lists the switches that differ from the newest Kafka release, such as
 /// `truncate_to_hw=on, elr=off`, or `newest` if none does.
-impl fmt::Display for Eras {
+impl fmt::Display for LegacyBehaviors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut separator = "";
         for (era, on) in self.old() {
@@ -262,7 +262,7 @@ impl fmt::Display for Eras {
     }
 }
 
-impl fmt::Debug for Eras {
+impl fmt::Debug for LegacyBehaviors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Eras({self})")
     }
@@ -270,15 +270,15 @@ impl fmt::Debug for Eras {
 
 /// An error in a legacy behavior setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum EraError {
+pub enum LegacyBehaviorError {
     /// The name is unknown.
     #[error(transparent)]
-    Unknown(#[from] UnknownEra),
+    Unknown(#[from] UnknownLegacyBehavior),
     /// The value is neither `on` nor `off`.
     #[error("invalid value {value:?} for legacy behavior {era}; use on or off")]
     Value {
         /// The switch.
-        era: Era,
+        era: LegacyBehavior,
         /// The invalid value.
         value: String,
     },
@@ -290,36 +290,39 @@ mod tests {
 
     #[test]
     fn switch_table_is_ordered_and_complete() {
-        for (at, info) in Era::ALL.iter().enumerate() {
+        for (at, info) in LegacyBehavior::ALL.iter().enumerate() {
             assert_eq!(info.era as usize, at);
             assert_eq!(info.name.parse(), Ok(info.era));
-            assert_eq!(Eras::NEWEST.on(info.era), info.newest);
+            assert_eq!(LegacyBehaviors::NEWEST.on(info.era), info.newest);
         }
     }
 
     #[test]
     fn older_releases_use_their_legacy_behaviors() {
-        assert_eq!(Eras::of(KafkaVersion::V4_4), Eras::NEWEST);
-        assert_eq!(Eras::of(KafkaVersion::V4_1), Eras::NEWEST);
-        assert_eq!(Eras::of(KafkaVersion::V4_0).to_string(), "elr=off");
+        assert_eq!(LegacyBehaviors::of(KafkaVersion::V4_4), LegacyBehaviors::NEWEST);
+        assert_eq!(LegacyBehaviors::of(KafkaVersion::V4_1), LegacyBehaviors::NEWEST);
+        assert_eq!(LegacyBehaviors::of(KafkaVersion::V4_0).to_string(), "elr=off");
         assert_eq!(
-            Eras::of(KafkaVersion::V3_6).to_string(),
+            LegacyBehaviors::of(KafkaVersion::V3_6).to_string(),
             "strict_min_isr=off, check_quorum=off, unclean_sweep=off, prevote=off, elr=off"
         );
-        assert!(Eras::of(KafkaVersion::V3_4).on(Era::NoBrokerEpoch));
+        assert!(LegacyBehaviors::of(KafkaVersion::V3_4).on(LegacyBehavior::NoBrokerEpoch));
         assert!(
-            !Eras::of(KafkaVersion::V3_3).on(Era::TruncateToHw),
+            !LegacyBehaviors::of(KafkaVersion::V3_3).on(LegacyBehavior::TruncateToHw),
             "the rule is older than every supported release"
         );
     }
 
     #[test]
     fn switch_settings_are_parsed() {
-        let mut eras = Eras::NEWEST;
+        let mut eras = LegacyBehaviors::NEWEST;
         eras.set("elr=off").unwrap();
         eras.set("truncate-to-hw").unwrap();
         assert_eq!(eras.to_string(), "truncate_to_hw=on, elr=off");
-        assert_eq!(eras, Eras::NEWEST.with_old(Era::Elr).with_old(Era::TruncateToHw));
+        assert_eq!(
+            eras,
+            LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Elr).with_old(LegacyBehavior::TruncateToHw)
+        );
         eras.set("elr=on").unwrap();
         eras.set("truncate_to_hw=false").unwrap();
         assert_eq!(eras.to_string(), "newest");
@@ -327,7 +330,7 @@ mod tests {
 
     #[test]
     fn invalid_setting_error_suggests_a_fix() {
-        let error = |text| Eras::default().set(text).unwrap_err().to_string();
+        let error = |text| LegacyBehaviors::default().set(text).unwrap_err().to_string();
         assert_eq!(
             error("no_fetch_fence=on"),
             "unknown legacy behavior \"no_fetch_fence\"; did you mean no_fetch_fencing?"

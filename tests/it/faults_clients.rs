@@ -165,7 +165,9 @@ fn clients_survive_full_disk() {
     // The first failed append takes the directory offline, and the broker loses leadership of its
     // partitions.
     let elsewhere = |world: &klamm::World, partition| {
-        world.partition(TOPIC, partition).is_some_and(|it| it.leader.is_some_and(|it| it != leader))
+        world
+            .partition(TOPIC, partition)
+            .is_some_and(|status| status.leader.is_some_and(|current| current != leader))
     };
     harness
         .cluster

@@ -1,16 +1,16 @@
 //! Histories as client programs write them: a JSON object a line.
 //!
 //! ```text
-//! {"who":"p1","did":"produce","acks":"all","idempotent":true}
-//! {"who":"c1","did":"consume","isolation":"read_committed"}
-//! {"who":"p1","did":"send","value":17,"to":"orders-0","transaction":"p1/3"}
-//! {"who":"p1","did":"sent","value":17,"outcome":"ok","offset":5}   or "failed", or "unknown"
-//! {"who":"p1","did":"bump"}
-//! {"who":"p1","did":"commit","transaction":"p1/3"}   or "abort": about to ask
-//! {"who":"p1","did":"ended","transaction":"p1/3","outcome":"committed"}   or "aborted" …
-//! {"who":"c1","did":"move","to":["orders-0","orders-1"]}
-//! {"who":"c1","did":"poll","records":{"orders-0":[[5,17],[6,18]]}}
-//! {"who":"c9","did":"read-all","ends":{"orders-0":7}}
+//! {"client":"p1","event":"produce","acks":"all","idempotent":true}
+//! {"client":"c1","event":"consume","isolation":"read_committed"}
+//! {"client":"p1","event":"send","value":17,"to":"orders-0","transaction":"p1/3"}
+//! {"client":"p1","event":"sent","value":17,"outcome":"ok","offset":5}   or "failed", or "unknown"
+//! {"client":"p1","event":"bump"}
+//! {"client":"p1","event":"commit","transaction":"p1/3"}   or "abort": before the request
+//! {"client":"p1","event":"ended","transaction":"p1/3","outcome":"committed"}   or "aborted" …
+//! {"client":"c1","event":"move","to":["orders-0","orders-1"]}
+//! {"client":"c1","event":"poll","records":{"orders-0":[[5,17],[6,18]]}}
+//! {"client":"c9","event":"read-all","ends":{"orders-0":7}}
 //! ```
 
 use std::collections::BTreeMap;
@@ -32,8 +32,8 @@ pub fn parse(text: &str) -> Result<History> {
 
 fn event(line: &str) -> Result<Event> {
     let line: Value = serde_json::from_str(line)?;
-    let client = text(&line, "who")?;
-    Ok(match text(&line, "did")?.as_str() {
+    let client = text(&line, "client")?;
+    Ok(match text(&line, "event")?.as_str() {
         "produce" => {
             let idempotent = line["idempotent"].as_bool().context("`idempotent` must be true or false")?;
             Event::Producer { client, acks_all: text(&line, "acks")? == "all", idempotent }
@@ -55,8 +55,8 @@ fn event(line: &str) -> Result<Event> {
             Event::Sent { value: number(&line["value"])?, outcome }
         }
         "bump" => Event::Bumped { client },
-        did @ ("commit" | "abort") => {
-            Event::EndRequested { transaction: text(&line, "transaction")?, commit: did == "commit" }
+        event @ ("commit" | "abort") => {
+            Event::EndRequested { transaction: text(&line, "transaction")?, commit: event == "commit" }
         }
         "ended" => {
             let end = match text(&line, "outcome")?.as_str() {
@@ -113,17 +113,17 @@ mod tests {
 
     #[test]
     fn parses_history_from_json_lines() {
-        let text = r#"{"who":"p","did":"produce","acks":"all","idempotent":true}
-{"who":"c","did":"consume","isolation":"read_committed"}
-{"who":"p","did":"send","value":1,"to":"orders-0","transaction":"t"}
-{"who":"p","did":"sent","value":1,"outcome":"ok","offset":0}
-{"who":"p","did":"send","value":2,"to":"orders-1","transaction":"t"}
-{"who":"p","did":"sent","value":2,"outcome":"ok","offset":0}
-{"who":"p","did":"commit","transaction":"t"}
-{"who":"p","did":"ended","transaction":"t","outcome":"committed"}
-{"who":"c","did":"poll","records":{"orders-0":[[0,1]]}}
-{"who":"c","did":"move","to":["orders-0"]}
-{"who":"c","did":"read-all","ends":{"orders-0":2,"orders-1":2}}
+        let text = r#"{"client":"p","event":"produce","acks":"all","idempotent":true}
+{"client":"c","event":"consume","isolation":"read_committed"}
+{"client":"p","event":"send","value":1,"to":"orders-0","transaction":"t"}
+{"client":"p","event":"sent","value":1,"outcome":"ok","offset":0}
+{"client":"p","event":"send","value":2,"to":"orders-1","transaction":"t"}
+{"client":"p","event":"sent","value":2,"outcome":"ok","offset":0}
+{"client":"p","event":"commit","transaction":"t"}
+{"client":"p","event":"ended","transaction":"t","outcome":"committed"}
+{"client":"c","event":"poll","records":{"orders-0":[[0,1]]}}
+{"client":"c","event":"move","to":["orders-0"]}
+{"client":"c","event":"read-all","ends":{"orders-0":2,"orders-1":2}}
 "#;
         let (first, second) = (|| "orders-0".to_owned(), || "orders-1".to_owned());
         let send = |value, to| Event::Send { client: "p".into(), value, to, transaction: Some("t".into()) };
@@ -155,10 +155,10 @@ mod tests {
     #[test]
     fn parse_error_includes_line_number() {
         for invalid in [
-            r#"{"who":"p","did":"guess"}"#,
-            r#"{"did":"poll"}"#,
+            r#"{"client":"p","event":"guess"}"#,
+            r#"{"event":"poll"}"#,
             "{",
-            r#"{"who":"p","did":"send","value":-1,"to":"o"}"#,
+            r#"{"client":"p","event":"send","value":-1,"to":"o"}"#,
         ] {
             let error = parse(invalid).unwrap_err();
             assert!(error.to_string().starts_with("line 1: "), "{error}");

@@ -1,7 +1,6 @@
-//! Rejects nonstandard words in identifiers, comments and Markdown prose, for `cargo xtask tidy`.
+//! Rejects nonstandard words in source code and Markdown prose, for `cargo xtask tidy`.
 //!
-//! String literals and code spans are exempt, because released names and recorded traces contain
-//! some of these words.
+//! Code spans are exempt, because released names contain some of these words.
 
 /// The rejected words, each with its replacement.
 const TERMS: &[(&[&str], &str)] = &[
@@ -12,19 +11,21 @@ const TERMS: &[(&[&str], &str)] = &[
     (&["errand", "errands"], "task, request"),
     (&["mend", "mends", "mended", "mending"], "fix, repair, heal"),
     (&["patience"], "timeout"),
+    (&["refusal", "refusals", "refuses"], "error, rejection, rejects"),
     (&["rehearsal", "rehearsals"], "dry run"),
     (&["theatre", "theatres"], "backend"),
     (&["upkeep"], "maintenance"),
 ];
 
-/// Tests of released versions, which must not be edited.
-const FROZEN: &str = "tests/compatibility/";
+/// The tests of released versions, which must not be edited, and the files that list old words.
+const EXEMPT: [&str; 3] =
+    ["tests/compatibility/", "crates/klamm-common/src/trace/former_line.rs", "xtask/src/terminology.rs"];
 /// The header row of the term table in CONTRIBUTING.md.
 const TERM_TABLE: &str = "| Do not write |";
 
-/// Checks the identifiers and comments of a Rust file.
-pub(crate) fn check_rust(name: &str, text: &str, violations: &mut Vec<String>) {
-    for (index, line) in without_literals(text).lines().enumerate() {
+/// Checks the identifiers, comments and literals of a source file.
+pub(crate) fn check_source(name: &str, text: &str, violations: &mut Vec<String>) {
+    for (index, line) in text.lines().enumerate() {
         check_line(name, index, line, violations);
     }
 }
@@ -43,7 +44,7 @@ pub(crate) fn check_markdown(name: &str, text: &str, violations: &mut Vec<String
 }
 
 fn check_line(name: &str, index: usize, line: &str, violations: &mut Vec<String>) {
-    if name.starts_with(FROZEN) {
+    if EXEMPT.iter().any(|exempt| name.starts_with(exempt)) {
         return;
     }
     // Every second part is a code span.
@@ -66,49 +67,6 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     text.as_bytes().chunk_by(same_word).filter_map(|word| std::str::from_utf8(word).ok())
 }
 
-/// Replaces each string or character literal with a space, preserving line numbers.
-fn without_literals(mut text: &str) -> String {
-    let mut kept = String::new();
-    while let Some(first) = text.chars().next() {
-        if let Some(length) = literal_length(text) {
-            kept.push(' ');
-            kept.extend(text[..length].matches('\n'));
-            text = &text[length..];
-        } else {
-            let is_comment = text.starts_with("//");
-            let length = if is_comment { text.find('\n').unwrap_or(text.len()) } else { first.len_utf8() };
-            kept.push_str(&text[..length]);
-            text = &text[length..];
-        }
-    }
-    kept
-}
-
-/// Returns the length in bytes of the string or character literal that `text` starts with, if any.
-fn literal_length(text: &str) -> Option<usize> {
-    if let Some(raw) = text.strip_prefix('r') {
-        let hashes = raw.len() - raw.trim_start_matches('#').len();
-        let body = raw[hashes..].strip_prefix('"')?;
-        let end = format!("\"{}", &raw[..hashes]);
-        return Some(text.len() - body.len() + body.find(&end)? + end.len());
-    }
-    let mut characters = text.char_indices();
-    let (_, quote) = characters.next().filter(|(_, first)| matches!(first, '"' | '\''))?;
-    let is_lifetime = quote == '\'' && !text.starts_with("'\\") && text.chars().nth(2) != Some('\'');
-    if is_lifetime {
-        return None;
-    }
-    while let Some((position, character)) = characters.next() {
-        if character == quote {
-            return Some(position + 1);
-        }
-        if character == '\\' {
-            characters.next();
-        }
-    }
-    None
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -127,16 +85,16 @@ mod tests {
     fn rejects_words_in_identifiers_and_comments() {
         let text =
             "struct FrontDoor;\nconst MAX_PATIENCE: u8 = 1;\n// A 5\" log, made anew.\nfn amend_indoors() {}";
-        assert_eq!(found(check_rust, "a.rs", text), ["1 Door", "2 PATIENCE", "3 anew"]);
-        assert_eq!(found(check_rust, "tests/compatibility/a.rs", text), [""; 0]);
+        assert_eq!(found(check_source, "a.rs", text), ["1 Door", "2 PATIENCE", "3 anew"]);
+        assert_eq!(found(check_source, "tests/compatibility/a.rs", text), [""; 0]);
     }
 
     #[test]
-    fn ignores_literals_and_code_spans() {
+    fn checks_literals_but_not_code_spans() {
         let text = r##"/// Was `door`.
             fn a<'a>() { b('"', '\'', "a \" door
             // door", r#"a " door\"#); mend() }"##;
-        assert_eq!(found(check_rust, "a.rs", text), ["3 mend"]);
+        assert_eq!(found(check_source, "a.rs", text), ["2 door", "3 door", "3 door", "3 mend"]);
     }
 
     #[test]

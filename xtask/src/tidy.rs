@@ -64,7 +64,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     for path in &rust {
         let (name, text) = (relative(root, path), read(path)?);
         check_rust(&name, &text, &mut violations);
-        terminology::check_rust(&name, &text, &mut violations);
+        terminology::check_source(&name, &text, &mut violations);
         if let Some(module_path) = name.strip_prefix("crates/klamm-broker/src/") {
             check_layer(&name, module_path, &text, &mut violations);
         }
@@ -72,6 +72,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
     for path in &markdown {
         let text = read(path)?;
         check_links(root, path, &text, &mut violations);
+        check_not_empty(&relative(root, path), &text, &mut violations);
         terminology::check_markdown(&relative(root, path), &text, &mut violations);
     }
     check_clippy(root, &clippy, &mut violations)?;
@@ -128,6 +129,12 @@ fn check_layer(name: &str, module_path: &str, text: &str, violations: &mut Vec<S
                 ));
             }
         }
+    }
+}
+
+fn check_not_empty(name: &str, text: &str, violations: &mut Vec<String>) {
+    if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) {
+        violations.push(format!("{name}: the page has no text; write it, or delete it"));
     }
 }
 
@@ -238,6 +245,15 @@ mod tests {
         assert_eq!(violations, [""; 0]);
         check_layer("new/mod.rs", "new/mod.rs", text, &mut violations);
         assert_eq!(violations.len(), 1, "a module missing from the layer list is reported");
+    }
+
+    #[test]
+    fn detects_page_without_text() {
+        let mut violations = Vec::new();
+        for text in ["", "# Title\n\n", "# Title\n\nText.\n"] {
+            check_not_empty("a.md", text, &mut violations);
+        }
+        assert_eq!(violations.len(), 2, "{violations:?}");
     }
 
     #[test]

@@ -70,7 +70,7 @@ impl fmt::Display for BreakpointKind {
 /// An unknown breakpoint name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown breakpoint {name:?}; expected one of: {}", names())]
-pub struct UnknownPausePoint {
+pub struct UnknownBreakpointKind {
     /// The name that was given.
     pub name: String,
 }
@@ -81,11 +81,11 @@ fn names() -> String {
 }
 
 impl FromStr for BreakpointKind {
-    type Err = UnknownPausePoint;
+    type Err = UnknownBreakpointKind;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
         let point = Self::ALL.iter().find(|point| point.name() == name);
-        point.copied().ok_or_else(|| UnknownPausePoint { name: name.to_owned() })
+        point.copied().ok_or_else(|| UnknownBreakpointKind { name: name.to_owned() })
     }
 }
 

@@ -10,7 +10,7 @@ use crate::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 
 const HEAD: &str = "# Emulating older Kafka versions
 
-This page is generated from the tables in `crates/klamm-wire/src/release.rs`, `crates/klamm-common/src/era.rs` and
+This page is generated from the tables in `crates/klamm-wire/src/release.rs`, `crates/klamm-common/src/legacy_behavior.rs` and
 `crates/klamm-common/src/config/mod.rs`. A test checks that it is up to date.
 
 klamm behaves like the newest supported Kafka release by default. To emulate an older release, select its **profile**, which sets

@@ -114,7 +114,8 @@ pub(crate) fn broker_listeners(properties: &StringMap) -> Result<Vec<Endpoint>, 
     let is_broker =
         |it: &Endpoint| !controllers.split(',').any(|name| name.trim().eq_ignore_ascii_case(&it.name));
     let listeners: Vec<_> = parse(properties, LISTENERS)?.into_iter().filter(is_broker).collect();
-    let is_defined = |advertised: &Endpoint| listeners.iter().any(|it| it.name == advertised.name);
+    let is_defined =
+        |advertised: &Endpoint| listeners.iter().any(|listener| listener.name == advertised.name);
     match parse(properties, ADVERTISED)?.into_iter().filter(is_broker).find(|it| !is_defined(it)) {
         Some(stray) => {
             Err(format!("{ADVERTISED} has {}, but {LISTENERS} does not; add it there", stray.name))

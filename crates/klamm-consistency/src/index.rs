@@ -220,7 +220,8 @@ impl<'a> HistoryIndex<'a> {
 
     pub(super) fn counts(&self) -> Counts {
         let acked = |send: &&Send<'_>| matches!(send.outcome, Outcome::Acked { .. });
-        let ended = |end: End| self.transactions.values().filter(|it| it.end() == end).count();
+        let ended =
+            |end: End| self.transactions.values().filter(|transaction| transaction.end() == end).count();
         Counts {
             sent: self.sends.len(),
             acked: self.sends.values().filter(acked).count(),
@@ -229,7 +230,12 @@ impl<'a> HistoryIndex<'a> {
             aborted: ended(End::Aborted),
             undecided: ended(End::Unknown),
             producers: self.producers.len(),
-            moved: self.history.events.iter().filter(|it| matches!(it, Event::PositionReset { .. })).count(),
+            moved: self
+                .history
+                .events
+                .iter()
+                .filter(|event| matches!(event, Event::PositionReset { .. }))
+                .count(),
         }
     }
 }

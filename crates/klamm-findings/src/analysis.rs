@@ -67,7 +67,7 @@ impl Analysis {
     }
 
     fn summarize(&self, findings: &[Finding], facts: &[String], more: &str) -> String {
-        let findings: Vec<_> = findings.iter().filter(|it| !it.kind.is_configuration()).collect();
+        let findings: Vec<_> = findings.iter().filter(|finding| !finding.kind.is_configuration()).collect();
         let mut lines = Vec::new();
         for (index, finding) in findings.iter().take(SUMMARY_FINDINGS).enumerate() {
             lines.push(if index == 0 { finding.to_string() } else { finding.headline() });

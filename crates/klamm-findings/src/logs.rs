@@ -318,7 +318,13 @@ impl Logs {
             for (index, record) in stored.filter(|(_, record)| !record.control && record.offset < offsets.end)
             {
                 let header = |name: &str| {
-                    with_headers.get(index)?.headers.iter().rfind(|it| it.key == name)?.value.as_deref()
+                    with_headers
+                        .get(index)?
+                        .headers
+                        .iter()
+                        .rfind(|header| header.key == name)?
+                        .value
+                        .as_deref()
                 };
                 let content = Content::new(world, record.key.as_deref(), record.value.as_deref(), header);
                 records.push((record.offset, record.leader_epoch, record.producer_id, content));

@@ -96,7 +96,8 @@ impl Observer {
         if self.earlier.is_none() && self.model.now.event >= self.since {
             self.earlier = Some((self.findings(&self.case()), self.model.faults.fired()));
             self.model.test_start = self.model.now;
-            self.model.has_several_listeners = world.settings().listeners.values().any(|it| it.contains(','));
+            self.model.has_several_listeners =
+                world.settings().listeners.values().any(|listener| listener.contains(','));
         }
         self.model.schemas.update(world);
         self.evidence.on_instant(&self.model, world);

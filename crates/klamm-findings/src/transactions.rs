@@ -81,7 +81,7 @@ impl Transactions {
     pub(crate) fn findings(&self, model: &Model) -> Vec<Finding> {
         let of_id = |(id, state): (&StrBytes, &Transactional)| {
             let findings = [state.timed_out(model, id), state.still_open(model, id), state.fenced(model, id)];
-            findings.map(|it| it.map(|it| Finding { transactional_id: Some(id.to_string()), ..it }))
+            findings.map(|finding| Some(Finding { transactional_id: Some(id.to_string()), ..finding? }))
         };
         self.0.iter().flat_map(of_id).flatten().collect()
     }

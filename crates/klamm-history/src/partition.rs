@@ -246,7 +246,7 @@ impl Partition {
         let Some(log) = log.filter(|_| epoch >= self.epoch) else { return };
         self.epoch = epoch;
         for (&(offset, of), record) in self.records.iter_mut().filter(|((_, of), _)| *of < epoch) {
-            let at_leader = log.epochs.iter().rfind(|it| it.start_offset <= offset).map(|it| it.epoch);
+            let at_leader = log.epochs.iter().rfind(|epoch| epoch.start_offset <= offset).map(|it| it.epoch);
             if offset < end && at_leader == Some(of) {
                 // An unclean election can restore records that an earlier leader did not have.
                 record.lost = None;

@@ -160,7 +160,7 @@ impl ClusterHandle {
             return Ok(());
         }
         let what = |failure: &JsonValue| failure.at("what").string_or_empty();
-        let find_fault = |what: &str| faults.iter().find(|it| what.contains(&it.fault));
+        let find_fault = |what: &str| faults.iter().find(|fault| what.contains(&fault.fault));
         let describe =
             |what: String| find_fault(&what).map_or_else(|| what.clone(), |fault| self.describe(fault));
         let unfired: String =

@@ -81,7 +81,7 @@ impl Process {
         match line.trim().parse::<JsonValue>() {
             Ok(ready) => {
                 process.warnings =
-                    ready.at("warnings").elements().iter().map(|it| it.string_or_empty()).collect();
+                    ready.at("warnings").elements().iter().map(|element| element.string_or_empty()).collect();
                 for warning in &process.warnings {
                     eprintln!("klamm: warning: {warning}");
                 }

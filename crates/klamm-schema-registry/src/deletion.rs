@@ -81,7 +81,8 @@ pub(crate) fn delete_subject(
 pub(crate) fn check_unreferenced(store: &Store, versions: &[&Version], permanent: bool) -> Result<(), Error> {
     for version in versions {
         let mut referrers = store.referrers(version).filter(|referrer| permanent || !referrer.deleted);
-        let outside = referrers.find(|referrer| !versions.iter().any(|it| std::ptr::eq(*it, *referrer)));
+        let outside =
+            referrers.find(|referrer| !versions.iter().any(|version| std::ptr::eq(*version, *referrer)));
         if let Some(referrer) = outside {
             return Err(Code::ReferenceExists.error(format!(
                 "One or more references exist to version {} of subject '{}'; {}delete version {} of subject \

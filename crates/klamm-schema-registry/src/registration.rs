@@ -185,8 +185,9 @@ fn find(versions: &[&Version], candidates: &[&Definition]) -> Option<Match> {
         let matches = |stored: &Definition, candidate: &Definition| {
             if identical { is_identical(stored, candidate) } else { stored.satisfies(candidate) }
         };
-        let found =
-            versions.iter().filter(|version| candidates.iter().any(|it| matches(&version.definition, it)));
+        let found = versions
+            .iter()
+            .filter(|version| candidates.iter().any(|candidate| matches(&version.definition, candidate)));
         let version = found.max_by_key(|version| (!version.deleted, version.number))?;
         Some(Match { version: (*version).clone(), identical })
     };

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use kdl::{KdlDocument, KdlNode, KdlValue};
-use klamm_common::breakpoint::{BreakpointKind, UnknownPausePoint};
+use klamm_common::breakpoint::{BreakpointKind, UnknownBreakpointKind};
 use klamm_common::legacy_behavior::LegacyBehaviors;
 use klamm_common::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
@@ -440,7 +440,7 @@ impl<'a> Node<'a> {
                 let at: BreakpointKind = self
                     .string_argument(1)?
                     .parse()
-                    .map_err(|error: UnknownPausePoint| self.invalid(&error.to_string()))?;
+                    .map_err(|error: UnknownBreakpointKind| self.invalid(&error.to_string()))?;
                 Action::Breakpoint(node()?, at)
             }
             "coordinator" => Action::Coordinator {

@@ -33,6 +33,7 @@ export interface Query {
   client: string | null;
   api: string;
   onlyFailed: boolean;
+  /** Whether to list the requests that only keep a client running, such as heartbeats. */
   withRoutine: boolean;
   column: Column;
   descending: boolean;
@@ -53,9 +54,9 @@ type Carriers = Map<ClientRequest, Match>[];
 
 function search(requests: ClientRequest[], query: Query, carriers: Carriers | undefined): ClientRequest[] {
   const words = wordsOf(query.text);
-  const hasWords = (of: ClientRequest) => {
-    const text = [of.client, of.api, of.request, status(of).text, of.response, of.fault].join(" ").toLowerCase();
-    return words.every((word, at) => text.includes(word) || carriers?.[at]?.has(of));
+  const hasWords = (row: ClientRequest) => {
+    const text = [row.client, row.api, row.request, status(row).text, row.response, row.fault].join(" ").toLowerCase();
+    return words.every((word, at) => text.includes(word) || carriers?.[at]?.has(row));
   };
   // A user who searches for something expects to find it, even if it is routine.
   const withRoutine = query.withRoutine || query.api || query.onlyFailed || words.length > 0;
@@ -93,11 +94,12 @@ export function Requests({ history, overview, step, finding, query, onQuery, onS
   const found = useMemo(() => search(requests, query, carriers), [requests, query, carriers]);
   const names = useMemo(() => shortNames(requests.map(({ client }) => clientName(client))), [requests]);
   // The table follows the timeline, until the user turns the page.
-  const [turned, setTurned] = useState<{ page: number; step: Step; found: ClientRequest[] } | null>(null);
+  const [chosen, setChosen] = useState<{ page: number; step: Step; found: ClientRequest[] } | null>(null);
   const isByTime = query.column === "Time" && !query.descending;
   const nearest = isByTime ? found.findLastIndex(({ moment }) => moment <= step.moment) : -1;
   const current = step.request && found.includes(step.request) ? found.indexOf(step.request) : nearest;
-  const page = turned?.step === step && turned.found === found ? turned.page : Math.floor(Math.max(0, current) / PAGE);
+  const isChosen = chosen?.step === step && chosen.found === found;
+  const page = isChosen ? chosen.page : Math.floor(Math.max(0, current) / PAGE);
   const rows = found.slice(page * PAGE, (page + 1) * PAGE);
   const root = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
@@ -174,7 +176,7 @@ export function Requests({ history, overview, step, finding, query, onQuery, onS
                   class="small"
                   aria-label="Previous page"
                   disabled={page === 0}
-                  onClick={() => setTurned({ page: page - 1, step, found })}
+                  onClick={() => setChosen({ page: page - 1, step, found })}
                 >
                   <Icon name="back" />
                 </button>
@@ -183,7 +185,7 @@ export function Requests({ history, overview, step, finding, query, onQuery, onS
                   class="small"
                   aria-label="Next page"
                   disabled={(page + 1) * PAGE >= found.length}
-                  onClick={() => setTurned({ page: page + 1, step, found })}
+                  onClick={() => setChosen({ page: page + 1, step, found })}
                 >
                   <Icon name="next" />
                 </button>

@@ -7,19 +7,19 @@ import { role } from "./partition";
 
 interface Props {
   partitions: Partition[];
-  old: (partition: Partition) => Partition | undefined;
+  previousOf: (partition: Partition) => Partition | undefined;
   /** The name of the partition that is shown in detail. */
   shown: string | undefined;
   onChoose: (name: string) => void;
 }
 
-export function Overview({ partitions, old, shown, onChoose }: Props) {
+export function Overview({ partitions, previousOf, shown, onChoose }: Props) {
   return (
-    <ul class="map" aria-label="Partitions">
+    <ul class="partition-overview" aria-label="Partitions">
       {partitions.map((partition) => {
         const { name, leader, isr, replicas } = partition;
-        const was = old(partition);
-        const isMoved = was !== undefined && changesOf(was, partition).length > 0;
+        const previous = previousOf(partition);
+        const hasChanged = previous !== undefined && changesOf(previous, partition).length > 0;
         const logs = replicas.flatMap(({ log }) => (log ? [log] : []));
         const start = Math.min(...logs.map(({ start }) => start), Number.MAX_SAFE_INTEGER);
         const end = Math.max(...logs.map(({ end }) => end), 0);
@@ -27,9 +27,9 @@ export function Overview({ partitions, old, shown, onChoose }: Props) {
         return (
           <li key={name}>
             <button type="button" aria-pressed={name === shown} onClick={() => onChoose(name)}>
-              <b class={isMoved ? "changed" : ""}>{name}</b>
-              <span class={leader === null ? "wrong" : ""}>{leader === null ? "✗ no leader" : `leader ${leader}`}</span>
-              <span class={isr.length < replicas.length ? "short" : ""}>
+              <b class={hasChanged ? "changed" : ""}>{name}</b>
+              <span class={leader === null ? "offline" : ""}>{leader === null ? "✗ no leader" : `leader ${leader}`}</span>
+              <span class={isr.length < replicas.length ? "under-replicated" : ""}>
                 {isr.length < replicas.length && "◆ "}ISR {list(isr)}
               </span>
               {end === 0 && <small>{isKnown ? "no records" : "log unknown"}</small>}
@@ -50,20 +50,20 @@ export function Overview({ partitions, old, shown, onChoose }: Props) {
 }
 
 function Strip({ log, start, end }: { log: Log; start: number; end: number }) {
-  const place = (offset: number) => `${(100 * (offset - start)) / Math.max(1, end - start)}%`;
+  const percent = (offset: number) => `${(100 * (offset - start)) / Math.max(1, end - start)}%`;
   const first = log.records[0]?.offset ?? log.end;
-  const pieces = log.records.filter(({ epoch }, index) => epoch !== log.records[index - 1]?.epoch);
+  const epochStarts = log.records.filter(({ epoch }, index) => epoch !== log.records[index - 1]?.epoch);
   return (
     <>
       {first > log.start && (
-        <i class="omitted" style={{ left: place(log.start), right: `calc(100% - ${place(first)})` }} />
+        <i class="omitted" style={{ left: percent(log.start), right: `calc(100% - ${percent(first)})` }} />
       )}
-      {pieces.map(({ offset, epoch }, index) => {
-        const next = pieces[index + 1]?.offset ?? log.end;
-        const span = { left: place(offset), right: `calc(100% - ${place(next)})` };
+      {epochStarts.map(({ offset, epoch }, index) => {
+        const next = epochStarts[index + 1]?.offset ?? log.end;
+        const span = { left: percent(offset), right: `calc(100% - ${percent(next)})` };
         return <i key={offset} class={`epoch-${epoch % COLOURS}`} style={span} />;
       })}
-      <i class="mark hw" style={{ left: place(log.high_watermark) }} />
+      <i class="mark hw" style={{ left: percent(log.high_watermark) }} />
     </>
   );
 }

@@ -49,7 +49,7 @@ export function Partitions({ state, before, why }: Props) {
     : partitions;
   return (
     <div class="partitions" ref={container}>
-      {isMany && <Overview partitions={partitions} old={old} shown={shown[0]?.name} onChoose={setChosen} />}
+      {isMany && <Overview partitions={partitions} previousOf={old} shown={shown[0]?.name} onChoose={setChosen} />}
       {shown.map((partition) => (
         <PartitionView
           key={partition.name}

@@ -182,7 +182,7 @@ public final class JavaConsumerProtocol {
         Program.await("all records", () -> owns(members) | checker.complete());
         Member second = make.apply(0);
         second.start();
-        Program.await("a refusal", () -> second.error != null);
+        Program.await("a rejection", () -> second.error != null);
         check(second.error instanceof org.apache.kafka.common.errors.UnreleasedInstanceIdException, "%s", second.error);
         Set<TopicPartition> before = Set.copyOf(members.get(0).mine);
         int epoch = describe(group).groupEpoch().orElseThrow();

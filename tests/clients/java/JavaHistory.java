@@ -150,7 +150,7 @@ public final class JavaHistory {
         /** Writes an event. `more` holds additional fields as raw JSON. */
         synchronized void write(String clientId, String action, String more) {
             try {
-                out.write("{\"who\":\"" + clientId + "\",\"did\":\"" + action + "\"" + (more.isEmpty() ? "" : ",") + more + "}\n");
+                out.write("{\"client\":\"" + clientId + "\",\"event\":\"" + action + "\"" + (more.isEmpty() ? "" : ",") + more + "}\n");
             } catch (java.io.IOException failure) {
                 throw new IllegalStateException(failure);
             }

@@ -249,7 +249,7 @@ public final class JavaShare {
             long end = System.currentTimeMillis() + Program.WAIT_MS;
             while (seen.size() < 20 * most && System.currentTimeMillis() < end) {
                 ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(200));
-                check(records.count() <= most, "%s records at once", records.count());
+                check(records.count() <= most, "%s records in one poll", records.count());
                 for (ConsumerRecord<String, String> record : records) {
                     seen.merge(record.offset(), 1, Integer::sum);
                     consumer.acknowledge(record, AcknowledgeType.ACCEPT);
@@ -338,7 +338,7 @@ public final class JavaShare {
                     Map<String, String> headers = new TreeMap<>();
                     record.headers().forEach(header -> headers.put(header.key(), new String(header.value(), StandardCharsets.UTF_8)));
                     String before = letters.put(headers.get("__dlq.errors.offset"), headers + " " + record.value());
-                    check(before == null, "the queue was told twice: %s", before);
+                    check(before == null, "the queue got a duplicate: %s", before);
                 }
                 return letters.size() >= expected.size();
             });

@@ -112,7 +112,7 @@ class Consumer(Member):
 
 
 def one(futures):
-    check(len(futures) == 1, "one answer expected: {}", futures)
+    check(len(futures) == 1, "expected one response: {}", futures)
     return next(iter(futures.values())).result(WAIT_S)
 
 

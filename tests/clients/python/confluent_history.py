@@ -42,7 +42,7 @@ class History:
         self.lock = threading.Lock()
 
     def write(self, client_id, action, **more):
-        line = json.dumps({"who": client_id, "did": action, **more}, separators=(",", ":"))
+        line = json.dumps({"client": client_id, "event": action, **more}, separators=(",", ":"))
         with self.lock:
             self.file.write(line + "\n")
 

@@ -45,7 +45,7 @@ def librdkafka(bootstrap, mechanism, user, password):
     rejected = ck.Producer({**sasl_config, "sasl.password": "wrong"})
     deadline = time.monotonic() + 30
     while not any(error.code() == ck.KafkaError._AUTHENTICATION for error in errors):
-        check(time.monotonic() < deadline, "a wrong password is not refused with {}: {}", mechanism, errors)
+        check(time.monotonic() < deadline, "an invalid password was not rejected with {}: {}", mechanism, errors)
         rejected.poll(0.1)
 
 

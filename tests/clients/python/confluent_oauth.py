@@ -43,7 +43,7 @@ def program(bootstrap, _unique):
     rejected = ck.Producer({**sasl_config, **invalid_config, "error_cb": errors.append})
     deadline = time.monotonic() + 30
     while not any(error.code() == ck.KafkaError._AUTHENTICATION for error in errors):
-        check(time.monotonic() < deadline, "a wrong token is not refused: {}", errors)
+        check(time.monotonic() < deadline, "an invalid token was not rejected: {}", errors)
         rejected.poll(0.1)
 
     class Provider(AbstractTokenProvider):

@@ -44,7 +44,7 @@ def program(bootstrap, _unique):
     rejected = ck.Producer(anonymous)
     deadline = time.monotonic() + 30
     while not errors:
-        check(time.monotonic() < deadline, "nobody is refused without a certificate")
+        check(time.monotonic() < deadline, "a client without a certificate was not rejected")
         rejected.poll(0.1)
     return {"records": len(values)}
 

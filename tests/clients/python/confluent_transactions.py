@@ -163,7 +163,7 @@ def zombie(bootstrap, copy):
         old.commit_transaction(30)
     except ck.KafkaException as failure:
         error = failure.args[0]
-        check(error.fatal() and error.code() == ck.KafkaError._FENCED, "the zombie was told {}", error)
+        check(error.fatal() and error.code() == ck.KafkaError._FENCED, "the fenced producer got {}", error)
     else:
         check(False, "the zombie's transaction was committed")
     new.begin_transaction()

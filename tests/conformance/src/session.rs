@@ -403,7 +403,7 @@ impl Session {
         match outcome {
             Outcome::Response(_) => String::new(),
             Outcome::Closed => "(the connection was closed)\n".to_owned(),
-            Outcome::TimedOut => "(no answer)\n".to_owned(),
+            Outcome::TimedOut => "(no response)\n".to_owned(),
             Outcome::Undecodable(reason) => format!("(not decodable: {reason})\n"),
         }
     }

@@ -170,8 +170,8 @@ type Case = fn(Target, &Running, Scale, &mut Samples) -> Result<()>;
 
 const IN_PROCESS: &str = "start to first acknowledged record, in process";
 const AS_A_PROCESS: &str = "start to first acknowledged record, as a process";
-const FIRST_IN_PROCESS: &str = "the first of those starts, in process";
-const FIRST_AS_A_PROCESS: &str = "the first of those starts, as a process";
+const FIRST_IN_PROCESS: &str = "cold start, in process";
+const FIRST_AS_A_PROCESS: &str = "cold start, as a process";
 
 /// Starts the target several times in sequence and leaves the last instance running. Only the first
 /// start has cold caches.
@@ -199,8 +199,8 @@ fn starts(target: Target, peers: &Peers, scale: Scale, samples: &mut Samples) ->
         [(IN_PROCESS, FIRST_IN_PROCESS, in_process), (AS_A_PROCESS, FIRST_AS_A_PROCESS, as_process)]
     {
         if times.is_empty() {
-            samples.unsupported(target, median_row, "ms", "is a process");
-            samples.unsupported(target, first_row, "ms", "is a process");
+            samples.unsupported(target, median_row, "ms", "n/a");
+            samples.unsupported(target, first_row, "ms", "n/a");
             continue;
         }
         samples.add(target, median_row, "ms", report::median(&times));
@@ -217,8 +217,8 @@ fn memory(target: Target, running: &Running, scale: Scale, samples: &mut Samples
     const ROWS: [&str; 2] =
         ["memory for a batch of 170 B, 3 replicas, each from a new client", "the same, all from one client"];
     let why_not = match target {
-        Target::KlammFile | Target::Kafka => Some("has files"),
-        Target::Mock => Some("keeps the last"),
+        Target::KlammFile | Target::Kafka => Some("n/a"),
+        Target::Mock => Some("n/a"),
         Target::Klamm
         | Target::KlammFast
         | Target::KlammOneCopy
@@ -280,7 +280,7 @@ fn busy(target: Target, running: &Running, scale: Scale, samples: &mut Samples) 
     let slowest = latency_probe::samples(address, || Ok(CpuTime::default()), write)?
         .pop()
         .context("no request was sent")?;
-    samples.add(target, "slowest answer to ApiVersions while 1 GB is produced", "ms", millis(slowest.took));
+    samples.add(target, "slowest ApiVersions response while 1 GB is produced", "ms", millis(slowest.took));
     done(target, running, BUSY)
 }
 
@@ -321,13 +321,13 @@ fn shared(target: Target, running: &Running, scale: Scale, samples: &mut Samples
     drop(cpu_noise);
     for (quantile, label) in [(0.5, "p50"), (0.99, "p99")] {
         let millis = histogram.value_at_quantile(quantile) as f64 / 1e6;
-        samples.add(target, &format!("end-to-end latency {label}, processors shared"), "ms", millis);
+        samples.add(target, &format!("end-to-end latency {label}, under CPU contention"), "ms", millis);
     }
     done(target, running, LATENCY)
 }
 
 fn thousand_partitions(target: Target, running: &Running, _: Scale, samples: &mut Samples) -> Result<()> {
-    const ROW: &str = "1,000 partitions × 3 created, all led";
+    const ROW: &str = "1,000 partitions × 3 created, with leaders";
     if !target.creates_topics() {
         samples.unsupported(target, ROW, "ms", "no CreateTopics");
         return Ok(());
@@ -385,10 +385,10 @@ fn groups(target: Target, running: &Running, scale: Scale, samples: &mut Samples
 
 fn compaction(target: Target, _: &Running, scale: Scale, samples: &mut Samples) -> Result<()> {
     const ROW: &str = "10 million records of 1 million keys compacted";
-    const PEAK: &str = "resident memory meanwhile, at its peak";
+    const PEAK: &str = "peak memory during that compaction";
     if !matches!(target, Target::Klamm | Target::KlammFile) {
-        samples.unsupported(target, ROW, "s", "cannot be asked to");
-        samples.unsupported(target, PEAK, "MiB", "cannot be asked to");
+        samples.unsupported(target, ROW, "s", "not on demand");
+        samples.unsupported(target, PEAK, "MiB", "not on demand");
         return Ok(());
     }
     let compaction = compaction::compact(target == Target::KlammFile, scale.keys)?;
@@ -409,7 +409,7 @@ fn note(
         Ok(value) => samples.add(target, row, unit, value),
         Err(error) => {
             eprintln!("{}: {row}: {error:#}", target.name());
-            samples.unsupported(target, row, unit, "refuses");
+            samples.unsupported(target, row, unit, "unsupported");
         }
     }
 }

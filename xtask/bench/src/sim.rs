@@ -26,8 +26,8 @@ pub(crate) fn measure(quick: bool) -> String {
         format!("{median:.0} ({slowest:.0}..{fastest:.0})")
     };
     let mut lines = vec![format!(
-        "busy cluster of 3, {seconds} simulated seconds, 200 records a second, median of {runs} runs (slowest..fastest): \
-         {} simulated seconds a second, {} events a second",
+        "busy cluster of 3, {seconds} simulated seconds, 200 records per second, median of {runs} runs (slowest..fastest): \
+         {} simulated seconds per second, {} events per second",
         rates(seconds as f64),
         rates(events as f64)
     )];
@@ -49,7 +49,7 @@ pub(crate) fn measure(quick: bool) -> String {
         }
         let took = started_at.elapsed().as_secs_f64();
         lines.push(format!(
-            "{name}, every invariant checked: {:.0} seeds a minute, {:.0} events a second, {:.0} simulated seconds a second",
+            "{name}, every invariant checked: {:.0} seeds per minute, {:.0} events per second, {:.0} simulated seconds per second",
             seeds as f64 * 60.0 / took,
             events as f64 / took,
             simulated.as_secs_f64() / took

@@ -176,11 +176,11 @@ impl Table {
 
     fn render(&self, responses: &BTreeMap<i16, (i16, Vec<usize>)>) -> Result<String> {
         let mut out = format!(
-            "//! The way to every address in each answer.\n\n{BANNER}\n
+            "//! The path to every address in each response.\n\n{BANNER}\n
             use super::Op::{{self, Array, Compact, CompactArray, CompactHost, Host, Node, Port, Short, Skip, Tags}};
             use super::{{Layout, Tag}};
 
-            /// What the fields of a struct look like. The first is of answers without an address.
+            /// The field layout of each struct. The first is for responses without an address.
             pub(super) static PROGRAMS: &[&[Op]] = &["
         );
         let mut programs: Vec<_> = self.programs.iter().map(|(ops, index)| (*index, ops)).collect();
@@ -200,8 +200,8 @@ impl Table {
         }
         writeln!(
             out,
-            "];\n\n/// Each answer's programs, by version; the place is the API key.
-            pub(super) static ANSWERS: &[Layout] = &["
+            "];\n\n/// The programs of each response by version, indexed by API key.
+            pub(super) static RESPONSES: &[Layout] = &["
         )?;
         for key in 0..=responses.keys().next_back().copied().unwrap_or_default() {
             let (first, programs) = responses.get(&key).cloned().unwrap_or_default();

@@ -148,7 +148,7 @@ const SCHEMA_GROUPS: &[SchemaGroup] = &[
     },
     SchemaGroup {
         directory: "internal/storage",
-        about: "Files beside the log segments",
+        about: "Files alongside the log segments",
         source: "storage/src/main/resources/message",
         wanted: |name| name == "ProducerSnapshot",
         index: records::Index::None,

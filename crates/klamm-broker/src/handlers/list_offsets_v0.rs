@@ -61,7 +61,8 @@ fn lookup(
     let log = partition.log.offsets();
     let segments = partition.log.segments();
     let last_segment_has_data = segments.last().is_some_and(|last| last.size > 0);
-    let starts = segments.iter().map(|it| (it.base_offset.max(log.log_start_offset), it.modified_ms));
+    let starts =
+        segments.iter().map(|segment| (segment.base_offset.max(log.log_start_offset), segment.modified_ms));
     let mut offset_times: Vec<(i64, i64)> = starts.collect();
     offset_times.extend(last_segment_has_data.then_some((log.log_end_offset, now_ms)));
     match requested.timestamp {

@@ -51,7 +51,7 @@ pub(super) fn print(
     let reassignments = cluster.retry(|cluster| reassignments(cluster, name))?;
     let live_brokers = cluster.retry(Cluster::broker_ids)?;
     let reassignment = |partition: &Partition| {
-        reassignments.iter().find(|it| it.partition_index == partition.partition_index)
+        reassignments.iter().find(|reassignment| reassignment.partition_index == partition.partition_index)
     };
     let replication_factor = |partition: &Partition| {
         let adding = reassignment(partition).map_or(0, |it| it.adding_replicas.len());

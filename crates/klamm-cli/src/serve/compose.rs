@@ -200,8 +200,10 @@ impl ContainerConfig {
         let reason = match error {
             StartError::Bind { address, source } if source.kind() == std::io::ErrorKind::AddrInUse => {
                 let (topology, port) = (self.cluster.topology.as_ref()?, address.port());
-                let brokers =
-                    topology.listeners.iter().flat_map(|it| it.ports.iter().zip(&topology.services));
+                let brokers = topology
+                    .listeners
+                    .iter()
+                    .flat_map(|listener| listener.ports.iter().zip(&topology.services));
                 let registry =
                     self.cluster.schema_registry.iter().flatten().map(|it| (&it.port, &it.service));
                 let (_, service) = brokers.chain(registry).find(|(published, _)| **published == port)?;

@@ -25,7 +25,9 @@ impl Arguments {
                 "--fast cannot be used with klamm explore, because the waits expose bugs; remove it";
             return Err(UsageError(message.to_owned()));
         }
-        if let Some(records) = self.records.iter().find(|it| it.path.exists() && !it.path.is_file()) {
+        if let Some(records) =
+            self.records.iter().find(|record| record.path.exists() && !record.path.is_file())
+        {
             let path = records.path.display();
             return Err(UsageError(format!(
                 "--records: {path} must be a regular file, because each run reads it"

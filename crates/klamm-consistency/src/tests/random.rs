@@ -63,7 +63,7 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
             Some(())
         }
         Kind::PollSkip => {
-            let inner = |event: &Event| matches!(event, Event::Polled { records, .. } if records.values().any(|it| it.len() > 2));
+            let inner = |event: &Event| matches!(event, Event::Polled { records, .. } if records.values().any(|record| record.len() > 2));
             let Event::Polled { records, client } = pick(history, at, inner)? else { return None };
             // A value that the final reader skips may have no other reader.
             if *client == format!("c{CONSUMERS}") {

@@ -49,8 +49,10 @@ impl Raft {
         let voter = Voter { id: NodeId(request.voter_id), directory_id: request.voter_directory_id };
         let levels = &request.k_raft_version_feature;
         let (min, max) = (levels.min_supported_version, levels.max_supported_version);
-        let has_listener =
-            request.listeners.iter().any(|it| it.name.eq_ignore_ascii_case(&self.config.listener_name));
+        let has_listener = request
+            .listeners
+            .iter()
+            .any(|listener| listener.name.eq_ignore_ascii_case(&self.config.listener_name));
         if voter.id.0 < 0 || voter.directory_id.is_nil() || !has_listener || min < 0 || max < min {
             return Err(ErrorCode::InvalidRequest);
         }

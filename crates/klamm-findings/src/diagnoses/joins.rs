@@ -20,10 +20,11 @@ impl Case<'_> {
     pub(super) fn join_diagnoses(&self, findings: &[Finding]) -> Vec<Diagnosis> {
         let mut diagnoses = Vec::new();
         for (group, members) in &self.evidence.groups.0 {
-            let current = Vec::from_iter(members.iter().filter(|it| self.is_in_test(it.end(self.model))));
-            let is_evicted = findings
-                .iter()
-                .any(|it| it.kind == FindingKind::MemberEvicted && it.group.as_deref() == Some(group));
+            let current =
+                Vec::from_iter(members.iter().filter(|member| self.is_in_test(member.end(self.model))));
+            let is_evicted = findings.iter().any(|finding| {
+                finding.kind == FindingKind::MemberEvicted && finding.group.as_deref() == Some(group)
+            });
             let found = [
                 current.iter().rev().find_map(|member| self.without_records(group, member, members)),
                 current.iter().filter(|_| !is_evicted).find_map(|member| self.poll_timeout(group, member)),
@@ -159,7 +160,7 @@ impl Case<'_> {
             let share = |member: &Member| {
                 let (at, partitions) = member.assignment_at(end)?;
                 let names = Vec::from_iter(
-                    partitions.iter().filter(|it| it.topic == *topic).map(ToString::to_string),
+                    partitions.iter().filter(|partition| partition.topic == *topic).map(ToString::to_string),
                 );
                 Some((*at, if names.is_empty() { "nothing".to_owned() } else { List(&names).to_string() }))
             };

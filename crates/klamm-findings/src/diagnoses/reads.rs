@@ -119,7 +119,9 @@ impl<'a> Case<'a> {
         for (group, member) in self.evidence.groups.members() {
             let end = member.end(model);
             let Some((assigned, partitions)) = member.assignment_at(end) else { continue };
-            for (log, partition) in partitions.iter().filter_map(|it| Some((model.logs.find_latest(it)?, it)))
+            for (log, partition) in partitions
+                .iter()
+                .filter_map(|partition| Some((model.logs.find_latest(partition)?, partition)))
             {
                 let end = model.logs[log].deleted.map_or(end, |at| at.min(end));
                 let mut records = self.unreceived(Reader::Group(group), log, end);

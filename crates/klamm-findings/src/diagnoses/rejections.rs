@@ -95,8 +95,10 @@ fn results(world: &World, request: &Request, response: &Response) -> Vec<(Resour
     let response = match response {
         Response::Other(response) => &**response,
         Response::Fetch(response) => {
-            for (topic, data) in
-                response.topics.iter().flat_map(|it| it.partitions.iter().map(move |data| (it, data)))
+            for (topic, data) in response
+                .topics
+                .iter()
+                .flat_map(|topic| topic.partitions.iter().map(move |data| (topic, data)))
             {
                 add(partition(&topic.topic, topic.topic_id, data.partition), data.error_code.code(), None);
             }
@@ -106,7 +108,7 @@ fn results(world: &World, request: &Request, response: &Response) -> Vec<(Resour
     match (request, response) {
         (_, ResponseKind::Metadata(response)) => {
             for (name, code) in
-                response.topics.iter().filter_map(|it| Some((it.name.clone()?, it.error_code)))
+                response.topics.iter().filter_map(|topic| Some((topic.name.clone()?, topic.error_code)))
             {
                 add(Resource::Topic(name.0), code, None);
             }

@@ -114,7 +114,7 @@ impl<'a> Case<'a> {
         };
         let total = self.model.logs.of_topic(topic).map(|log| self.written(log).count()).sum();
         let message = format!(
-            "nobody read the {} written to {topic}, while {} waited for {awaited}, which got none",
+            "no consumer read the {} written to {topic}, while {} waited for {awaited}, which got none",
             count(total, "record"),
             consumer(client, *group)
         );

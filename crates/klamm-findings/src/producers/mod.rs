@@ -85,7 +85,7 @@ impl Producers {
                     let Ok(decoded) = batch.records(DECOMPRESSED_LIMIT) else { break };
                     records.extend(decoded.iter().map_while(Result::ok).map(|record| {
                         let header = |name: &str| {
-                            record.headers.iter().filter(|it| it.key == name.as_bytes()).last()?.value
+                            record.headers.iter().filter(|header| header.key == name.as_bytes()).last()?.value
                         };
                         let headers = record.headers.iter().map(|header| (header.key, header.value));
                         Content::new(world, record.key, record.value, header).with_headers(headers)
@@ -197,8 +197,10 @@ impl Producers {
 
     /// Returns the reason why findings about producers may be missing, if there is one.
     pub(crate) fn incomplete(&self) -> Option<String> {
-        let unread =
-            self.attempts.iter().find(|it| it.outcome == Outcome::Acknowledged && it.header.is_none())?;
+        let unread = self
+            .attempts
+            .iter()
+            .find(|attempt| attempt.outcome == Outcome::Acknowledged && attempt.header.is_none())?;
         Some(printable(&format!(
             "the records that {} sent to {} cannot be decoded",
             unread.client, unread.partition

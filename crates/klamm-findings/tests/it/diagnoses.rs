@@ -238,7 +238,7 @@ fn fetch_that_waits_for_more_bytes_is_reported() {
     cluster.advance(3_000);
     let analysis = cluster.analyze();
     assert_first(&analysis, FetchHeld, "fetch.min.bytes is 10000");
-    assert!(analysis.diagnoses.iter().all(|it| it.kind != PartitionNotFetched));
+    assert!(analysis.diagnoses.iter().all(|diagnose| diagnose.kind != PartitionNotFetched));
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn member_that_leaves_after_its_poll_interval_and_stays_connected_has_timed_out(
     let leave =
         LeaveGroupRequest::default().with_group_id(GroupId("billing".into())).with_member_id(member.id);
     cluster.call(member.client, 1, Request::LeaveGroup(leave));
-    assert!(cluster.analyze().diagnoses.iter().all(|it| it.kind != PollIntervalExceeded));
+    assert!(cluster.analyze().diagnoses.iter().all(|diagnose| diagnose.kind != PollIntervalExceeded));
     cluster.advance(2_000);
     assert_first(&cluster.analyze(), PollIntervalExceeded, "max.poll.interval.ms, which is 10 s");
 }
@@ -295,6 +295,6 @@ fn warning_comes_before_every_diagnosis() {
         let client = cluster.connect("shop", 1);
         cluster.produce(client, -1, &["a"]);
     }
-    let kinds = Vec::from_iter(cluster.analyze().diagnoses.iter().map(|it| it.kind));
+    let kinds = Vec::from_iter(cluster.analyze().diagnoses.iter().map(|diagnose| diagnose.kind));
     assert_eq!(kinds, [RecordDuplicated, HandshakeFailed, NoIdempotence]);
 }

@@ -199,8 +199,11 @@ fn weak_settings_are_one_note_per_client() {
         cluster.produce(client, acks, &["a"]);
     }
     let analysis = cluster.analyze();
-    let notes: Vec<_> =
-        analysis.findings.iter().map(|it| (it.kind, it.severity, it.client.as_deref().unwrap())).collect();
+    let notes: Vec<_> = analysis
+        .findings
+        .iter()
+        .map(|finding| (finding.kind, finding.severity, finding.client.as_deref().unwrap()))
+        .collect();
     assert_eq!(
         notes,
         [(WeakAcks, Note, "fast"), (NoIdempotence, Note, "fast"), (NoIdempotence, Note, "safe")]

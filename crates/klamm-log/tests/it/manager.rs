@@ -190,7 +190,7 @@ fn log_directories_are_created_in_background() {
 
     let mut logs: Vec<_> = (0..100).map(|n| create(&mut disk, n)).collect();
     assert!(!(0..100).any(is_created));
-    append(&mut logs[50], &mut disk, &["a record waits for nobody"]);
+    append(&mut logs[50], &mut disk, &["an append does not block"]);
     let mut jobs = disk.take_flush_jobs();
     assert_eq!(jobs.iter().map(|job| job.writes.is_some()).collect::<Vec<_>>(), [true, false]);
     disk.complete_flush(&jobs.remove(0).run());

@@ -1,4 +1,4 @@
-//! Plans the steps of full consumers, which behave like Kafka's own.
+//! Plans the steps of the simulated consumers that join groups and poll, like `KafkaConsumer`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Full consumers, which are simulated clients inside the world and behave like Kafka's own.
+//! Runs the simulated consumers that join groups and poll, like `KafkaConsumer`.
 
 use std::time::Duration;
 

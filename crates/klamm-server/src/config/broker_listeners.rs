@@ -165,7 +165,7 @@ impl BrokerListeners<'_> {
         // The port of a secured controller listener must not serve clients without its security.
         let of_brokers = broker_listeners(&self.all, self.properties);
         let controllers =
-            self.all.iter().filter(|entry| !of_brokers.iter().any(|it| it.has_name(entry.name)));
+            self.all.iter().filter(|entry| !of_brokers.iter().any(|broker| broker.has_name(entry.name)));
         let controllers = controllers.filter(|entry| is_secured(self.properties, entry.name));
         taken.extend(controllers.map(|entry| (entry.name.to_owned(), entry.port)));
 

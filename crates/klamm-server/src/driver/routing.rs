@@ -70,7 +70,8 @@ impl State {
     }
 
     fn close_reason(&mut self, connection: ConnectionId, broker: NodeId) -> CloseReason {
-        let fired = self.world.fault_infos().iter().filter(|it| closes(&it.spec)).map(|it| it.fired).sum();
+        let fired =
+            self.world.fault_infos().iter().filter(|info| closes(&info.spec)).map(|it| it.fired).sum();
         if std::mem::replace(&mut self.fault_closes, fired) != fired {
             return CloseReason::Closed("closed by an injected fault");
         }

@@ -63,7 +63,7 @@ pub struct Address {
 /// Returns the versions of an API for which the positions of addresses are known, or `None` if the
 /// API is newer than the schemas.
 pub fn versions(api_key: i16) -> Option<RangeInclusive<i16>> {
-    let Layout { first_version, programs } = table::ANSWERS.get(usize::try_from(api_key).ok()?)?;
+    let Layout { first_version, programs } = table::RESPONSES.get(usize::try_from(api_key).ok()?)?;
     let count = i16::try_from(programs.len()).ok().filter(|count| *count > 0)?;
     Some(*first_version..=*first_version + count - 1)
 }
@@ -83,7 +83,7 @@ fn program(api_key: i16, version: i16) -> Option<u8> {
         return Some(0);
     }
     let at = usize::try_from(version - known.start()).ok()?;
-    table::ANSWERS.get(usize::try_from(api_key).ok()?)?.programs.get(at).copied()
+    table::RESPONSES.get(usize::try_from(api_key).ok()?)?.programs.get(at).copied()
 }
 
 /// Rewrites the addresses in a response, given without the frame's length prefix. `change` returns

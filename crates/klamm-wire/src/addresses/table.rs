@@ -1,11 +1,11 @@
-//! The way to every address in each answer.
+//! The path to every address in each response.
 
 // Written by `cargo xtask codegen`; changes belong there.
 
 use super::Op::{self, Array, Compact, CompactArray, CompactHost, Host, Node, Port, Short, Skip, Tags};
 use super::{Layout, Tag};
 
-/// What the fields of a struct look like. The first is of answers without an address.
+/// The field layout of each struct. The first is for responses without an address.
 pub(super) static PROGRAMS: &[&[Op]] = &[
     &[],
     &[Skip(14), Tags(0)],
@@ -68,8 +68,8 @@ pub(super) static PROGRAMS: &[&[Op]] = &[
 pub(super) static TAGS: &[&[Tag]] =
     &[&[], &[Tag { tag: 0, program: 4 }], &[Tag { tag: 0, program: 20 }], &[Tag { tag: 0, program: 50 }]];
 
-/// Each answer's programs, by version; the place is the API key.
-pub(super) static ANSWERS: &[Layout] = &[
+/// The programs of each response by version, indexed by API key.
+pub(super) static RESPONSES: &[Layout] = &[
     Layout { first_version: 3, programs: &[0, 0, 0, 0, 0, 0, 0, 39, 39, 39, 41] },
     Layout { first_version: 4, programs: &[0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 21, 21, 21] },
     Layout { first_version: 1, programs: &[0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0] },

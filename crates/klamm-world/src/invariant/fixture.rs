@@ -101,7 +101,7 @@ pub(crate) fn healthy() -> Partition {
         leader_recovery_state: LeaderRecoveryState::Recovered,
     }));
     partition.min_isr = 2;
-    partition.true_hw = 10;
+    partition.committed_end = 10;
     partition.committed = log(&[(0, 4, 0), (5, 9, 0)]);
     partition.writers.insert(0, LEADER);
     partition.replicas =

@@ -50,7 +50,8 @@ impl World {
     /// Returns the users' SCRAM credentials, or `None` if no node is running.
     #[doc(hidden)]
     pub fn scram_credentials(&self) -> Option<&ScramImage> {
-        let from_broker = || self.settings.brokers.iter().find_map(|it| Some(self.broker(it.node)?.image()));
+        let from_broker =
+            || self.settings.brokers.iter().find_map(|broker| Some(self.broker(broker.node)?.image()));
         self.metadata().or_else(from_broker).map(|image| &*image.scram)
     }
 

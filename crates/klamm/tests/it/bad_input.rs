@@ -231,7 +231,7 @@ fn send_compression_bombs(address: &str, partitions: Range<i32>, size: usize) ->
     }
     assert!(longest < sent.elapsed() / 3, "waited {longest:?} of {:?}", sent.elapsed());
     let ResponseKind::Produce(response) = sender.join().unwrap() else { panic!() };
-    response.responses[0].partition_responses.iter().map(|it| it.error_code).collect()
+    response.responses[0].partition_responses.iter().map(|response| response.error_code).collect()
 }
 
 #[test]

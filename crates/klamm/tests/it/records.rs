@@ -21,7 +21,8 @@ fn records_have_exact_bytes_headers_and_timestamps() {
 
     let [first, second] = cluster.records("t", 0).unwrap().try_into().unwrap();
     assert_eq!((first.key.as_deref(), first.value.as_deref()), (Some(&b"\xff\0"[..]), None));
-    let headers: Vec<_> = first.headers.iter().map(|it| (&*it.key, it.value.as_deref())).collect();
+    let headers: Vec<_> =
+        first.headers.iter().map(|header| (&*header.key, header.value.as_deref())).collect();
     assert_eq!(headers, [("h", Some(&b"\xfe"[..])), ("h", None)]);
     assert_eq!((first.timestamp, second.timestamp, first.is_log_append_time), (1_000, 900, false));
 

@@ -88,7 +88,7 @@ fn restore_recovers_from_each_kind_of_damage_and_keeps_the_records() {
             let fault = it.broker(follower).unwrap().disk(broken).unwrap();
             let request = crate::client::produce("t", 0, crate::client::batch(&["x"]), 1);
             Client::connect(&leader(it, "t", 0)).call(ApiKey::Produce, 9, &request);
-            it.wait_until(|world| world.fault(fault.id()).is_some_and(|it| it.fired > 0)).unwrap();
+            it.wait_until(|world| world.fault(fault.id()).is_some_and(|status| status.fired > 0)).unwrap();
         }),
         ("slow link", |it| {
             let link = LinkSettings { latency: Duration::from_secs(3_600), jitter: Duration::ZERO };

@@ -185,5 +185,5 @@ func zombie(bootstrap, copies string) {
 	Must(fresh.ProduceSync(limit(), record()).FirstErr(), "its successor's record")
 	Must(fresh.EndTransaction(limit(), kgo.TryAbort), "abort")
 	err := old.EndTransaction(limit(), kgo.TryCommit)
-	Check(errors.Is(err, kerr.ProducerFenced) || errors.Is(err, kerr.InvalidProducerEpoch), "the zombie was told %v", err)
+	Check(errors.Is(err, kerr.ProducerFenced) || errors.Is(err, kerr.InvalidProducerEpoch), "the fenced producer got %v", err)
 }

@@ -23,12 +23,12 @@ const SHARES: &str = "an assignor gives more to one member and less to another";
 const UNSUBSCRIBED: &str = "a member without a subscription is to read what the others subscribe to";
 
 /// The difference in which Kafka drops a group.
-const FORGOTTEN: &str = "a member that nobody knows joined a consumer group without members";
+const FORGOTTEN: &str = "an unknown member joined a consumer group without members";
 
 /// All known differences that a walk can encounter.
 pub const KNOWN_WALK_DIFFERENCES: &[KnownWalkDifference] = &[
     KnownWalkDifference {
-        name: "a member that was told its id joins with an instance id that it did not have",
+        name: "a member that was assigned its id joins with an instance id that it did not have",
         doc_phrase: "joins with its assigned member ID and an instance ID that it did not send before",
         is: |difference| {
             is_step(difference, "join")

@@ -47,12 +47,12 @@ fn one_record(target: Target, running: &Running, scale: Scale, samples: &mut Sam
     let (waits, cpu_time) = with_cpu_time(running, || flow.acknowledged(address, LATENCY.name))?;
     samples.add(target, "one record every 2 ms: p50", "µs", waits.value_at_quantile(0.5) as f64 / 1e3);
     let sent = usize::try_from(flow.warm() + flow.count)?;
-    samples.add(target, "one record every 2 ms: processor time", "µs", micros_each(cpu_time, sent));
+    samples.add(target, "one record every 2 ms: CPU time", "µs", micros_each(cpu_time, sent));
 
     let (one, count) = (Shape { value: 1024, records: 1, acks: -1, window: 1 }, scale.batches);
     let (took, cpu_time) = with_cpu_time(running, || load::produce(&leaders, LATENCY.name, one, count))?;
-    samples.add(target, "one record after the other: each", "µs", micros_each(took, count));
-    samples.add(target, "one record after the other: processor time", "µs", micros_each(cpu_time, count));
+    samples.add(target, "sequential records: latency", "µs", micros_each(took, count));
+    samples.add(target, "sequential records: CPU time", "µs", micros_each(cpu_time, count));
     done(target, running, LATENCY)
 }
 
@@ -69,13 +69,8 @@ fn versions(target: Target, running: &Running, scale: Scale, samples: &mut Sampl
         "ms",
         millis(answers[answers.len() / 2].took),
     );
-    samples.add(target, "ApiVersions: the slowest", "ms", millis(slowest.took));
-    samples.add(
-        target,
-        "ApiVersions: threads wait for a processor meanwhile",
-        "ms",
-        millis(slowest.cpu_time.queued),
-    );
+    samples.add(target, "ApiVersions: maximum", "ms", millis(slowest.took));
+    samples.add(target, "ApiVersions: scheduling delay", "ms", millis(slowest.cpu_time.queued));
     done(target, running, BUSY)
 }
 
@@ -91,7 +86,7 @@ pub(super) fn transactions(
     commit(scale.transactions / 10)?;
     let (took, cpu_time) = with_cpu_time(running, || commit(scale.transactions))?;
     samples.add(target, "transactions", "k/s", scale.transactions as f64 / took.as_secs_f64() / 1e3);
-    samples.add(target, "a transaction: processor time", "µs", micros_each(cpu_time, scale.transactions));
+    samples.add(target, "a transaction: CPU time", "µs", micros_each(cpu_time, scale.transactions));
     done(target, running, COORDINATED)
 }
 
@@ -104,7 +99,7 @@ fn partitions(target: Target, running: &Running, _: Scale, samples: &mut Samples
         Ok(start.elapsed())
     })?;
     samples.add(target, "1,000 partitions", "ms", millis(took));
-    samples.add(target, "1,000 partitions: processor time", "ms", millis(cpu_time));
+    samples.add(target, "1,000 partitions: CPU time", "ms", millis(cpu_time));
     let more = running.resident_kib()?.saturating_sub(before);
     samples.add(target, "1,000 partitions: new memory", "MiB", more as f64 / 1024.0);
     done(target, running, THOUSAND)
@@ -119,7 +114,7 @@ fn join(target: Target, running: &Running, scale: Scale, samples: &mut Samples) 
     let (took, cpu_time) = with_cpu_time(running, &mut one_more)?;
     let members = CpuTime::by_this_thread()?.since(before).running;
     samples.add(target, "a member joins, KIP-848", "ms", millis(took));
-    samples.add(target, "a member joins: processor time", "ms", millis(cpu_time));
-    samples.add(target, "a member joins: processor time of the members", "ms", millis(members));
+    samples.add(target, "a member joins: CPU time", "ms", millis(cpu_time));
+    samples.add(target, "a member joins: CPU time of the members", "ms", millis(members));
     done(target, running, GROUP)
 }

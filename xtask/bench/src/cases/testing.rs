@@ -49,8 +49,8 @@ fn records(target: Target, running: &Running, scale: Scale, samples: &mut Sample
     let (one, count) = (Shape { value: 1024, records: 1, acks: -1, window: 1 }, scale.batches);
     let (took, cpu_time) =
         gaps::with_cpu_time(running, || load::produce(&leaders, LATENCY.name, one, count))?;
-    samples.add(target, "one record after the other: each", "µs", gaps::micros_each(took, count));
-    let row = "one record after the other: processor time";
+    samples.add(target, "sequential records: latency", "µs", gaps::micros_each(took, count));
+    let row = "sequential records: CPU time";
     samples.add(target, row, "µs", gaps::micros_each(cpu_time, count));
     cluster::delete_topic(running.bootstrap(), LATENCY.name)
 }

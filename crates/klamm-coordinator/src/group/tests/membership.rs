@@ -281,7 +281,7 @@ fn static_members_stay_after_missing_rebalance_timeout() {
 fn admin_removes_static_member_by_instance_id() {
     let mut h = Harness::new();
     let ids = static_group(&mut h, 2);
-    let fenced = h.send_leave(LEAVE, "g", &[("somebody else", Some("i0"))]);
+    let fenced = h.send_leave(LEAVE, "g", &[("another member", Some("i0"))]);
     assert_eq!(error(h.leave_response(fenced).members[0].error_code), ErrorCode::FencedInstanceId);
     let token = h.send_leave(LEAVE, "g", &[("", Some("i0"))]);
     let member = &h.leave_response(token).members[0];

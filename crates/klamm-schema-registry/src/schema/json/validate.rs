@@ -100,7 +100,8 @@ fn definition(graph: &Graph, node: &Node) -> Value {
         set(keyword, Some(bound.clone().into()));
     }
     // boon divides floats, and would reject 19.99 as a multiple of 0.01.
-    let divisor = node.multiple_of.clone().filter(|it| it.as_f64().is_some_and(|it| it.fract() == 0.0));
+    let divisor =
+        node.multiple_of.clone().filter(|number| number.as_f64().is_some_and(|value| value.fract() == 0.0));
     set("multipleOf", divisor.map(Value::Number));
     set("pattern", node.pattern.as_ref().and_then(|it| Some(it.regex.as_ref()?.as_str().into())));
 

@@ -1,4 +1,4 @@
-//! Files beside the log segments.
+//! Files alongside the log segments.
 
 // Written by `cargo xtask codegen`; changes belong there.
 

@@ -129,7 +129,7 @@ impl Checker {
             let count = topics.by_name(topic).map_or(0, |topic| topic.partitions.len());
             let numbers = 0..i32::try_from(count).unwrap_or(i32::MAX);
             let keys = id.into_iter().flat_map(|id| numbers.clone().map(move |number| (id, number)));
-            let is_known = |index: &usize| self.partitions[*index].since <= known;
+            let is_known = |index: &usize| self.partitions[*index].created_at <= known;
             keys.filter(|key| self.index.get(key).is_some_and(is_known)).collect()
         };
         let epochs = self.coordinators.epochs.entry((group.clone(), incarnation)).or_default();

@@ -364,7 +364,7 @@ impl Checker {
     pub fn committed(&self) -> i64 {
         let user_partitions =
             self.partitions.iter().filter(|partition| !partition.name.topic.starts_with("__"));
-        user_partitions.map(|partition| partition.true_hw).sum()
+        user_partitions.map(|partition| partition.committed_end).sum()
     }
 
     /// Returns the number of records acknowledged with `acks=1` that the leader no longer has.

@@ -59,7 +59,7 @@ impl Checker {
             model.marks.clear();
             model.change_count = None;
             model.led_epoch = None;
-            let lossy = model.lost_power;
+            let lost_power = model.lost_power;
             self.waiting.remove_node(node);
             self.writes.remove_node(node);
             self.in_flight.remove_node(node);
@@ -67,13 +67,13 @@ impl Checker {
                 let Some(replica) = partition.replicas.get_mut(&node) else { continue };
                 replica.running = false;
                 replica.reloaded = None;
-                if !up && lossy {
-                    partition.lossy.insert(node);
+                if !up && lost_power {
+                    partition.lost_power.insert(node);
                     self.touched.push((index, None));
                 }
             }
-            if lossy && world.settings().controllers.contains(&node) {
-                self.quorum.lossy.insert(node);
+            if lost_power && world.settings().controllers.contains(&node) {
+                self.quorum.lost_power.insert(node);
             }
             if up && is_new {
                 self.track_node(world, node);
@@ -99,7 +99,7 @@ impl Checker {
         let log_ends: Vec<i64> = voters.iter().map(log_end).collect();
         self.quorum.check(node, view, &log_ends, &mut self.report);
         if view.log_end >= self.quorum.committed.end() {
-            self.quorum.lossy.remove(&node);
+            self.quorum.lost_power.remove(&node);
         }
         let model = self.nodes.entry(node).or_default();
         if view.state == "Leader" {
@@ -190,8 +190,8 @@ impl Checker {
             MetadataRecord::Partition(r) => {
                 let key = (r.topic_id, r.partition_id);
                 let index = self.partition_index(key);
-                self.partitions[index].true_hw = 0;
-                self.partitions[index].since = offset + 1;
+                self.partitions[index].committed_end = 0;
+                self.partitions[index].created_at = offset + 1;
                 changed.push(index);
             }
             MetadataRecord::RegisterBroker(r) => {
@@ -251,7 +251,7 @@ impl Checker {
         let partition = &mut self.partitions[index];
         s14_epochs::changed(partition, before, after, &mut self.report);
         let cause = s17_unclean_exclusion::elected(partition, before, after, &mut self.report);
-        partition.unclean = cause.or(partition.unclean);
+        partition.loss_exemption = cause.or(partition.loss_exemption);
     }
 
     /// Returns a partition's index in `partitions`, adding the partition if it is new.
@@ -300,7 +300,7 @@ impl Checker {
         partition.elr_enabled = image.features.level("eligible.leader.replicas.version") > 0;
         partition.elr_guaranteed = partition.elr_enabled || self.elr_disabled;
         let replicas = &registration.replicas;
-        partition.lossy.retain(|id| replicas.contains(id));
+        partition.lost_power.retain(|id| replicas.contains(id));
     }
 
     fn track_broker(&mut self, world: &World, node: NodeId, broker: &Broker) {
@@ -488,7 +488,7 @@ impl Checker {
             let stored = |node| world.stored_log(node, &name.topic, name.partition).map(|log| log.records);
             let leader = partition.current_leader().map(|(node, _)| node);
             if let Some(records) = leader.and_then(stored) {
-                partition.newest.read(partition.true_hw, &records);
+                partition.newest.read(partition.committed_end, &records);
             }
             for node in partition.replicas.keys().copied().collect::<Vec<_>>() {
                 if let Some(records) = stored(node) {

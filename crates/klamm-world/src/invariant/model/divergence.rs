@@ -104,7 +104,7 @@ impl Partition {
     pub(crate) fn detect_divergent_leader(&mut self) {
         let Some((id, leader)) = self.current_leader() else { return };
         let differs = |entry: &&Entry| {
-            let end = self.true_hw.min(entry.last + 1);
+            let end = self.committed_end.min(entry.last + 1);
             leader.log.first_difference(&self.committed, entry.base, end, self.is_compacted()).is_some()
         };
         let early = leader.early_writes.iter().find(differs).map(|entry| entry.base);
@@ -112,7 +112,7 @@ impl Partition {
         let remaining = leader.kept_below_start.iter().filter(|entry| entry.last >= leader.start_offset());
         let below_start = remaining.filter(differs).map(|entry| entry.base).min();
         let Some(first) = early.into_iter().chain(kept).chain(below_start).min() else { return };
-        self.unclean = Some(match (early, below_start) {
+        self.loss_exemption = Some(match (early, below_start) {
             (Some(_), _) => Exemption::UnregisteredLeaderWrite,
             (None, Some(_)) => Exemption::DivergenceBelowLogStart,
             (None, None) => Exemption::DivergenceInCompactedGap,
@@ -153,7 +153,7 @@ impl Partition {
                 .any(|candidate| candidate.end_offset() < leader.view.high_watermark)
         };
         if self.replicas.values().any(committed_without_candidate) {
-            self.unclean = Some(Exemption::DiscardedIsrProposal);
+            self.loss_exemption = Some(Exemption::DiscardedIsrProposal);
         }
     }
 
@@ -167,7 +167,7 @@ impl Partition {
         if (leader.view.effective_min_isr..self.min_isr).contains(&leader.view.isr.len())
             && eligible.any(|candidate| candidate.end_offset() < leader.view.high_watermark)
         {
-            self.unclean = Some(Exemption::LateMinIsrChange);
+            self.loss_exemption = Some(Exemption::LateMinIsrChange);
         }
     }
 
@@ -177,7 +177,7 @@ impl Partition {
         self.absent_with_lost_records.retain(|id, cause| {
             let has_returned = self.replicas.get(id).is_some_and(|replica| replica.running);
             if has_returned {
-                self.unclean = Some(*cause);
+                self.loss_exemption = Some(*cause);
             }
             !has_returned
         });

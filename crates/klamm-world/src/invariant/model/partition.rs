@@ -41,7 +41,7 @@ pub(crate) struct Partition {
     pub(crate) name: TopicPartition,
     pub(crate) topic_id: Uuid,
     /// The metadata offset after the record that created the partition.
-    pub(crate) since: i64,
+    pub(crate) created_at: i64,
     /// The registration committed by the controller, or `None` once the topic is deleted.
     pub(crate) registration: Option<Arc<PartitionRegistration>>,
     /// The smaller of `min.insync.replicas` and the replica count, according to the controller.
@@ -56,10 +56,10 @@ pub(crate) struct Partition {
     /// Whether the durability guarantee of eligible leader replicas is checked.
     pub(crate) elr_guaranteed: bool,
     /// The highest high watermark reached by a leader that the controller considered current.
-    pub(crate) true_hw: i64,
+    pub(crate) committed_end: i64,
     /// The highest high watermark reached by any leader, including stale ones.
-    pub(crate) led_hw: i64,
-    /// The batches that were below `true_hw` when it was reached.
+    pub(crate) max_leader_hw: i64,
+    /// The batches that were below `committed_end` when it was reached.
     pub(crate) committed: LogModel,
     /// The gaps in `committed`: offsets that a stale leader committed and that were deleted before
     /// a current leader had them.
@@ -78,15 +78,15 @@ pub(crate) struct Partition {
     pub(crate) replicas: SortedMap<NodeId, Replica>,
     /// The reason why a leader without all committed records was elected, in a case that Kafka
     /// allows. Reset to `None` once the partition has recovered.
-    pub(crate) unclean: Option<Exemption>,
+    pub(crate) loss_exemption: Option<Exemption>,
     /// The removed replicas that were down with lost records when the partition recovered, each
-    /// with the value of `unclean` at that time.
+    /// with the value of `loss_exemption` at that time.
     pub(crate) absent_with_lost_records: SortedMap<NodeId, Exemption>,
     /// The brokers that lost power since they last had all committed records.
-    pub(crate) lossy: SortedSet<NodeId>,
+    pub(crate) lost_power: SortedSet<NodeId>,
     /// The leader and leader epoch whose log was last searched for acknowledged and consumed
     /// batches.
-    pub(crate) searched: Option<(NodeId, i32)>,
+    pub(crate) last_checked_leader: Option<(NodeId, i32)>,
     /// For each producer with committed records: its epoch, its last sequence number, and that
     /// record's offset.
     pub(crate) producers: SortedMap<i64, (i16, i32, i64)>,
@@ -104,15 +104,15 @@ impl Partition {
         Self {
             name,
             topic_id,
-            since: 0,
+            created_at: 0,
             registration: None,
             min_isr: 1,
             earlier_min_isr: None,
             unclean_allowed: false,
             elr_enabled: true,
             elr_guaranteed: true,
-            true_hw: 0,
-            led_hw: 0,
+            committed_end: 0,
+            max_leader_hw: 0,
             committed: LogModel::EMPTY,
             unobserved: Vec::new(),
             writers: SortedMap::new(),
@@ -121,10 +121,10 @@ impl Partition {
             reported_latest_offsets: SortedMap::new(),
             last_loss_epoch: 0,
             replicas: SortedMap::new(),
-            unclean: None,
+            loss_exemption: None,
             absent_with_lost_records: SortedMap::new(),
-            lossy: SortedSet::new(),
-            searched: None,
+            lost_power: SortedSet::new(),
+            last_checked_leader: None,
             producers: SortedMap::new(),
             retention: Retention { deletes: false, ms: -1, bytes: -1 },
             delete_requested: 0,
@@ -174,8 +174,8 @@ impl Partition {
 
     /// Returns the reason why Kafka currently does not guarantee durability, or `None` if it does.
     pub(crate) fn loss_cause(&self) -> Option<Exemption> {
-        let lost_power = self.lossy.len() >= self.durable_min_isr() || self.lost_last_member().is_some();
-        self.unclean.or_else(|| lost_power.then_some(Exemption::PowerLosses))
+        let lost_power = self.lost_power.len() >= self.durable_min_isr() || self.lost_last_member().is_some();
+        self.loss_exemption.or_else(|| lost_power.then_some(Exemption::PowerLosses))
     }
 
     /// Returns the lowest `min_isr` that a committed record may still rely on. Raising
@@ -187,7 +187,7 @@ impl Partition {
     /// Returns the last ISR member if it lost power and the ELR guarantee does not apply.
     fn lost_last_member(&self) -> Option<NodeId> {
         let [last] = self.registration.as_ref()?.isr[..] else { return None };
-        (!self.elr_guaranteed && self.lossy.contains(&last)).then_some(last)
+        (!self.elr_guaranteed && self.lost_power.contains(&last)).then_some(last)
     }
 
     /// Truncates the model of a replica's log to `offset`, as the replica did.
@@ -209,10 +209,10 @@ impl Partition {
     pub(crate) fn compare_replicas(&mut self) {
         let sparse = self.is_compacted();
         let leader = self.current_leader().map(|(id, _)| id);
-        let (committed, true_hw) = (&self.committed, self.true_hw);
+        let (committed, committed_end) = (&self.committed, self.committed_end);
         for (id, replica) in self.replicas.iter_mut().filter(|(_, replica)| replica.running) {
             let mut from = replica.matches_to.max(replica.start_offset());
-            let to = true_hw.min(replica.log.end());
+            let to = committed_end.min(replica.log.end());
             while from < to {
                 let differs = match leader == Some(*id) {
                     true => replica.log.first_difference(committed, from, to, sparse),
@@ -225,11 +225,11 @@ impl Partition {
                 replica.matches_to = from;
             }
         }
-        let is_complete = |replica: &Replica| replica.running && replica.matches_to >= true_hw;
+        let is_complete = |replica: &Replica| replica.running && replica.matches_to >= committed_end;
         // Only a current leader shows which of the records that a stale leader committed are lost.
-        let may_lack_more = |replica: &Replica| leader.is_none() && replica.end_offset() < self.led_hw;
+        let may_lack_more = |replica: &Replica| leader.is_none() && replica.end_offset() < self.max_leader_hw;
         let has_recovered = |replica: &Replica| is_complete(replica) && !may_lack_more(replica);
-        self.lossy.retain(|id| !self.replicas.get(id).is_some_and(has_recovered));
+        self.lost_power.retain(|id| !self.replicas.get(id).is_some_and(has_recovered));
         for replica in self.replicas.values_mut().filter(|replica| is_complete(replica)) {
             replica.after_loss = false;
         }
@@ -241,19 +241,19 @@ impl Partition {
         }
     }
 
-    /// Advances `true_hw` to the current leader's high watermark. Returns `true` if it moved.
+    /// Advances `committed_end` to the current leader's high watermark. Returns `true` if it moved.
     pub(crate) fn advance_high_watermark(&mut self) -> bool {
         let leaders =
             self.replicas.values().filter(|replica| replica.running && replica.view.leading.is_some());
-        let led_hw = leaders.map(|leader| leader.view.high_watermark).max();
-        self.led_hw = self.led_hw.max(led_hw.unwrap_or(0));
+        let max_leader_hw = leaders.map(|leader| leader.view.high_watermark).max();
+        self.max_leader_hw = self.max_leader_hw.max(max_leader_hw.unwrap_or(0));
         let Some((id, leader)) = self.current_leader() else { return false };
         let reached = leader.view.high_watermark;
-        if reached <= self.true_hw {
+        if reached <= self.committed_end {
             return false;
         }
-        let committed: Vec<_> = leader.log.range(self.true_hw, reached).to_vec();
-        let deleted = self.true_hw..leader.view.log_start.min(reached);
+        let committed: Vec<_> = leader.log.range(self.committed_end, reached).to_vec();
+        let deleted = self.committed_end..leader.view.log_start.min(reached);
         if !deleted.is_empty() {
             self.unobserved.push(deleted);
         }
@@ -262,7 +262,7 @@ impl Partition {
                 self.committed.push(entry);
             }
         }
-        let before = std::mem::replace(&mut self.true_hw, reached);
+        let before = std::mem::replace(&mut self.committed_end, reached);
         if let Some(leader) = self.replicas.get_mut(&id)
             && leader.matches_to >= before
         {
@@ -275,14 +275,14 @@ impl Partition {
     /// offsets.
     pub(crate) fn rebase(&mut self) -> Option<Range<i64>> {
         let (_, leader) = self.current_leader()?;
-        if leader.matches_to >= self.true_hw || leader.view.log_start >= self.true_hw {
+        if leader.matches_to >= self.committed_end || leader.view.log_start >= self.committed_end {
             return None;
         }
-        let (from, to) = (leader.matches_to, self.true_hw);
+        let (from, to) = (leader.matches_to, self.committed_end);
         self.last_loss_epoch = leader.view.leader_epoch;
         self.committed.truncate(from);
         let from = self.committed.end().min(from);
-        (self.true_hw, self.led_hw) = (from, from);
+        (self.committed_end, self.max_leader_hw) = (from, from);
         self.unobserved.iter_mut().for_each(|gap| gap.end = gap.end.min(from));
         self.consumed.retain(|_, entry| entry.last < from);
         self.reported_latest_offsets.clear();
@@ -314,7 +314,7 @@ impl Partition {
     pub(crate) fn discard_lost(&mut self, loss_window_ended: bool) -> Option<String> {
         let (id, leader) = self.current_leader()?;
         let now = Some((id, leader.view.leader_epoch));
-        if !loss_window_ended && now == self.searched {
+        if !loss_window_ended && now == self.last_checked_leader {
             return None;
         }
         let (log, start) = (leader.log.clone(), leader.view.log_start);
@@ -329,7 +329,7 @@ impl Partition {
                         .at(entry.base)
                         .is_none_or(|kept| (kept.base, kept.last) == (entry.base, entry.last))
         };
-        self.searched = now;
+        self.last_checked_leader = now;
         let (acked, consumed) = (self.acked.len(), self.consumed.len());
         self.acked.retain(|ack| {
             ack.level != -1
@@ -338,8 +338,8 @@ impl Partition {
         });
         self.consumed.retain(|base, fetched| was_removed(fetched) || log.at(*base) == Some(fetched));
         let (acked, consumed) = (acked - self.acked.len(), consumed - self.consumed.len());
-        let committed = self.led_hw - log.end().max(start);
-        self.led_hw = self.led_hw.min(log.end().max(start));
+        let committed = self.max_leader_hw - log.end().max(start);
+        self.max_leader_hw = self.max_leader_hw.min(log.end().max(start));
         (acked > 0 || consumed > 0 || committed > 0).then(|| {
             let committed = committed.max(0);
             format!(
@@ -353,28 +353,29 @@ impl Partition {
     /// is not cleared while a broker that was removed from the replica set, and does not know it
     /// yet, can still serve the lost records, nor without a leader whose log shows what was lost.
     pub(crate) fn clear_unclean_if_recovered(&mut self) {
-        let Some(registration) = self.registration.as_ref().filter(|_| self.unclean.is_some()) else {
+        let Some(registration) = self.registration.as_ref().filter(|_| self.loss_exemption.is_some()) else {
             return;
         };
         let is_complete = |id: &NodeId| {
             registration.isr.contains(id)
                 && self.replicas.get(id).is_some_and(|replica| {
                     replica.running
-                        && replica.view.high_watermark == self.true_hw
-                        && replica.matches_to >= self.true_hw
+                        && replica.view.high_watermark == self.committed_end
+                        && replica.matches_to >= self.committed_end
                 })
         };
         let agrees = |replica: &Replica| {
             let high_watermark = replica.view.high_watermark;
-            !replica.running || high_watermark <= self.true_hw.min(replica.matches_to)
+            !replica.running || high_watermark <= self.committed_end.min(replica.matches_to)
         };
         // Followers can differ from a leader's early writes, which shows once they are committed.
-        let is_settled = |leader: &Replica| leader.early_writes.iter().all(|entry| entry.last < self.true_hw);
+        let is_settled =
+            |leader: &Replica| leader.early_writes.iter().all(|entry| entry.last < self.committed_end);
         if registration.leader_recovery_state == LeaderRecoveryState::Recovered
             && self.current_leader().is_some_and(|(_, leader)| is_settled(leader))
             && registration.replicas.iter().all(is_complete)
             && self.replicas.values().all(agrees)
-            && let Some(cause) = self.unclean.take()
+            && let Some(cause) = self.loss_exemption.take()
         {
             let diverged = self.replicas.iter().filter(|(_, it)| it.matches_to < it.view.high_watermark);
             self.absent_with_lost_records.extend(diverged.map(|(id, _)| (*id, cause)));
@@ -394,7 +395,7 @@ mod tests {
             registration(&mut partition).isr = isr.to_vec();
             replica_mut(&mut partition, LEADER).view.effective_min_isr = known_to_leader;
             partition.compare_replicas();
-            partition.lossy.insert(LEADER);
+            partition.lost_power.insert(LEADER);
             partition.loss_cause().is_none()
         };
         assert!(survives_power_loss(&[LEADER, FOLLOWER], 2));
@@ -409,7 +410,7 @@ mod tests {
         let stale = replica_mut(&mut partition, LEADER);
         (stale.view.high_watermark, stale.view.log_end) = (12, 12);
         partition.advance_high_watermark();
-        assert_eq!((partition.true_hw, partition.led_hw), (10, 12));
+        assert_eq!((partition.committed_end, partition.max_leader_hw), (10, 12));
         registration(&mut partition).leader = FOLLOWER;
         let leading = replica_mut(&mut partition, LEADER).view.leading.take();
         let next = replica_mut(&mut partition, FOLLOWER);

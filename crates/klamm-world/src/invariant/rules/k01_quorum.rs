@@ -65,7 +65,7 @@ pub(crate) struct Quorum {
     /// The committed metadata log.
     pub(crate) committed: LogModel,
     /// The voters that lost power and may have lost their log.
-    pub(crate) lossy: klamm_sorted::SortedSet<NodeId>,
+    pub(crate) lost_power: klamm_sorted::SortedSet<NodeId>,
 }
 
 impl Quorum {
@@ -74,13 +74,13 @@ impl Quorum {
     pub(crate) fn check(&mut self, node: NodeId, view: QuorumView, log_ends: &[i64], report: &mut Report) {
         let subject = format_args!("controller {node}");
         let known = self.epochs.entry(node).or_insert(view.epoch);
-        if view.epoch < *known && !self.lossy.contains(&node) {
+        if view.epoch < *known && !self.lost_power.contains(&node) {
             report.violation(K2, &subject, format!("its epoch decreased from {known} to {}", view.epoch));
         }
         *known = view.epoch;
         if let Some(vote) = view.voted_for {
             let first = *self.votes.entry((node, view.epoch)).or_insert(vote);
-            if first != vote && !self.lossy.contains(&node) {
+            if first != vote && !self.lost_power.contains(&node) {
                 report.violation(
                     K2,
                     &subject,
@@ -119,7 +119,7 @@ impl Quorum {
         let before = self.high_watermarks.insert((node, view.epoch), view.high_watermark);
         if let Some(high_watermark) = before
             && view.high_watermark < high_watermark
-            && !self.lossy.contains(&node)
+            && !self.lost_power.contains(&node)
         {
             report.violation(
                 K3,
@@ -128,7 +128,7 @@ impl Quorum {
             );
         }
         // A later change of the voters can leave the high watermark above the new majority.
-        if before != Some(view.high_watermark) && self.lossy.is_empty() {
+        if before != Some(view.high_watermark) && self.lost_power.is_empty() {
             let reached = log_ends.iter().filter(|end| **end >= view.high_watermark).count();
             if reached * 2 <= log_ends.len() {
                 let detail = format!(
@@ -190,7 +190,7 @@ impl Quorum {
 
     /// Checks the log end offset of a new leader.
     pub(crate) fn check_new_leader(&self, node: NodeId, log_end: i64, voters: usize, report: &mut Report) {
-        if log_end < self.committed.end() && self.lossy.len() * 2 < voters {
+        if log_end < self.committed.end() && self.lost_power.len() * 2 < voters {
             let detail = format!(
                 "became leader with log end offset {log_end}, but the log is committed up to {}",
                 self.committed.end()

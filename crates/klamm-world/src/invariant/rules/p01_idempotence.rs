@@ -136,7 +136,7 @@ mod tests {
         let marker = Entry { base: 15, last: 15, control: true, transactional: true, ..batch(0, -1) };
         partition.committed.push(batch(0, 0));
         partition.committed.push(marker);
-        partition.true_hw = 20;
+        partition.committed_end = 20;
         replica_mut(&mut partition, LEADER).view.log_end = 16;
         replica_mut(&mut partition, LEADER).matches_to = 16;
         assert_eq!(partition.rebase(), Some(16..20));

@@ -108,7 +108,7 @@ mod tests {
     #[test]
     fn unclean_election_is_tolerated_until_last_old_replica_stops() {
         let mut partition = healthy();
-        partition.unclean = Some(crate::invariant::Exemption::UncleanElection);
+        partition.loss_exemption = Some(crate::invariant::Exemption::UncleanElection);
         registration(&mut partition).replicas.retain(|id| *id != OTHER);
         replica_mut(&mut partition, OTHER).log = log(&[(0, 9, 7)]);
         replica_mut(&mut partition, OTHER).matches_to = 0;
@@ -117,7 +117,8 @@ mod tests {
         replica_mut(&mut partition, OTHER).running = false;
         partition.clear_unclean_if_recovered();
         assert!(
-            partition.unclean.is_none() && violations(|report| check(&partition, LEADER, report)).is_empty()
+            partition.loss_exemption.is_none()
+                && violations(|report| check(&partition, LEADER, report)).is_empty()
         );
     }
 

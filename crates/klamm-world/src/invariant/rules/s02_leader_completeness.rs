@@ -24,11 +24,17 @@ fn missing(partition: &Partition, replica: &Replica) -> Option<String> {
     // Ignore records below an earlier log start offset that a crash brought back.
     let from = replica.matches_to.max(replica.start_offset());
     let end = replica.log.end();
-    (from < partition.true_hw).then(|| {
-        if end < partition.true_hw {
-            format!("ends at offset {end}, but records are committed up to offset {}", partition.true_hw)
+    (from < partition.committed_end).then(|| {
+        if end < partition.committed_end {
+            format!(
+                "ends at offset {end}, but records are committed up to offset {}",
+                partition.committed_end
+            )
         } else {
-            format!("differs at offset {from} from the records committed up to offset {}", partition.true_hw)
+            format!(
+                "differs at offset {from} from the records committed up to offset {}",
+                partition.committed_end
+            )
         }
     })
 }
@@ -183,7 +189,7 @@ mod tests {
         let leading = replica_mut(&mut partition, LEADER).view.leading.clone();
         replica_mut(&mut partition, FOLLOWER).view.leading = leading;
         partition.detect_divergent_leader();
-        assert_eq!(partition.unclean, Some(crate::invariant::Exemption::DivergenceInCompactedGap));
+        assert_eq!(partition.loss_exemption, Some(crate::invariant::Exemption::DivergenceInCompactedGap));
     }
 
     /// Two brokers wrote the same batch at the same offset, one of them before it was registered.
@@ -247,9 +253,9 @@ mod tests {
         check(&partition, &mut report);
         assert!(report.violations.is_empty() && report.losses.len() == 2, "{:?}", report.losses);
         assert_eq!(partition.rebase(), Some(5..10));
-        partition.unclean = None;
+        partition.loss_exemption = None;
         partition.detect_divergent_leader();
-        assert_eq!(partition.unclean, None, "once");
+        assert_eq!(partition.loss_exemption, None, "once");
     }
 
     #[test]
@@ -280,13 +286,13 @@ mod tests {
     fn loss_is_expected_when_min_isr_brokers_lost_power() {
         let mut partition = healthy();
         partition.truncate_replica(LEADER, 7);
-        partition.lossy = [LEADER].into();
+        partition.lost_power = [LEADER].into();
         assert_eq!(
             violations(|report| check(&partition, report)),
             ["S2", "S3"],
             "losing one of two copies is still covered by the guarantee"
         );
-        partition.lossy = [LEADER, OTHER].into();
+        partition.lost_power = [LEADER, OTHER].into();
         let mut report = Report::default();
         check(&partition, &mut report);
         assert!(report.violations.is_empty() && report.losses.len() == 2, "{:?}", report.losses);

@@ -89,7 +89,7 @@ pub(crate) fn latest_offset(
         report.violation_unless(partition.loss_cause(), S9, &partition.name, detail);
     }
     // Records that only a deposed leader has are lost if that leader loses power.
-    let durable = end.min(partition.true_hw);
+    let durable = end.min(partition.committed_end);
     let known = partition.reported_latest_offsets.entry(epoch).or_insert(durable);
     *known = durable.max(*known);
 }
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn detects_decreasing_latest_offset() {
         let mut partition = healthy();
-        partition.true_hw = 12;
+        partition.committed_end = 12;
         let mut list_offsets =
             |epoch, end| violations(|report| latest_offset(&mut partition, LEADER, epoch, end, report));
         assert!(

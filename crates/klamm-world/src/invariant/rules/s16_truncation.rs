@@ -15,12 +15,12 @@ pub(crate) const S16: Invariant = Invariant {
 /// Checks a truncation of the log of `node` from offset `from` to `to`.
 pub(crate) fn truncated(partition: &Partition, node: NodeId, from: i64, to: i64, report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node) else { return };
-    let matched = replica.matches_to.min(partition.true_hw);
+    let matched = replica.matches_to.min(partition.committed_end);
     if to < matched && partition.candidates().any(|(id, _)| id == node) {
         let detail = format!(
             "committed records were truncated: leader candidate {node} truncated its log from offset \
              {from} to {to}, but records are committed up to offset {}",
-            partition.true_hw
+            partition.committed_end
         );
         report.violation_unless(partition.loss_cause(), S16, &partition.name, detail);
     }

@@ -63,7 +63,7 @@ pub(crate) fn elected(
     }
     if last_known && !partition.unclean_allowed {
         // It had every committed record when it last led.
-        return partition.lossy.contains(&leader).then_some(Exemption::LastKnownLeaderLostData);
+        return partition.lost_power.contains(&leader).then_some(Exemption::LastKnownLeaderLostData);
     }
     Some(Exemption::UncleanElection)
 }

@@ -21,7 +21,7 @@ pub(crate) const S22: Invariant = Invariant {
 pub(crate) fn scan(partition: &Partition, node: NodeId, records: &[StoredRecord], report: &mut Report) {
     let Some(replica) = partition.replicas.get(&node).filter(|replica| replica.running) else { return };
     // Without a leader, the most recently committed records are unknown.
-    if partition.newest.read < partition.true_hw {
+    if partition.newest.read < partition.committed_end {
         return;
     }
     // The record that replaced a missing one may have been committed only by a deposed leader,
@@ -122,9 +122,9 @@ mod tests {
         replica_mut(&mut partition, FOLLOWER).view.log_start = 3;
         assert!(run_check(&partition, &[]).is_empty(), "retention deleted the record");
         replica_mut(&mut partition, FOLLOWER).view.log_start = 0;
-        partition.true_hw = 11;
+        partition.committed_end = 11;
         assert!(run_check(&partition, &all[..2]).is_empty(), "a newer record may be committed");
-        partition.true_hw = 10;
+        partition.committed_end = 10;
         partition.newest.reset_to(10);
         assert!(violations(|report| scan(&partition, LEADER, &[], report)).is_empty());
     }

@@ -110,7 +110,7 @@ fn produce(w: &mut Walk, step: &Step) -> anyhow::Result<()> {
     let accepted = if acks == 0 {
         w.s.send_one_way(step.version, &request)?;
         let open = w.s.is_open()?;
-        w.note(&if open { "no answer" } else { "no answer, and the connection is closed" });
+        w.note(&if open { "no response" } else { "no response, and the connection is closed" });
         open
     } else {
         w.call(step, request)?.is_some_and(|response| {

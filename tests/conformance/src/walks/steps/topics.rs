@@ -39,7 +39,7 @@ pub(crate) const METADATA: Kind = Kind {
         }
         // These versions always auto-create the requested topic.
         if !w.topics.contains_key(step.value("topic")) {
-            w.note(&"not asked");
+            w.note(&"not sent");
             return Ok(());
         }
         w.call(step, request).map(drop)

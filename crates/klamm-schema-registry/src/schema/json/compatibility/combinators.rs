@@ -42,7 +42,7 @@ impl Comparison<'_> {
     pub(super) fn compare_term(&mut self, term: Term, written: &Written) -> Outcome {
         let mut closest = Closest::default();
         // The writer's union satisfies the term if each of its branches does.
-        for &union in written.terms.iter().filter(|it| is_union(it)) {
+        for &union in written.terms.iter().filter(|term| is_union(term)) {
             if closest.offer(self.compare_each_branch(term, union, written.types)?) {
                 return Ok(closest.finish());
             }

@@ -98,7 +98,7 @@ proptest! {
         documents in prop::collection::vec(document(), 30),
     ) {
         let schemas: Vec<_> = schemas.iter().map(|schema| parse(schema).unwrap()).collect();
-        let validity = |schema| documents.iter().map(|it| validate(schema, it).is_ok()).collect::<Vec<_>>();
+        let validity = |schema| documents.iter().map(|document| validate(schema, document).is_ok()).collect::<Vec<_>>();
         let schemas: Vec<_> = schemas.iter().map(|schema| (schema, validity(schema))).collect();
         for (writer, written) in &schemas {
             prop_assert_eq!(violations(writer, writer), "");

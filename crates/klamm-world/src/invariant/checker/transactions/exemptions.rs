@@ -310,7 +310,7 @@ impl Transactions {
             let partition = &partitions[*index];
             if let Content::Data { tag, .. } = observed.content
                 && partition.current_leader().is_none()
-                && (partition.txns.applied..partition.led_hw).contains(base)
+                && (partition.txns.applied..partition.max_leader_hw).contains(base)
             {
                 report.exempt(Exemption::RemovedByStaleLeader, &partition.name);
                 self.tags.uncounted(tag);
@@ -470,11 +470,11 @@ mod tests {
 
     #[test]
     fn records_committed_by_last_stale_leader_are_not_counted() {
-        let check_outcomes = |leader_epoch, led_hw| {
+        let check_outcomes = |leader_epoch, max_leader_hw| {
             let mut partition = healthy();
             let mut all = transactional(&mut partition);
             registration(&mut partition).leader_epoch = leader_epoch;
-            partition.led_hw = led_hw;
+            partition.max_leader_hw = max_leader_hw;
             all.exclude_unresolved(&[partition], &mut Report::default());
             let outcomes = [(4, TransactionOutcome::Committed { records: 5 })].into();
             violations(|report| {

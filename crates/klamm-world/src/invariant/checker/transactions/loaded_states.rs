@@ -31,7 +31,7 @@ impl LoadedStates {
                 }
             }
         }
-        let is_decided = |entry: &Entry| entry.last < partition.true_hw;
+        let is_decided = |entry: &Entry| entry.last < partition.committed_end;
         let is_lost = |entry: &Entry| {
             let leader = partition.current_leader().map(|(_, leader)| &leader.log);
             let log = if is_decided(entry) { Some(&partition.committed) } else { leader };

@@ -25,9 +25,10 @@ impl RepeatedMarkers {
         partition: &Partition,
         states: impl Fn(&Entry) -> &'a [(StrBytes, Option<State>)],
     ) {
-        let leaders = partition.replicas.values().filter(|it| !it.running && it.view.leading.is_some());
-        for view in leaders.map(|leader| &leader.view).filter(|view| view.log_end < partition.true_hw) {
-            let lost = partition.committed.range(view.log_end, partition.true_hw);
+        let leaders =
+            partition.replicas.values().filter(|replica| !replica.running && replica.view.leading.is_some());
+        for view in leaders.map(|leader| &leader.view).filter(|view| view.log_end < partition.committed_end) {
+            let lost = partition.committed.range(view.log_end, partition.committed_end);
             let mut seen = SortedSet::new();
             for (id, state) in lost.iter().filter(|entry| entry.epoch == view.leader_epoch).flat_map(&states)
             {

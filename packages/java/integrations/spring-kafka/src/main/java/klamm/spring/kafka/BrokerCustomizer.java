@@ -23,43 +23,43 @@ import org.springframework.util.ClassUtils;
 record BrokerCustomizer(EmbeddedKafka annotation) implements ContextCustomizer {
   static final String CLUSTER_BEAN = "klamm";
 
-  private static final String SPRINGS_CUSTOMIZER =
+  private static final String SPRING_CUSTOMIZER =
       "org.springframework.kafka.test.context.EmbeddedKafkaContextCustomizer";
 
   @Override
   public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration config) {
-    if (config.getContextCustomizers().stream().anyMatch(BrokerCustomizer::isSprings)) {
+    if (config.getContextCustomizers().stream().anyMatch(BrokerCustomizer::isSpringCustomizer)) {
       throw new IllegalStateException(
           "klamm cannot replace the @EmbeddedKafka broker of "
               + config.getTestClass().getName()
               + "; set mergeMode = MERGE_WITH_DEFAULTS in its @TestExecutionListeners, or, "
-              + Selection.OPT_OUT);
+              + EmbeddedKafkaSelector.OPT_OUT);
     }
     EmbeddedCluster broker = Brokers.start(annotation, context.getEnvironment()::resolvePlaceholders);
-    EmbeddedKafkaBroker springs = Brokers.asSprings(broker);
-    RootBeanDefinition bean = new RootBeanDefinition(ClassUtils.getUserClass(springs));
-    bean.setInstanceSupplier(() -> springs);
+    EmbeddedKafkaBroker embedded = Brokers.asEmbeddedKafkaBroker(broker);
+    RootBeanDefinition bean = new RootBeanDefinition(ClassUtils.getUserClass(embedded));
+    bean.setInstanceSupplier(() -> embedded);
     ((BeanDefinitionRegistry) context.getBeanFactory()).registerBeanDefinition(EmbeddedKafkaBroker.BEAN_NAME, bean);
     // Spring does not close a singleton that is registered like this. The broker stops it.
     context.getBeanFactory().registerSingleton(CLUSTER_BEAN, broker.getKlamm());
   }
 
   /** Removes Spring's customizer, which would start Apache Kafka. */
-  static void removeSprings(TestContext test) {
-    if (Selection.find(test.getTestClass()).isEmpty()) {
+  static void removeSpringCustomizer(TestContext test) {
+    if (EmbeddedKafkaSelector.find(test.getTestClass()).isEmpty()) {
       return;
     }
     MergedContextConfiguration config = SpringInternals.configuration(test);
     for (; config != null; config = config.getParent()) {
       Set<ContextCustomizer> customizers = new LinkedHashSet<>(config.getContextCustomizers());
-      if (customizers.removeIf(BrokerCustomizer::isSprings)) {
+      if (customizers.removeIf(BrokerCustomizer::isSpringCustomizer)) {
         SpringInternals.setCustomizers(config, Collections.unmodifiableSet(customizers));
       }
     }
   }
 
-  private static boolean isSprings(ContextCustomizer customizer) {
-    return customizer.getClass().getName().equals(SPRINGS_CUSTOMIZER);
+  private static boolean isSpringCustomizer(ContextCustomizer customizer) {
+    return customizer.getClass().getName().equals(SPRING_CUSTOMIZER);
   }
 
   /** Registered in {@code META-INF/spring.factories}. */
@@ -67,7 +67,7 @@ record BrokerCustomizer(EmbeddedKafka annotation) implements ContextCustomizer {
     @Override
     public ContextCustomizer createContextCustomizer(
         Class<?> testClass, List<ContextConfigurationAttributes> attributes) {
-      return Selection.find(testClass).map(BrokerCustomizer::new).orElse(null);
+      return EmbeddedKafkaSelector.find(testClass).map(BrokerCustomizer::new).orElse(null);
     }
   }
 }

@@ -32,9 +32,9 @@ final class Brokers {
   }
 
   /** Returns a broker as Spring's type. For 3.0, that is a proxy which never runs Spring's code. */
-  static EmbeddedKafkaBroker asSprings(EmbeddedCluster broker) {
-    if (broker instanceof EmbeddedKafkaBroker springs) {
-      return springs;
+  static EmbeddedKafkaBroker asEmbeddedKafkaBroker(EmbeddedCluster broker) {
+    if (broker instanceof EmbeddedKafkaBroker embedded) {
+      return embedded;
     }
     ProxyFactory proxy = new ProxyFactory();
     proxy.setTargetClass(EmbeddedKafkaBroker.class);
@@ -46,7 +46,7 @@ final class Brokers {
     String name = call.getMethod().getName();
     Method method = ReflectionUtils.findMethod(EmbeddedCluster.class, name, call.getMethod().getParameterTypes());
     if (method == null) {
-      throw new UnsupportedOperationException("klamm's broker has no method " + name + "; " + Selection.OPT_OUT);
+      throw new UnsupportedOperationException("klamm's broker has no method " + name + "; " + EmbeddedKafkaSelector.OPT_OUT);
     }
     return AopUtils.invokeJoinpointUsingReflection(broker, method, call.getArguments());
   }

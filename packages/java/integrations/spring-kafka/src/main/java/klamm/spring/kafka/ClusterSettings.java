@@ -63,7 +63,7 @@ final class ClusterSettings {
         return Klamm.start(cluster);
       }
       String message = e.getMessage().replaceFirst("\\Q" + file + "\\E(: line \\d+)?", "broker properties");
-      throw new IllegalStateException(message + "\nCorrect the embedded broker's settings; " + Selection.OPT_OUT, e);
+      throw new IllegalStateException(message + "\nCorrect the embedded broker's settings; " + EmbeddedKafkaSelector.OPT_OUT, e);
     }
   }
 
@@ -87,7 +87,7 @@ final class ClusterSettings {
     } else {
       String problem = "ports " + Arrays.toString(ports) + " are neither consecutive nor all 0";
       if (isZooKeeper) {
-        throw new IllegalArgumentException(problem + ", as klamm requires; " + Selection.OPT_OUT);
+        throw new IllegalArgumentException(problem + ", as klamm requires; " + EmbeddedKafkaSelector.OPT_OUT);
       }
       warn(problem + ", so the embedded brokers use free ports");
     }

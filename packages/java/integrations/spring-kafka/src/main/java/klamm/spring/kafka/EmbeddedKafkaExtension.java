@@ -47,7 +47,7 @@ public final class EmbeddedKafkaExtension
   public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
     // Spring starts its broker at this point too.
     if (context.getElement().orElse(null) instanceof Class<?> tests && !isSpringTest(context)) {
-      Selection.find(tests)
+      EmbeddedKafkaSelector.find(tests)
           .filter(it -> AnnotatedElementUtils.hasAnnotation(tests, EmbeddedKafka.class))
           .ifPresent(annotation -> start(annotation, context));
     }
@@ -63,7 +63,7 @@ public final class EmbeddedKafkaExtension
   @Override
   public void beforeAll(ExtensionContext context) {
     if (isSelected(context) && isSpringTest(context)) {
-      BrokerCustomizer.removeSprings(SpringInternals.testContext(context));
+      BrokerCustomizer.removeSpringCustomizer(SpringInternals.testContext(context));
     }
   }
 
@@ -108,7 +108,7 @@ public final class EmbeddedKafkaExtension
     if (ownCluster(context).isEmpty()) {
       EmbeddedCluster broker = Brokers.start(annotation, UnaryOperator.identity());
       context.getStore(NAMESPACE).put(StoredBroker.class, new StoredBroker(broker));
-      SpringInternals.setConditionBroker(context, Brokers.asSprings(broker));
+      SpringInternals.setConditionBroker(context, Brokers.asEmbeddedKafkaBroker(broker));
     }
   }
 
@@ -118,7 +118,7 @@ public final class EmbeddedKafkaExtension
   }
 
   private static boolean isSelected(ExtensionContext context) {
-    return context.getTestClass().flatMap(Selection::find).isPresent();
+    return context.getTestClass().flatMap(EmbeddedKafkaSelector::find).isPresent();
   }
 
   /** Returns whether a test class, or one that encloses it, runs with Spring. */

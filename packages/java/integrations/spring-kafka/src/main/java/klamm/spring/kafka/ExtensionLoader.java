@@ -27,7 +27,7 @@ public final class ExtensionLoader implements TestExecutionListener {
 
   @Override
   public void testPlanExecutionStarted(TestPlan plan) {
-    if (!Selection.isEnabled()) {
+    if (!EmbeddedKafkaSelector.isEnabled()) {
       return;
     }
     ConfigurationParameters config = plan.getConfigurationParameters();

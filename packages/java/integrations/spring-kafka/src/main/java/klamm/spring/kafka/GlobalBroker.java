@@ -33,7 +33,7 @@ public final class GlobalBroker implements LauncherDiscoveryListener, TestExecut
   @Override
   public void launcherDiscoveryStarted(LauncherDiscoveryRequest request) {
     ConfigurationParameters config = request.getConfigurationParameters();
-    if (!config.getBoolean(ENABLED).orElse(false) || !Selection.isEnabled()) {
+    if (!config.getBoolean(ENABLED).orElse(false) || !EmbeddedKafkaSelector.isEnabled()) {
       return;
     }
     System.setProperty(ENABLED, ON_KLAMM);

@@ -13,11 +13,11 @@ final class ReplaceBrokerListener extends AbstractTestExecutionListener {
 
   @Override
   public void beforeTestClass(TestContext test) {
-    BrokerCustomizer.removeSprings(test);
+    BrokerCustomizer.removeSpringCustomizer(test);
   }
 
   @Override
   public void prepareTestInstance(TestContext test) {
-    BrokerCustomizer.removeSprings(test);
+    BrokerCustomizer.removeSpringCustomizer(test);
   }
 }

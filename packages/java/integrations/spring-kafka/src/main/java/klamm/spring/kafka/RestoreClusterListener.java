@@ -17,7 +17,7 @@ final class RestoreClusterListener extends AbstractTestExecutionListener {
 
   @Override
   public void beforeTestMethod(TestContext test) {
-    if (Selection.find(test.getTestClass()).isPresent()) {
+    if (EmbeddedKafkaSelector.find(test.getTestClass()).isPresent()) {
       Klamm klamm = test.getApplicationContext().getBean(BrokerCustomizer.CLUSTER_BEAN, Klamm.class);
       test.setAttribute(ATTRIBUTE, TestRun.start(klamm));
     }

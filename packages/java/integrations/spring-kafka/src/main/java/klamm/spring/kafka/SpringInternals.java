@@ -64,6 +64,6 @@ final class SpringInternals {
             + " has no "
             + member
             + "; upgrade klamm, or, "
-            + Selection.OPT_OUT);
+            + EmbeddedKafkaSelector.OPT_OUT);
   }
 }

@@ -73,8 +73,8 @@ class LauncherTest {
 
   @Test
   void classCanStayOnApacheKafka() {
-    assertFalse(Selection.find(OnApacheKafka.class).isPresent());
-    assertTrue(Selection.find(Unfired.class).isPresent());
+    assertFalse(EmbeddedKafkaSelector.find(OnApacheKafka.class).isPresent());
+    assertTrue(EmbeddedKafkaSelector.find(Unfired.class).isPresent());
   }
 
   static class UsesGlobalBroker {

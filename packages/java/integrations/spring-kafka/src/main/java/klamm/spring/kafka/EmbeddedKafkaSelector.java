@@ -7,16 +7,16 @@ import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.util.ClassUtils;
 
 /** Decides which tests run on klamm. */
-final class Selection {
+final class EmbeddedKafkaSelector {
   static final String ENABLED_PROPERTY = "klamm.embedded-kafka.enabled";
   /** How to keep a test on Apache Kafka, for error messages. */
   static final String OPT_OUT =
       "to use Apache Kafka, annotate the class with @UseApacheKafka or set -D" + ENABLED_PROPERTY + "=false";
 
   private static final boolean HAS_SPRING_KAFKA =
-      ClassUtils.isPresent("org.springframework.kafka.test.context.EmbeddedKafka", Selection.class.getClassLoader());
+      ClassUtils.isPresent("org.springframework.kafka.test.context.EmbeddedKafka", EmbeddedKafkaSelector.class.getClassLoader());
 
-  private Selection() {}
+  private EmbeddedKafkaSelector() {}
 
   /** Returns whether klamm replaces Spring's embedded brokers. */
   static boolean isEnabled() {

@@ -3,6 +3,8 @@
 
 mod async_api;
 mod basics;
+#[expect(clippy::duplicate_mod, reason = "the suite is compiled once for each crate")]
+mod both_crates;
 mod errors;
 mod faults;
 mod findings;

@@ -39,7 +39,7 @@ fn interface(scope: Scope) -> &'static str {
 }
 
 /// Converts a keyword to an exported Go name, with initialisms in upper case.
-fn pascal(keyword: &str) -> String {
+pub(super) fn pascal(keyword: &str) -> String {
     let part = |part: &str| match part {
         "id" | "isr" | "elr" => part.to_uppercase(),
         _ => shared::pascal(part),
@@ -48,7 +48,7 @@ fn pascal(keyword: &str) -> String {
 }
 
 /// Converts an argument name to a Go parameter name.
-fn camel(keyword: &str) -> String {
+pub(super) fn camel(keyword: &str) -> String {
     let name = shared::pascal(keyword);
     let (first, rest) = name.split_at(1);
     format!("{}{rest}", first.to_lowercase())
@@ -56,7 +56,7 @@ fn camel(keyword: &str) -> String {
 
 /// Returns the Go type of a value and the expression that converts it for the API, in which `$`
 /// stands for the variable.
-fn typed(kind: Kind) -> (&'static str, &'static str) {
+pub(super) fn typed(kind: Kind) -> (&'static str, &'static str) {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => {
             ("string", "$")
@@ -85,11 +85,11 @@ fn describe(kind: Kind) -> &'static str {
     }
 }
 
-fn prose(text: &str) -> String {
+pub(super) fn prose(text: &str) -> String {
     text.replace("#true", "true").replace("#false", "false").replace('`', "")
 }
 
-fn comment(text: &str, out: &mut String) {
+pub(super) fn comment(text: &str, out: &mut String) {
     let _ = writeln!(out, "{}", wrapped(text, "// ", WIDTH));
 }
 

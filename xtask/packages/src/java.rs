@@ -43,7 +43,7 @@ fn file(class: &str) -> String {
 }
 
 /// Converts a keyword or property name to a Java identifier.
-fn camel(keyword: &str) -> String {
+pub(super) fn camel(keyword: &str) -> String {
     let name = pascal(keyword);
     let (first, rest) = name.split_at(1);
     let name = format!("{}{rest}", first.to_lowercase());
@@ -54,7 +54,7 @@ fn camel(keyword: &str) -> String {
 
 /// Returns the Java types that a value may have, each with the expression that converts it for the
 /// API, in which `$` stands for the variable.
-fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
+pub(super) fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => {
             &[("String", "$")]
@@ -109,7 +109,7 @@ fn overloads(keyword: &Keyword) -> Vec<Vec<Parameter>> {
 }
 
 /// Converts a description from the grammar table to Javadoc.
-fn prose(text: &str) -> String {
+pub(super) fn prose(text: &str) -> String {
     let text = text.replace("#true", "true").replace("#false", "false");
     let escape = |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let parts = text.split('`').enumerate();
@@ -117,7 +117,7 @@ fn prose(text: &str) -> String {
 }
 
 /// Writes a Javadoc comment with a summary and a line for each tag.
-fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
+pub(super) fn javadoc(text: &str, tags: &[String], indent: &str, out: &mut String) {
     let prefix = format!("{indent} * ");
     if tags.is_empty() && indent.len() + text.len() + 7 <= WIDTH {
         let _ = writeln!(out, "{indent}/** {text} */");

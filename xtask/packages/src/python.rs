@@ -88,14 +88,14 @@ fn module() -> String {
 }
 
 /// Converts a keyword or property name to a Python identifier.
-fn name(keyword: &str) -> String {
+pub(super) fn name(keyword: &str) -> String {
     let name = keyword.replace(['-', '.'], "_");
     let reserved =
         ["as", "from", "await", "with", "for", "in", "is", "not", "or", "and", "if", "pass", "def"];
     if reserved.contains(&&*name) { name + "_" } else { name }
 }
 
-fn kind(kind: Kind) -> &'static str {
+pub(super) fn kind(kind: Kind) -> &'static str {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => "str",
         Kind::Count | Kind::Int | Kind::Node => "int",
@@ -110,7 +110,7 @@ fn kind(kind: Kind) -> &'static str {
 }
 
 /// Returns the expression that converts a Python value for the API.
-fn value(kind: Kind, name: &str) -> String {
+pub(super) fn value(kind: Kind, name: &str) -> String {
     match kind {
         Kind::Time => format!("as_time({name})"),
         Kind::Nodes => format!("as_nodes({name})"),
@@ -199,6 +199,13 @@ fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
         out.push_str("            block,\n");
     }
     out.push_str("        )\n");
+}
+
+/// Formats a method's docstring.
+pub(super) fn docstring(text: &str) -> String {
+    let text = wrapped(&format!("\"\"\"{}", prose(text)), "        ", WIDTH);
+    let end = if text.contains('\n') { "\n        " } else { "" };
+    format!("{text}{end}\"\"\"")
 }
 
 fn documentation(keyword: &Keyword, out: &mut String) {

@@ -18,6 +18,9 @@ const DO_ACTIONS: [(&str, &str); 6] = [
 /// A generated file: its path from the repository root, and its contents.
 pub(super) type File = (String, String);
 
+/// The generated methods of a handwritten file: its path, and each method after an empty line.
+pub(super) type Section = (&'static str, String);
+
 /// The old names of `do` values, which remain as methods, with their doc comments.
 const OLD_DO_ACTIONS: [(&str, &str); 2] =
     [("drop-answer", "an alias of `drop-response`"), ("hold-answer", "an alias of `hold-response`")];
@@ -45,9 +48,10 @@ pub(super) fn builder_props() -> Vec<Prop> {
     props(fault()).into_iter().filter(|prop| prop.name != "answer").collect()
 }
 
-/// Returns `true` if a doc comment is that of an alias.
-pub(super) fn is_alias(doc: &str) -> bool {
-    doc.to_lowercase().starts_with("an alias of ")
+/// Returns `true` if this is the old name of a property of `fault`, or of a value of `do`.
+pub(super) fn is_alias(name: &str) -> bool {
+    OLD_DO_ACTIONS.iter().any(|(old, _)| *old == name)
+        || fault().props.iter().any(|prop| fault().old_name_of(prop) == Some(name))
 }
 
 /// Returns all keywords. Each renamed one is followed by an alias with its old name.
@@ -83,7 +87,7 @@ fn fault() -> &'static Keyword {
 /// Returns `true` if a property of `fault` is an action rather than a filter.
 pub(super) fn is_action(prop: &Prop) -> bool {
     let actions = ["error", "delay", "delay-response", "truncate-response", "corrupt-response", "throttle"];
-    actions.contains(&prop.name) || is_alias(prop.doc)
+    actions.contains(&prop.name) || is_alias(prop.name)
 }
 
 /// Returns `true` if an argument is variadic.

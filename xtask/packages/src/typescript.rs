@@ -6,8 +6,8 @@ use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
 use super::python::WIDTH;
 use super::shared::{
-    File, builder_props, capitalize, do_actions, is_action, is_alias, keywords_in, keywords_with_aliases,
-    props, sentence, wrapped,
+    File, builder_props, capitalize, do_actions, is_action, keywords_in, keywords_with_aliases, props,
+    sentence, wrapped,
 };
 
 const FILE: &str = "packages/javascript/src/generated.ts";
@@ -145,13 +145,13 @@ const fn has_options(keyword: &Keyword) -> bool {
 }
 
 /// Converts a keyword or property name to a JavaScript identifier.
-fn name(keyword: &str) -> String {
+pub(super) fn name(keyword: &str) -> String {
     let mut parts = keyword.split('-');
     let first = parts.next().unwrap_or_default().to_owned();
     parts.fold(first, |name, part| name + &capitalize(part))
 }
 
-fn kind(kind: Kind) -> &'static str {
+pub(super) fn kind(kind: Kind) -> &'static str {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => "string",
         Kind::Count | Kind::Int | Kind::Node | Kind::Share => "number",
@@ -184,9 +184,10 @@ fn argument(arg: &Arg) -> (String, String) {
 }
 
 /// Formats a doc comment from a summary and further lines.
-fn comment(lines: &[String], indent: &str) -> String {
+pub(super) fn comment(lines: &[String], indent: &str) -> String {
     let mut lines: Vec<_> = lines.iter().map(|line| prose(line)).collect();
-    if is_alias(&lines[0]) {
+    // The generators write this sentence for every alias, whether keyword, property or action.
+    if lines[0].to_lowercase().starts_with("an alias of ") {
         lines.push("@hidden".to_owned());
     }
     let one = format!("{indent}/** {} */", lines[0]);

@@ -9,7 +9,7 @@ mod faults;
 mod json;
 mod load;
 mod members;
-mod recipes;
+pub mod recipes;
 mod reference;
 mod schema_registry;
 mod setup;

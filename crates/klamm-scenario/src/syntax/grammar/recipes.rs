@@ -8,7 +8,8 @@ const NTH: Prop = prop("nth", Kind::Count, "fire on the nth such request (defaul
 const KEY: Prop =
     prop("key", Kind::Text, "the record's key (default: the key of the partition's latest record)");
 
-pub(super) const KEYWORDS: &[Keyword] = &[
+/// The recipes. Each is also a method of the cluster in every language package.
+pub const KEYWORDS: &[Keyword] = &[
     Keyword {
         name: "lose-ack",
         args: &[arg("topic", Kind::Name)],

@@ -126,7 +126,7 @@ def test_client_continues_after_failover() -> None:
         assert cluster.consume("orders") == [b"before" * 100, b"after"]
 
 
-def test_crashed_broker_refuses_connections_and_gets_its_port_back() -> None:
+def test_crashed_broker_rejects_connections_and_gets_its_port_back() -> None:
     with serve("--brokers=1", "--topic=orders:1:1") as cluster:
         cluster.produce("orders", [b"a"])
         cluster.run("crash 1")
@@ -187,6 +187,19 @@ def test_downloaded_recording_replays() -> None:
         cluster.request("recording/end", "")
         Path("run.klamm").write_bytes(cluster.request("recording"))
     assert klamm("replay", "run.klamm").returncode == 0
+
+
+def test_exploration_finds_the_duplicate_of_a_real_client() -> None:
+    # Wine can only wait for a Windows program, and Go builds one on any host.
+    program = Path("client.exe" if IS_WINDOWS else "client").absolute()
+    build = ["go", "build", "-o", str(program), "./franz-explored"]
+    target = {"GOOS": "windows"} if IS_WINDOWS else {}
+    subprocess.run(build, cwd=SCENARIOS.parent / "tests/clients/go", env=os.environ | target, check=True)
+    faults = "--faults=lose-response,retriable-error"
+    result = klamm("explore", "--topic=orders:1:3", faults, "--", f"./{program.name}")
+    assert result.returncode == 1, result.stdout
+    assert "FAILED under 1 of 2 faults" in result.stdout
+    assert "the order was written twice" in result.stdout
 
 
 def test_run_returns_exit_code_and_ends_leftover_processes() -> None:

@@ -46,6 +46,13 @@ fn python_package_installs_from_git() {
     installs("the Python package", &["git"], |_| install::pip_git(Some(&serve::binary()?)));
 }
 
+#[test]
+fn javascript_package_installs_from_git() {
+    if !toolchain::skip("the JavaScript package", &["git", "node", "npm"]) {
+        install::npm_git(&serve::binary().unwrap()).unwrap();
+    }
+}
+
 /// Follows a guide, with the binary that the other tests use instead of a release build.
 fn follow(guide: Guide, dist: Option<&Path>) -> Result<()> {
     guide.follow(Artifacts { dist, binary: Some(&serve::binary()?) })

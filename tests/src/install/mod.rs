@@ -3,6 +3,7 @@
 
 mod guide;
 mod image;
+mod javascript;
 mod page;
 mod project;
 mod python;
@@ -11,12 +12,13 @@ mod rust;
 
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 
 pub use guide::Guide;
 pub use image::image;
+pub use javascript::npm_git;
 pub use project::Artifacts;
 pub use python::{pip_git, pip_sdist, pip_wheel};
 pub use rust::{cargo_add, cargo_install};
@@ -27,15 +29,15 @@ use crate::{process, workspace};
 const DEADLINE: Duration = Duration::from_secs(3_000);
 
 /// The name and function of an installation method.
-type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
+pub type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 
 /// Installs every artifact in `dist` and the packages built from the git URL, and follows every
-/// guide, including its builds from source.
+/// guide, including its builds from source. `run` is called with each of these.
 ///
 /// # Errors
 ///
 /// Fails if any installation or its test fails.
-pub fn everything(dist: &Path) -> Result<()> {
+pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>) -> Result<()>) -> Result<()> {
     let all: [Installation<'_>; 6] = [
         ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
@@ -44,17 +46,9 @@ pub fn everything(dist: &Path) -> Result<()> {
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),
     ];
-    all.into_iter().try_for_each(timed)?;
+    all.into_iter().try_for_each(&mut run)?;
     let artifacts = Artifacts { dist: Some(dist), binary: None };
-    Guide::ALL.iter().try_for_each(|guide| timed((guide.page, &|| guide.follow(artifacts))))
-}
-
-/// Runs an installation and logs its duration.
-fn timed((name, install): Installation<'_>) -> Result<()> {
-    let started = Instant::now();
-    install().context(name)?;
-    eprintln!("==> {name}: ok after {:.0?}", started.elapsed());
-    Ok(())
+    Guide::ALL.iter().try_for_each(|guide| run((guide.page, &|| guide.follow(artifacts))))
 }
 
 /// Returns this repository's git URL.

@@ -30,6 +30,8 @@ pub(super) fn build(root: &Path, platform: Platform) -> anyhow::Result<PathBuf> 
     // With an explicit target, these flags do not apply to build scripts.
     let flags = [if platform.os == "linux" { LINUX_FLAGS } else { "" }, FLAGS].concat();
     build.env_remove("CARGO_ENCODED_RUSTFLAGS").env("RUSTFLAGS", flags);
+    // Zig rejects `__DATE__`, which mimalloc uses, in optimized builds.
+    build.env(format!("CFLAGS_{}", platform.target.replace('-', "_")), "-Wno-date-time");
     call(build.env("MACOSX_DEPLOYMENT_TARGET", OLDEST_MACOS))?;
     Ok(root.join("target").join(platform.target).join("dist").join(platform.executable()))
 }

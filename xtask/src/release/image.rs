@@ -13,11 +13,16 @@ use std::process::Command;
 use anyhow::ensure;
 use klamm_tests::toolchain;
 
-use super::{Platform, Release, call, tools};
+use super::{Platform, Release, call, format, tools};
 
 /// The platforms that have images, and their architectures as OCI and Debian name them.
 pub(super) const PLATFORMS: [(Platform, &str); 2] =
     [(Platform::LINUX_X86_64, "amd64"), (Platform::LINUX_AARCH64, "arm64")];
+
+/// Fails if a binary could not start in an image, which has no system libraries for it.
+pub(super) fn check_binaries(release: &Release) -> anyhow::Result<()> {
+    selected(release).try_for_each(|(platform, _, binary)| format::check(platform, binary))
+}
 
 /// Writes `image/`, from which a container tool builds the minimal image.
 pub(super) fn pack(release: &Release) -> anyhow::Result<()> {

@@ -14,6 +14,7 @@ mod java;
 mod java_integrations;
 mod javascript;
 mod platform;
+mod progress;
 mod python;
 mod tools;
 mod versions;
@@ -26,10 +27,14 @@ use std::process::Command;
 use anyhow::{Context as _, bail};
 use klamm_tests::{install, workspace};
 
+use self::progress::Progress;
 use crate::studio::EmbeddedEngine;
 
 pub(crate) use platform::Platform;
 pub(crate) use tools::add_target;
+
+/// The part of a release that writes the output directory.
+const PACKAGES: &str = "the packages";
 
 /// Arguments of `cargo xtask release`.
 #[derive(Debug, clap::Args)]
@@ -53,6 +58,9 @@ pub(crate) struct Arguments {
     /// Also test the release
     #[arg(long, value_name = "PART", num_args = 0..=1, default_missing_value = "all")]
     check: Option<Check>,
+    /// Skip the parts that the last run finished, if the sources and options are unchanged
+    #[arg(long, conflicts_with = "binary")]
+    resume: bool,
 }
 
 /// The tests that `--check` runs.
@@ -98,54 +106,87 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let version = env!("CARGO_PKG_VERSION");
     versions::check_versions(&root, version)?;
     let dist = std::path::absolute(&arguments.to)?;
-    empty(&dist)?;
     let has_image = |platform: &Platform| image::PLATFORMS.iter().any(|(it, _)| it == platform);
     if arguments.images_only && !arguments.platform.iter().all(has_image) {
         bail!("container images exist only for Linux; pass --platform linux-x86_64 or linux-aarch64");
     }
+    // The slow tests package a binary while a release is being checked.
+    let state =
+        root.join("target/release-state").join(if arguments.binary.is_some() { "prebuilt" } else { "built" });
+    fs::create_dir_all(&state)?;
+    let options =
+        format!("{:?}", (&dist, &arguments.platform, arguments.skip_kafka_image, arguments.images_only));
+    let fingerprint = match progress::fingerprint(&root, &options) {
+        Err(error) if arguments.resume => return Err(error.context("--resume needs a git checkout")),
+        fingerprint => fingerprint.unwrap_or_default(),
+    };
+    let mut progress =
+        Progress::open(state.join("progress.txt"), fingerprint, arguments.resume && dist.is_dir())?;
+    let must_pack = !progress.is_done(PACKAGES);
+    if must_pack {
+        empty(&dist)?;
+    }
     // The binaries, the source distribution and the crates all get the engine.
-    let engine = arguments.binary.is_none().then(EmbeddedEngine::build).transpose()?;
-    let binaries = binaries(&root, arguments)?;
+    let engine = (must_pack && arguments.binary.is_none()).then(EmbeddedEngine::build).transpose()?;
+    let binaries = binaries(&root, arguments, &state, &mut progress)?;
     let release = Release { root, dist, binaries, version };
-    image::pack(&release)?;
-    if !arguments.skip_kafka_image {
-        image::pack_kafka(&release, arguments.images_only || arguments.check == Some(Check::All))?;
-    }
-    if arguments.images_only {
-        checksums::write(&release.dist)?;
-        return if arguments.check.is_some() { image::check(&release) } else { Ok(()) };
-    }
-    archive::pack(&release)?;
-    python::pack(&release)?;
-    javascript::pack(&release)?;
-    java::pack(&release)?;
-    java_integrations::pack(&release)?;
-    crates::pack(&release)?;
-    checksums::write(&release.dist)?;
+    progress.run(PACKAGES, || pack(&release, arguments))?;
     // The tests expect plain builds.
     drop(engine);
-    if arguments.check.is_some() {
-        for (platform, binary) in &release.binaries {
-            format::check(*platform, binary)?;
-            emulation::test(&release, *platform, binary)?;
+    eprintln!("==> wrote {}", release.dist.display());
+    if arguments.check.is_some() { check(&release, arguments, &mut progress) } else { Ok(()) }
+}
+
+fn pack(release: &Release, arguments: &Arguments) -> anyhow::Result<()> {
+    match image::check_binaries(release) {
+        Ok(()) => image::pack(release)?,
+        Err(error) if arguments.skip_kafka_image => eprintln!("==> image/: NOT BUILT: {error:#}"),
+        Err(error) => {
+            bail!("{error:#}; an image needs a static binary, so omit --binary or pass --skip-kafka-image")
         }
     }
-    if arguments.check == Some(Check::All) {
-        image::check(&release)?;
-        test_fast_path(&release.root)?;
-        crate::test::run_slow()?;
-        crates::verify(&release)?;
-        install::everything(&release.dist)?;
+    if !arguments.skip_kafka_image {
+        image::pack_kafka(release, arguments.images_only || arguments.check == Some(Check::All))?;
     }
-    eprintln!("==> wrote {}", release.dist.display());
-    if arguments.check.is_some() && arguments.binary.is_none() {
-        release.binaries.values().try_for_each(|binary| binary::check_size(binary))?;
+    if !arguments.images_only {
+        archive::pack(release)?;
+        python::pack(release)?;
+        javascript::pack(release)?;
+        java::pack(release)?;
+        java_integrations::pack(release)?;
+        crates::pack(release)?;
+    }
+    checksums::write(&release.dist)
+}
+
+fn check(release: &Release, arguments: &Arguments, progress: &mut Progress) -> anyhow::Result<()> {
+    if arguments.images_only {
+        return image::check(release);
+    }
+    for (platform, binary) in &release.binaries {
+        progress.run(&format!("the check of {platform}"), || {
+            format::check(*platform, binary)?;
+            emulation::test(release, *platform, binary)?;
+            if arguments.binary.is_none() { binary::check_size(binary) } else { Ok(()) }
+        })?;
+    }
+    if arguments.check == Some(Check::All) {
+        progress.run("the check of the images", || image::check(release))?;
+        progress.run("the replication fast path", || test_fast_path(&release.root))?;
+        progress.run("the slow tests", crate::test::run_slow)?;
+        progress.run("the check of the crates", || crates::verify(release))?;
+        install::everything(&release.dist, |(name, install)| progress.run(name, install))?;
     }
     Ok(())
 }
 
 /// Builds the binaries of the selected platforms, unless `--binary` provides one.
-fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platform, PathBuf>> {
+fn binaries(
+    root: &Path,
+    arguments: &Arguments,
+    state: &Path,
+    progress: &mut Progress,
+) -> anyhow::Result<BTreeMap<Platform, PathBuf>> {
     if let Some(binary) = &arguments.binary {
         let platform = match arguments.platform[..] {
             [] => Platform::parse("host").map_err(anyhow::Error::msg)?,
@@ -157,7 +198,17 @@ fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platf
     let with_images = image::PLATFORMS.map(|(platform, _)| platform);
     let default = if arguments.images_only { &with_images[..] } else { &Platform::ALL };
     let platforms = if arguments.platform.is_empty() { default } else { &arguments.platform };
-    platforms.iter().map(|platform| Ok((*platform, binary::build(root, *platform)?))).collect()
+    let build = |platform: &Platform| {
+        // A later build may replace Cargo's output before this release is resumed.
+        let directory = state.join(platform.to_string());
+        let copy = directory.join(platform.executable());
+        fs::create_dir_all(directory)?;
+        progress.run(&format!("the build for {platform}"), || {
+            Ok(fs::copy(binary::build(root, *platform)?, &copy).map(drop)?)
+        })?;
+        Ok((*platform, copy))
+    };
+    platforms.iter().map(build).collect()
 }
 
 /// Runs the equivalence test of the replication fast path on more seeds than CI has time for.
@@ -199,4 +250,24 @@ fn cargo(root: &Path) -> Command {
     let mut command = workspace::cargo();
     command.env("CARGO_TARGET_DIR", root.join("target"));
     command
+}
+
+#[cfg(all(test, target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+mod tests {
+    use clap::{Args as _, FromArgMatches as _};
+
+    use super::*;
+
+    #[test]
+    fn image_of_a_dynamically_linked_binary_is_not_written() {
+        let dist = tempfile::tempdir().unwrap();
+        let matches = Arguments::augment_args(clap::Command::new("release"))
+            .get_matches_from(["release", "--images-only"]);
+        let binaries = [(Platform::LINUX_X86_64, std::env::current_exe().unwrap())].into();
+        let release =
+            Release { root: workspace::root(), dist: dist.path().into(), binaries, version: "1.0.0" };
+        let error = pack(&release, &Arguments::from_arg_matches(&matches).unwrap()).unwrap_err();
+        assert!(error.to_string().contains("it is linked dynamically"), "{error}");
+        assert_eq!(dist.path().read_dir().unwrap().count(), 0);
+    }
 }

@@ -7,6 +7,7 @@ use anyhow::{Context as _, ensure};
 
 /// Each non-Rust manifest, and the text that precedes its version.
 const MANIFESTS: &[(&str, &str)] = &[
+    ("package.json", "\n  \"version\": \""),
     ("packages/go/binary.go", "const Version = \""),
     ("packages/java/integrations/pom.xml", "\n  <version>"),
     ("packages/java/integrations/quarkus/pom.xml", "\n    <version>"),

@@ -23,6 +23,7 @@ const SLOW_TESTS: &[&str] = &[
     // These install a package and its dependencies into an empty project.
     "install::go_quickstart_runs_as_written",
     "install::java_quickstart_runs_as_written",
+    "install::javascript_package_installs_from_git",
     "install::javascript_quickstart_runs_as_written",
     "install::python_package_installs_from_git",
     "install::python_quickstart_runs_as_written",

@@ -1,0 +1,90 @@
+//! Records the finished parts of a release, so that an interrupted one can resume.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Instant;
+
+use anyhow::{Context as _, Result, ensure};
+use sha2::{Digest as _, Sha256};
+
+use super::checksums;
+
+/// A file with a fingerprint of the inputs, followed by a line for each finished part.
+pub(super) struct Progress {
+    file: PathBuf,
+    lines: Vec<String>,
+}
+
+impl Progress {
+    /// Starts a release, or resumes the one in `file` if it has the same fingerprint.
+    pub(super) fn open(file: PathBuf, fingerprint: String, resume: bool) -> Result<Self> {
+        let earlier = fs::read_to_string(&file).unwrap_or_default();
+        let mut lines = Vec::from_iter(earlier.lines().map(str::to_owned));
+        if !resume || lines.first() != Some(&fingerprint) {
+            if resume {
+                eprintln!("==> nothing to resume: no release has started with these sources and options");
+            }
+            fs::write(&file, &fingerprint)?;
+            lines = vec![fingerprint];
+        }
+        Ok(Self { file, lines })
+    }
+
+    pub(super) fn is_done(&self, part: &str) -> bool {
+        self.lines.iter().any(|line| line == part)
+    }
+
+    /// Runs a part, unless it has already passed.
+    pub(super) fn run(&mut self, part: &str, work: impl FnOnce() -> Result<()>) -> Result<()> {
+        if self.is_done(part) {
+            eprintln!("==> {part}: finished in an earlier run");
+            return Ok(());
+        }
+        let started_at = Instant::now();
+        work()
+            .with_context(|| format!("{part} failed; --resume continues here unless the sources change"))?;
+        eprintln!("==> {part}: finished after {:.0?}", started_at.elapsed());
+        self.lines.push(part.to_owned());
+        Ok(fs::write(&self.file, self.lines.join("\n"))?)
+    }
+}
+
+/// Returns a hash of the commit, the uncommitted changes to tracked files, and `options`.
+pub(super) fn fingerprint(root: &Path, options: &str) -> Result<String> {
+    let mut hash = Sha256::new_with_prefix(options);
+    for arguments in [&["rev-parse", "HEAD"][..], &["diff", "--binary", "HEAD"]] {
+        let output = Command::new("git").args(arguments).current_dir(root).output()?;
+        ensure!(output.status.success(), "git failed: {}", String::from_utf8_lossy(&output.stderr));
+        hash.update(output.stdout);
+    }
+    Ok(checksums::hex(&hash.finalize()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_passed_parts_of_the_same_inputs_are_resumed() {
+        let directory = tempfile::tempdir().unwrap();
+        let parts_run = |fingerprint: &str, resume| {
+            let mut progress =
+                Progress::open(directory.path().join("progress"), fingerprint.to_owned(), resume).unwrap();
+            let mut started = Vec::new();
+            let result = ["passes", "fails"].into_iter().try_for_each(|part| {
+                progress.run(part, || {
+                    started.push(part);
+                    ensure!(part == "passes");
+                    Ok(())
+                })
+            });
+            assert!(result.is_err());
+            started
+        };
+        assert_eq!(parts_run("a", true), ["passes", "fails"]);
+        assert_eq!(parts_run("a", true), ["fails"]);
+        assert_eq!(parts_run("a", false), ["passes", "fails"]);
+        assert_eq!(parts_run("b", true), ["passes", "fails"]);
+    }
+}

@@ -7,7 +7,7 @@
 //! line in `Cargo.toml`:
 //!
 //! ```toml
-//! klamm = { package = "klamm-process", version = "0.1" }
+//! klamm = { package = "klamm-process", version = "0.2" }
 //! ```
 //!
 //! # Example

@@ -12,7 +12,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>klamm</groupId>
   <artifactId>klamm-integrations</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>klamm-integrations</name>
   <licenses>

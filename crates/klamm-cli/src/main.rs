@@ -44,25 +44,45 @@ struct Arguments {
     command: Command,
 }
 
+// Only the selected command's options are built, which shortens the start. The list of commands
+// therefore needs its own summaries.
 #[derive(Subcommand)]
+#[command(defer = true)]
 enum Command {
+    /// Start a cluster and run it until Ctrl-C or SIGTERM
     Serve(Box<serve::Arguments>),
+    /// Start a cluster and open its web UI in the browser
     #[cfg(feature = "http")]
     Studio(Box<studio::Arguments>),
+    /// Run a command with a new cluster
     Run(Box<run::Arguments>),
+    /// Find the faults that break passing tests or a service
     Explore(Box<explore::Arguments>),
+    /// Run a fault-injection proxy in front of an existing Kafka cluster
     Proxy(proxy::Arguments),
+    /// List, describe, create and delete topics in any Kafka cluster
     Topics(topics::Arguments),
+    /// Produce records to any Kafka cluster
     Produce(produce::Arguments),
+    /// Print the records of a topic in any Kafka cluster
     Consume(consume::Arguments),
+    /// List, describe and delete consumer groups in any Kafka cluster
     Groups(groups::Arguments),
+    /// Show consumer group lag in any Kafka cluster
     Lag(lag::Arguments),
+    /// Diagnose problems in any Kafka cluster and suggest fixes
     Doctor(doctor::Arguments),
+    /// Replay a recording and print the final cluster state
     Replay(replay::Arguments),
+    /// Print the losses, duplicates and redeliveries in a recording
     Findings(findings::Arguments),
+    /// Print the events of trace files or recordings
     Trace(trace::Arguments),
+    /// Open a recording, a trace file, a report or a scenario in the browser
     View(view::Arguments),
+    /// Run and check scenario files
     Scenario(scenario::Arguments),
+    /// Simulate random clusters under random faults
     Sim(sim::Arguments),
 }
 

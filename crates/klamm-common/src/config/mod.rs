@@ -82,12 +82,16 @@ pub use validate::{
 };
 pub use view::{BrokerConfig, ConfigEntry, ConfigEntrySynonym, ConfigSource, TopicConfig};
 
+use std::sync::LazyLock;
+
+use rustc_hash::FxHashMap;
+
 /// Returns the definition of a topic configuration key.
 pub fn topic_key(name: &str) -> Option<&'static ConfigKey> {
     find(TOPIC_KEYS, name)
 }
 
-/// The tables of broker keys. Keys that are never read at run time come last.
+/// The tables of broker keys.
 static BROKER_TABLES: &[&[ConfigKey]] = &[
     BROKER_KEYS,
     GROUP_COORDINATOR_KEYS,
@@ -102,7 +106,10 @@ static BROKER_TABLES: &[&[ConfigKey]] = &[
 /// Returns the definition of a broker configuration key, including coordinator keys and unused
 /// keys.
 pub fn broker_key(name: &str) -> Option<&'static ConfigKey> {
-    BROKER_TABLES.iter().find_map(|keys| find(keys, name))
+    // A start looks up about a thousand keys.
+    static BY_NAME: LazyLock<FxHashMap<&str, &ConfigKey>> =
+        LazyLock::new(|| BROKER_TABLES.iter().copied().flatten().map(|key| (key.name, key)).collect());
+    BY_NAME.get(name).copied()
 }
 
 /// Returns all broker configuration keys sorted by name, including coordinator keys and unused

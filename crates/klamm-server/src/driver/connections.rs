@@ -1,5 +1,6 @@
 //! Passes connections and their requests to the world, and decides how each connection ends.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -97,23 +98,21 @@ impl State {
     pub(crate) fn requests(
         &mut self,
         connection: ConnectionId,
-        requests: &mut Vec<ClientRequest>,
+        requests: &mut VecDeque<ClientRequest>,
     ) -> Option<Codecs> {
-        let remaining = requests.iter().enumerate().find_map(|(at, it)| Some((at, self.world.codecs(it)?)));
-        let (mut count, codecs) = remaining.map_or((requests.len(), None), |(at, codecs)| (at, Some(codecs)));
-        let started_at = Instant::now();
-        while count > 0 {
-            if started_at.elapsed() > TIME_SLICE {
+        let (started_at, mut handled) = (Instant::now(), 0);
+        loop {
+            if let Some(codecs) = self.world.codecs(requests.front()?) {
+                return Some(codecs);
+            }
+            let mut request = requests.pop_front()?;
+            self.waits.on_request(&self.world, &self.clock, &mut request);
+            self.explored_request(connection, request);
+            handled += 1;
+            if handled % REQUESTS_PER_TIME_CHECK == 0 && started_at.elapsed() > TIME_SLICE {
                 return None;
             }
-            let batch = count.min(REQUESTS_PER_TIME_CHECK);
-            for mut request in requests.drain(..batch) {
-                self.waits.on_request(&self.world, &self.clock, &mut request);
-                self.explored_request(connection, request);
-            }
-            count -= batch;
         }
-        codecs
     }
 
     /// Makes the connections that `fault` is about to reset end with a TCP reset.

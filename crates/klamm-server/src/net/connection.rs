@@ -100,7 +100,7 @@ struct Connection {
     /// The space to reserve when the read buffer runs low.
     read_buffer_size: usize,
     /// Decoded requests that have not been passed to the world.
-    requests: Vec<ClientRequest>,
+    requests: VecDeque<ClientRequest>,
     /// The codecs with which the first of `requests` must be recompressed.
     codecs: Option<Codecs>,
     /// A decoded request under backpressure: one Fetch too many, or a Produce while write-behind
@@ -195,7 +195,7 @@ pub(crate) async fn serve(
         is_raw_token: false,
         received: BytesMut::new(),
         read_buffer_size: READ_BUFFER_SIZE.0,
-        requests: Vec::new(),
+        requests: VecDeque::new(),
         codecs: None,
         deferred: None,
         large: None,
@@ -271,13 +271,14 @@ impl Connection {
         let mut active = Instant::now();
         loop {
             let mut progress = self.dispatch_requests();
-            if let Some(codecs) = self.codecs.take() {
-                let mut request = self.requests.remove(0);
+            if let Some(codecs) = self.codecs.take()
+                && let Some(mut request) = self.requests.pop_front()
+            {
                 let recoded = run_blocking(move || {
                     codec::recompress_all(&mut request, &codecs);
                     request
                 });
-                self.requests.insert(0, recoded.await?);
+                self.requests.push_front(recoded.await?);
             }
             if let Some(mut request) = self.large.take() {
                 let (keyring, driver, broker) = (self.keyring.clone(), self.driver.clone(), self.broker);
@@ -420,7 +421,7 @@ impl Connection {
                 self.deferred = Some(request);
                 break;
             }
-            self.requests.push(*request);
+            self.requests.push_back(*request);
         }
         if self.requests.is_empty() {
             return false;

@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -65,7 +66,7 @@ jobs:
 
   release:
     # Pull requests only type-check Windows and macOS, in the slow job.
-    if: github.event_name == 'push'
+    if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
@@ -79,9 +80,9 @@ jobs:
       - name: Download the pinned Debian packages of the klamm-kafka image
         run: |
           mkdir -p target/release-tools/debian
-          packages=$(sed -E 's/.*  (.*)_(.*)_(.*)\.deb/\1:\3=\2/; s/%3a/:/' packages/image/kafka/debian-packages.sha256)
+          mapfile -t packages < <(sed -E 's/.*  (.*)_(.*)_(.*)\.deb/\1:\3=\2/; s/%3a/:/' packages/image/kafka/debian-packages.sha256)
           docker run --rm -v "$PWD/target/release-tools/debian:/debs" -w /debs debian:12 \
-            sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh $packages
+            sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh "${packages[@]}"
       - name: Build the release for all platforms
         run: cargo xtask release
       - uses: actions/upload-artifact@v4

@@ -11,7 +11,7 @@ const TERMS: &[(&[&str], &str)] = &[
     (&["errand", "errands"], "task, request"),
     (&["mend", "mends", "mended", "mending"], "fix, repair, heal"),
     (&["patience"], "timeout"),
-    (&["refusal", "refusals", "refuses"], "error, rejection, rejects"),
+    (&["refuses"], "rejects"),
     (&["rehearsal", "rehearsals"], "dry run"),
     (&["theatre", "theatres"], "backend"),
     (&["upkeep"], "maintenance"),
@@ -20,8 +20,6 @@ const TERMS: &[(&[&str], &str)] = &[
 /// The tests of released versions, which must not be edited, and the files that list old words.
 const EXEMPT: [&str; 3] =
     ["tests/compatibility/", "crates/klamm-common/src/trace/former_line.rs", "xtask/src/terminology.rs"];
-/// The header row of the term table in CONTRIBUTING.md.
-const TERM_TABLE: &str = "| Do not write |";
 
 /// Checks the identifiers, comments and literals of a source file.
 pub(crate) fn check_source(name: &str, text: &str, violations: &mut Vec<String>) {
@@ -30,14 +28,13 @@ pub(crate) fn check_source(name: &str, text: &str, violations: &mut Vec<String>)
     }
 }
 
-/// Checks a Markdown file, except for code blocks, HTML comment lines and the term table.
+/// Checks a Markdown file, except for code blocks and HTML comment lines.
 pub(crate) fn check_markdown(name: &str, text: &str, violations: &mut Vec<String>) {
-    let (mut in_code, mut in_table) = (false, false);
+    let mut in_code = false;
     for (index, line) in text.lines().enumerate() {
         let line = line.trim_start();
         in_code ^= line.starts_with("```");
-        in_table = line.starts_with(TERM_TABLE) || (in_table && line.starts_with('|'));
-        if !in_code && !in_table && !line.starts_with("<!--") {
+        if !in_code && !line.starts_with("<!--") {
             check_line(name, index, line, violations);
         }
     }
@@ -99,7 +96,7 @@ mod tests {
 
     #[test]
     fn checks_only_prose_in_markdown() {
-        let text = "`door`\n```\ndoor\n```\n| Do not write | Write |\n| door | listener |\n\n| Whoever |\n<!-- anew -->";
-        assert_eq!(found(check_markdown, "a.md", text), ["8 Whoever"]);
+        let text = "`door`\n```\ndoor\n```\n| Whoever |\n<!-- anew -->";
+        assert_eq!(found(check_markdown, "a.md", text), ["5 Whoever"]);
     }
 }

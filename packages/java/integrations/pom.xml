@@ -15,6 +15,7 @@
   <version>0.2.0</version>
   <packaging>pom</packaging>
   <name>klamm-integrations</name>
+  <description>The parent of klamm's integrations with Spring Kafka, Testcontainers and Quarkus.</description>
   <licenses>
     <license>
       <name>MIT OR Apache-2.0</name>

@@ -25,7 +25,10 @@ test("a fetch is blocked by a hold or by a cut link to the leader, and by no oth
   ]) {
     assert.deepEqual(requests(UP, [fault]), ["2>1 @2 ok", "3>1 @1 blocked"], fault);
   }
-  assert.deepEqual(requests(UP, ["cut 2 <-> 3", "delay every Fetch request from node 3 to node 1 by 5ms"]), requests(UP));
+  assert.deepEqual(
+    requests(UP, ["cut 2 <-> 3", "delay every Fetch request from node 3 to node 1 by 5ms"]),
+    requests(UP),
+  );
 });
 
 test("a leader that is down does not respond, and a follower that is down or paused sends nothing", () => {

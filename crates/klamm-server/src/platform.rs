@@ -8,9 +8,9 @@ use tokio::net::TcpListener;
 /// Whether a socket can listen on an address to which another socket is bound.
 pub(crate) const CAN_SHARE_BOUND_PORT: bool = cfg!(target_os = "linux");
 
-/// Whether the kernel refuses connections to a port that is bound but not listening. macOS drops
+/// Whether the kernel rejects connections to a port that is bound but not listening. macOS drops
 /// the packets, so clients of a crashed broker would time out.
-pub(crate) const BOUND_PORT_REFUSES_CONNECTIONS: bool = !cfg!(target_os = "macos");
+pub(crate) const BOUND_PORT_REJECTS_CONNECTIONS: bool = !cfg!(target_os = "macos");
 
 /// Lets a socket bind a port that has connections in TIME_WAIT. That is the default on Windows,
 /// where `SO_REUSEADDR` would let the socket take a port that is in use.

@@ -30,7 +30,8 @@ pub struct WorldSettings {
     pub own_certificates: bool,
     /// The server properties, shared by all nodes.
     pub config: SortedMap<String, String>,
-    /// The Kafka release that the cluster emulates: its APIs, features and defaults. [`LegacyBehaviors::of`]
+    /// The Kafka release that the cluster emulates: its APIs, features and defaults.
+    /// [`LegacyBehaviors::of`]
     /// returns its legacy behaviors.
     pub kafka_version: KafkaVersion,
     /// The enabled legacy behaviors of older Kafka releases.

@@ -74,7 +74,8 @@ impl Cluster {
     }
 
     /// Blocks until `condition` returns `true`. The condition is evaluated immediately and after
-    /// every change to the cluster, without polling.
+    /// every change to the cluster, without polling. It runs under the cluster's lock, so it must
+    /// use only its argument: a call to the cluster or its clock would deadlock.
     ///
     /// # Errors
     ///

@@ -28,7 +28,9 @@ export function Overview({ partitions, previousOf, shown, onChoose }: Props) {
           <li key={name}>
             <button type="button" aria-pressed={name === shown} onClick={() => onChoose(name)}>
               <b class={hasChanged ? "changed" : ""}>{name}</b>
-              <span class={leader === null ? "offline" : ""}>{leader === null ? "✗ no leader" : `leader ${leader}`}</span>
+              <span class={leader === null ? "offline" : ""}>
+                {leader === null ? "✗ no leader" : `leader ${leader}`}
+              </span>
               <span class={isr.length < replicas.length ? "under-replicated" : ""}>
                 {isr.length < replicas.length && "◆ "}ISR {list(isr)}
               </span>

@@ -34,7 +34,7 @@ impl Fixture {
     fn new() -> Self {
         let users = plain_jaas_config([("alice", PASSWORD)]);
         let config = [
-            ("listener.name.door.plain.sasl.jaas.config", &*users),
+            ("listener.name.fuzz.plain.sasl.jaas.config", &*users),
             ("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256"),
             ("connection.failed.authentication.delay.ms", "0"),
         ];
@@ -141,7 +141,7 @@ fuzz_target!(|data: &[u8]| {
         if fixture.connections > MAX_ATTEMPTS {
             *fixture = Fixture::new();
         }
-        let connection = fixture.connect(Some("DOOR".into()));
+        let connection = fixture.connect(Some("FUZZ".into()));
         let mechanism = if first % 2 == 0 { "PLAIN" } else { "SCRAM-SHA-256" };
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism.into());
         fixture.send(connection, ApiKey::SaslHandshake, 1, Request::SaslHandshake(request));

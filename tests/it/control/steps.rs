@@ -238,9 +238,10 @@ fn steps_are_accepted_as_string_or_objects() {
 #[test]
 fn step_clients_authenticate_to_secured_cluster() {
     let scram = ["--config", "sasl.enabled.mechanisms=SCRAM-SHA-512", "--listener", "OPEN=127.0.0.1:0"];
-    for (protocol, who) in
-        [("ssl", "User:CN=alice with a certificate"), ("sasl_ssl", "User:alice with SCRAM-SHA-512")]
-    {
+    for (protocol, who) in [
+        ("ssl", "User:CN=alice with a TLS client certificate"),
+        ("sasl_ssl", "User:alice with SCRAM-SHA-512"),
+    ] {
         let secured = ["--brokers", "1", "--topic", "t:1:1", "--secure", protocol, "--user", "alice:secret"];
         let api = Api::start(&[&secured[..], &scram[..2]].concat());
         api.run_steps("producer p\nproduce p a");

@@ -54,7 +54,7 @@ pub(super) fn camel(keyword: &str) -> String {
 
 /// Returns the Java types that a value may have, each with the expression that converts it for the
 /// API, in which `$` stands for the variable.
-pub(super) fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
+fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => {
             &[("String", "$")]
@@ -114,6 +114,11 @@ pub(super) fn prose(text: &str) -> String {
     let escape = |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let parts = text.split('`').enumerate();
     parts.map(|(at, part)| if at % 2 == 1 { format!("{{@code {part}}}") } else { escape(part) }).collect()
+}
+
+/// Like [`types`], for the methods that were released with `int` parameters.
+pub(super) fn narrow_types(kind: Kind) -> &'static [(&'static str, &'static str)] {
+    if matches!(kind, Kind::Count | Kind::Int) { &[("int", "$")] } else { types(kind) }
 }
 
 /// Writes a Javadoc comment with a summary and a line for each tag.

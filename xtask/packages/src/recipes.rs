@@ -122,8 +122,9 @@ fn java_methods(recipe: &Recipe) -> String {
     let (name, mut out) = (java::camel(recipe.keyword.name), String::new());
     let argument = recipe.argument("topic + \"-\" + partition", java::camel).unwrap_or_default();
     for option in recipe.count().is_none().then_some(None).into_iter().chain(recipe.option.map(Some)) {
-        let parameters = recipe
-            .parameters(option, |name, kind| format!("{} {}", java::types(kind)[0].0, java::camel(name)));
+        let parameters = recipe.parameters(option, |name, kind| {
+            format!("{} {}", java::narrow_types(kind)[0].0, java::camel(name))
+        });
         let mut tags = recipe.parameters(option, |name, _| {
             format!("@param {} the {}", java::camel(name), name.replace('-', " "))
         });

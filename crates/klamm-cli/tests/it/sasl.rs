@@ -50,7 +50,7 @@ pub(crate) fn klamm_err(arguments: &[&str]) -> String {
 }
 
 pub(crate) const SCENARIO: &str = r#"
-scenario "LOGIN" title="a record of somebody who has logged in"
+scenario "LOGIN" title="a record of an authenticated client"
 topic numbers replicas="1"
 producer p
 produce p one

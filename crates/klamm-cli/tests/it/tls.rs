@@ -169,7 +169,7 @@ fn tls_errors_name_the_setting_to_fix() {
     let [certificate, key] = [("certificate.pem", &test_ca.certificate), ("key.pem", &test_ca.key)]
         .map(|(name, text)| files.write(name, text));
     let keys = format!("ssl.certificate.location={certificate}\nssl.key.location={key}\n");
-    let with_certificate = files.write("somebody", &(trusting(&test_ca.pem) + &keys));
+    let with_certificate = files.write("stranger", &(trusting(&test_ca.pem) + &keys));
     klamm_ok(&["topics", "--bootstrap", &at, "--command-config", &with_certificate], "");
     let missing_key = error_with(&at, "gone", &(trusting(&test_ca.pem) + "ssl.key.location=/nowhere\n"));
     assert!(missing_key.contains("gone: ssl.key.location: cannot read /nowhere"), "{missing_key}");

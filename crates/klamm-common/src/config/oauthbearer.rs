@@ -215,13 +215,13 @@ mod tests {
         assert_eq!(rules.principal_claim, "email");
         assert_eq!((rules.required_scope, rules.clock_skew_ms), (vec!["a".to_owned(), "b".to_owned()], 3000));
         for (option, expected) in [
-            ("unsecuredValidatorAllowableClockSkewMs=\"-1\"", "no number of milliseconds"),
-            ("unsecuredValidatorRequiredScope=\"a\\\\b\"", "no scope"),
+            ("unsecuredValidatorAllowableClockSkewMs=\"-1\"", "non-negative number"),
+            ("unsecuredValidatorRequiredScope=\"a\\\\b\"", "not a valid scope"),
         ] {
             let error = unsecured(&format!("{MODULE} {option};")).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
-        assert!(unsecured("alice").unwrap_err().contains("another form"));
+        assert!(unsecured("alice").unwrap_err().contains("expected the form"));
     }
 
     #[test]
@@ -243,6 +243,6 @@ mod tests {
         assert_eq!(rules.audiences, ["kafka", "klamm"]);
         assert_eq!((rules.clock_skew_seconds, rules.refresh_ms), (30, 3_600_000));
         set[0].1 = "com.example.Validator";
-        assert!(read(&set).unwrap_err().contains("com.example.Validator: klamm has org.apache"));
+        assert!(read(&set).unwrap_err().contains("com.example.Validator: unsupported class; use org.apache"));
     }
 }

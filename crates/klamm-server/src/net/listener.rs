@@ -83,7 +83,7 @@ impl Port {
 
     /// Reserves the port while nothing listens on it, unless that would make clients hang.
     fn reserve(&mut self) {
-        if self.reservation.is_none() && platform::BOUND_PORT_REFUSES_CONNECTIONS {
+        if self.reservation.is_none() && platform::BOUND_PORT_REJECTS_CONNECTIONS {
             self.reservation = socket(self.address).ok().map(Arc::new);
         }
     }

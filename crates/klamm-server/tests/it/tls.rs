@@ -30,7 +30,11 @@ fn principal_is_derived_from_the_client_certificate() {
     let trace = || {
         server.inspect(|world| world.trace().events().map(|event| format!("{event}\n")).collect::<String>())
     };
-    assert!(trace().contains("client authenticated as User:alice@test with a certificate"), "{}", trace());
+    assert!(
+        trace().contains("client authenticated as User:alice@test with a TLS client certificate"),
+        "{}",
+        trace()
+    );
 
     // A client certificate is optional here.
     let mut anonymous = Client::connect(port, &trusting(&ca, None)).unwrap();

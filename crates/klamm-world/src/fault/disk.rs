@@ -148,7 +148,8 @@ pub enum DiskFault {
     },
     /// Determines which unflushed data survives the next power loss.
     AtPowerLoss {
-        /// The affected files. This must be a partition for the offset-based variants of [`PowerLossPolicy`].
+        /// The affected files. This must be a partition for the offset-based variants of
+        /// [`PowerLossPolicy`].
         scope: DiskScope,
         /// The data that survives.
         keep: PowerLossPolicy,

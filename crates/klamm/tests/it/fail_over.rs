@@ -172,5 +172,5 @@ fn failover_is_traced_and_replays_exactly() {
     assert_eq!((replayed.status(), replayed.trace().hash()), live);
     assert_eq!(replayed.partition("t", 0).unwrap().leader, Some(second));
     let events: Vec<_> = replayed.trace().events().map(|event| event.kind.to_string()).collect();
-    assert!(events.contains(&format!("broker {first} fenced: session ended by a fault")), "{events:#?}");
+    assert!(events.contains(&format!("broker {first} fenced: session expired by a fault")), "{events:#?}");
 }

@@ -99,7 +99,7 @@ mod tests {
             ("n,,\x01auth=Bearer\x01\x01", "?: invalid 'auth' format"),
             ("n,,\x01auth=Bearer a=b\x01\x01", "?: invalid 'auth' format"),
             ("n,,\x01auth=Bearer ==\x01\x01", "?: invalid 'auth' format"),
-            ("n,,\x01auth=Basic abc\x01\x01", "Fatal(\"it has no Bearer token, but a \\\"Basic\\\"\")"),
+            ("n,,\x01auth=Basic abc\x01\x01", "Fatal(\"expected the Bearer scheme, got \\\"Basic\\\"\")"),
         ] {
             assert_eq!(read(text), read_as, "{text:?}");
         }

@@ -206,9 +206,9 @@ fn deleted_partition_needs_no_marker() {
 fn fatal_marker_error_on_one_partition_does_not_block_the_others() {
     let (mut c, at, leader) = three();
     let other = leader % 3 + 1;
-    c.create_assigned("refuses", &[other, leader, at], &[]);
+    c.create_assigned("rejects", &[other, leader, at], &[]);
     let (id, _) = init(&mut c, at, "tid");
-    assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "refuses"), ErrorCode::None);
+    assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "rejects"), ErrorCode::None);
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
     let mut inject_error = |fault, to, error| {
         let on = RequestMatch::api(ApiKey::WriteTxnMarkers).to(NodeId(to));
@@ -224,7 +224,7 @@ fn fatal_marker_error_on_one_partition_does_not_block_the_others() {
     wait_for_committed(&mut c, "t", (1, 2));
     assert!(state(&mut c, at, "tid").starts_with("PrepareCommit"));
     assert_eq!(
-        committed(&mut c, "refuses"),
+        committed(&mut c, "rejects"),
         (0, 0),
         "the marker is not resent until the coordinator changes"
     );

@@ -107,6 +107,6 @@ fn commit_to_an_unknown_group_gets_group_id_not_found() {
     let producer = init(&mut c, transactions, "T");
     let of_a_member = commit(producer, vec![topic(t, &[0])])
         .with_generation_id_or_member_epoch(3)
-        .with_member_id(s("somebody"));
+        .with_member_id(s("stranger"));
     assert_eq!(commit_errors(&mut c, at, of_a_member), [(t, 0, ErrorCode::GroupIdNotFound)]);
 }

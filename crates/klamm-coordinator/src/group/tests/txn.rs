@@ -157,7 +157,7 @@ fn transactional_commit_validates_member_and_generation() {
     let generation = h.generation("g");
     let mut code = |generation, member: &str| commit_in_txn(&mut h, request("g", generation, member, 10));
     assert_eq!(code(generation - 1, &ids[0]), ErrorCode::IllegalGeneration);
-    assert_eq!(code(generation, "somebody"), ErrorCode::UnknownMemberId);
+    assert_eq!(code(generation, "stranger"), ErrorCode::UnknownMemberId);
     assert_eq!(code(generation, &ids[0]), ErrorCode::None);
     // Versions before KIP-447 have no member id.
     assert_eq!(code(-1, ""), ErrorCode::None);

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use klamm_tests::{TIMEOUT, wait_until};
+
 use super::api::{ApiKey, Error, ErrorCode, NodeId, Peer};
 use super::builder;
 
@@ -30,7 +32,11 @@ fn clock_can_be_paused_advanced_and_scaled() -> Result<(), Error> {
     assert_eq!((clock.elapsed() - before).as_secs_f64().round(), 3_600.0);
     clock.resume();
     clock.scale(1_000.0);
-    cluster.wait_until(|_| clock.elapsed() - before > Duration::from_secs(3_610))
+    assert!(
+        wait_until(TIMEOUT, || (clock.elapsed() - before > Duration::from_secs(3_610)).then_some(()))
+            .is_some()
+    );
+    Ok(())
 }
 
 #[test]
@@ -42,7 +48,8 @@ fn scale_of_zero_stops_clock_until_next_scale() -> Result<(), Error> {
     clock.resume();
     assert_eq!(clock.elapsed(), before);
     clock.scale(1e9);
-    cluster.wait_until(|_| clock.elapsed() > before)
+    assert!(wait_until(TIMEOUT, || (clock.elapsed() > before).then_some(())).is_some());
+    Ok(())
 }
 
 #[test]

@@ -63,7 +63,7 @@ public interface Recipes {
    * @param partition the partition
    * @return the fault
    */
-  default Fault loseUnreplicatedRecords(String topic, long partition) {
+  default Fault loseUnreplicatedRecords(String topic, int partition) {
     return inject(Steps.loseUnreplicatedRecords(topic + "-" + partition)).get(0);
   }
 
@@ -86,7 +86,7 @@ public interface Recipes {
    * @param group the group
    * @param records the records
    */
-  default void redeliver(String group, long records) {
+  default void redeliver(String group, int records) {
     inject(Steps.redeliver(group).records(records));
   }
 
@@ -136,7 +136,7 @@ public interface Recipes {
    * @param topic the topic
    * @param partition the partition
    */
-  default void insertTombstone(String topic, long partition) {
+  default void insertTombstone(String topic, int partition) {
     inject(Steps.insertTombstone(topic + "-" + partition));
   }
 
@@ -148,7 +148,7 @@ public interface Recipes {
    * @param partition the partition
    * @param key the key
    */
-  default void insertTombstone(String topic, long partition, String key) {
+  default void insertTombstone(String topic, int partition, String key) {
     inject(Steps.insertTombstone(topic + "-" + partition).key(key));
   }
 
@@ -160,7 +160,7 @@ public interface Recipes {
    * @param topic the topic
    * @param partition the partition
    */
-  default void insertPoisonPill(String topic, long partition) {
+  default void insertPoisonPill(String topic, int partition) {
     inject(Steps.insertPoisonPill(topic + "-" + partition));
   }
 
@@ -173,7 +173,7 @@ public interface Recipes {
    * @param partition the partition
    * @param key the key
    */
-  default void insertPoisonPill(String topic, long partition, String key) {
+  default void insertPoisonPill(String topic, int partition, String key) {
     inject(Steps.insertPoisonPill(topic + "-" + partition).key(key));
   }
 

@@ -52,7 +52,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param n a non-negative integer
    * @return this builder
    */
-  public SchemaRegistryRule nth(long n) {
+  public SchemaRegistryRule nth(int n) {
     put("nth", n);
     return this;
   }
@@ -63,7 +63,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param count a non-negative integer
    * @return this builder
    */
-  public SchemaRegistryRule skip(long count) {
+  public SchemaRegistryRule skip(int count) {
     put("skip", count);
     return this;
   }
@@ -74,7 +74,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param count a non-negative integer
    * @return this builder
    */
-  public SchemaRegistryRule first(long count) {
+  public SchemaRegistryRule first(int count) {
     put("first", count);
     return this;
   }
@@ -114,7 +114,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param status a non-negative integer
    * @return the fault
    */
-  public Fault status(long status) {
+  public Fault status(int status) {
     return inject("status", status);
   }
 

@@ -14,11 +14,13 @@ pub(crate) struct Clock {
     rate: f64,
     /// The rate to use after resuming.
     scale: f64,
+    /// Whether `pause` is in effect. A scale of 0 stops the clock only until the next scale.
+    awaits_resume: bool,
 }
 
 impl Clock {
     pub(crate) fn start() -> Self {
-        Self { base: Timestamp::ZERO, since: Instant::now(), rate: 1.0, scale: 1.0 }
+        Self { base: Timestamp::ZERO, since: Instant::now(), rate: 1.0, scale: 1.0, awaits_resume: false }
     }
 
     pub(crate) fn now(&self) -> Timestamp {
@@ -43,7 +45,7 @@ impl Clock {
 
     /// Creates a clock that is paused at time zero.
     pub(crate) fn paused() -> Self {
-        Self { rate: 0.0, ..Self::start() }
+        Self { rate: 0.0, awaits_resume: true, ..Self::start() }
     }
 
     /// Returns the real time until the clock reaches `at`, or `None` if it is paused before that.
@@ -62,10 +64,12 @@ impl Clock {
     }
 
     pub(crate) fn pause(&mut self) {
+        self.awaits_resume = true;
         self.set_rate(0.0);
     }
 
     pub(crate) fn resume(&mut self) {
+        self.awaits_resume = false;
         self.set_rate(self.scale);
     }
 
@@ -80,7 +84,7 @@ impl Clock {
     /// Sets the scale. A paused clock stays paused.
     pub(crate) fn set_scale(&mut self, scale: f64) {
         self.scale = scale;
-        if !self.is_paused() {
+        if !self.awaits_resume {
             self.set_rate(scale);
         }
     }

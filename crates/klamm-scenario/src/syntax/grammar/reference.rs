@@ -1,12 +1,27 @@
 //! Renders the grammar table as reference documentation.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use super::{Arg, Count, Keyword, Scope, keywords};
+use super::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
+
+/// The number of keywords from which a property that they share is described only once.
+const MIN_SHARED: usize = 5;
 
 /// Returns the reference of all keywords, as Markdown.
 pub fn reference() -> String {
-    let mut out = String::new();
+    let mut out =
+        "### Values and shared properties\n\nA value without a stated type is a string.\n\n".to_owned();
+    let kinds = keywords().flat_map(|keyword| {
+        keyword.args.iter().map(|arg| arg.kind).chain(keyword.props.iter().map(|prop| prop.kind))
+    });
+    let types = kinds.filter_map(|kind| Some(format!("- *{}*: {}\n", type_name(kind)?, kind.describe())));
+    out.extend(BTreeSet::from_iter(types));
+    out.push_str(
+        "\nThese properties mean the same for every keyword that lists them without a description:\n\n",
+    );
+    out.extend(BTreeSet::from_iter(all_props().filter(|prop| is_shared(prop)).map(list_item)));
+    out.push('\n');
     for (place, title) in [
         (Scope::Head, "File header"),
         (Scope::Cluster, "Inside `cluster`"),
@@ -33,16 +48,18 @@ fn write_entry(keyword: &Keyword, out: &mut String) {
         let _ = write!(usage, " {}", argument(arg));
     }
     let _ = writeln!(out, "#### `{usage}`\n\n{}\n", keyword.doc);
-    for arg in keyword.args {
-        let _ = writeln!(out, "- {}: {}", argument(arg), arg.kind.describe());
-    }
-    for prop in keyword.props {
-        let _ = writeln!(out, "- `{}=`: {}. {}", prop.name, prop.doc, to_sentence(prop.kind.describe()));
+    let typed = |arg: &Arg| Some(format!("- {}: *{}*\n", argument(arg), type_name(arg.kind)?));
+    out.extend(keyword.args.iter().filter_map(typed));
+    let (shared, own): (Vec<_>, Vec<_>) = keyword.props.iter().partition(|prop| is_shared(prop));
+    out.extend(own.into_iter().map(list_item));
+    if !shared.is_empty() {
+        let names = Vec::from_iter(shared.iter().map(|prop| format!("`{}=`", prop.name)));
+        let _ = writeln!(out, "- [{}](#values-and-shared-properties)", names.join(", "));
     }
     if keyword.configs {
         let _ = writeln!(out, "- any property with a dot in its name: a Kafka configuration key");
     }
-    if !keyword.args.is_empty() || !keyword.props.is_empty() || keyword.configs {
+    if !out.ends_with("\n\n") {
         out.push('\n');
     }
     let _ = writeln!(out, "```kdl\n{}\n```\n", keyword.example);
@@ -57,8 +74,37 @@ fn argument(arg: &Arg) -> String {
     }
 }
 
-fn to_sentence(text: &str) -> String {
-    let mut chars = text.chars();
-    let first = chars.next().map(|c| c.to_uppercase().to_string()).unwrap_or_default();
-    format!("{first}{}.", chars.as_str())
+fn all_props() -> impl Iterator<Item = &'static Prop> {
+    keywords().flat_map(|keyword| keyword.props)
+}
+
+fn is_shared(prop: &Prop) -> bool {
+    all_props().filter(|other| (other.name, other.doc) == (prop.name, prop.doc)).count() >= MIN_SHARED
+}
+
+fn list_item(prop: &Prop) -> String {
+    let of = type_name(prop.kind).map(|name| format!("*{name}*")).unwrap_or_default();
+    format!("- `{}=`{of}: {}\n", prop.name, prop.doc)
+}
+
+/// Returns the name of a type, unless it is a string.
+const fn type_name(kind: Kind) -> Option<&'static str> {
+    Some(match kind {
+        Kind::Text | Kind::Name => return None,
+        Kind::Count => "count",
+        Kind::Int => "integer",
+        Kind::Share => "fraction",
+        Kind::Time => "duration",
+        Kind::Moment => "timestamp",
+        Kind::Flag => "boolean",
+        Kind::Node => "node",
+        Kind::Nodes => "nodes",
+        Kind::NodeOrNone => "node-or-none",
+        Kind::Peer => "peer",
+        Kind::Partition => "partition",
+        Kind::Acks => "acks",
+        Kind::Error => "error",
+        Kind::Version => "version",
+        Kind::Any => "value",
+    })
 }

@@ -16,6 +16,12 @@ BOOLEAN WINAPI SystemFunction036(PVOID, ULONG);
 __declspec(dllexport) BOOL WINAPI ProcessPrng(PBYTE to, SIZE_T size) { return SystemFunction036(to, size); }
 ";
 
+/// Registers qemu for arm64 programs, only within a new namespace, and runs its arguments there.
+/// Otherwise `klamm explore` could not start its own binary. This needs Linux 6.7.
+const WITH_QEMU: &str = r#"set -e; mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
+printf %s ":arm64:M:18:\xb7\x00::$(command -v qemu-aarch64):" > /proc/sys/fs/binfmt_misc/register
+exec "$@""#;
+
 /// Tests a binary, or reports that this host cannot run it.
 pub(super) fn test(release: &Release, platform: Platform, binary: &Path) -> anyhow::Result<()> {
     let is_x86_linux = Platform::LINUX_X86_64.is_host();
@@ -24,7 +30,10 @@ pub(super) fn test(release: &Release, platform: Platform, binary: &Path) -> anyh
         call(tests.arg("test_launchers.py").env("KLAMM_DIST", &release.dist))
     } else if is_x86_linux && platform == Platform::LINUX_AARCH64 {
         require("qemu-aarch64", "qemu-user")?;
-        call(pytest(&release.root, binary)?.env("KLAMM_EMULATOR", "qemu-aarch64"))
+        let (tests, mut unshare) = (pytest(&release.root, binary)?, Command::new("unshare"));
+        unshare.args(["--map-root-user", "--mount", "sh", "-c", WITH_QEMU, "sh"]);
+        unshare.arg(tests.get_program()).args(tests.get_args());
+        call(unshare.current_dir(release.root.join("tests/platforms")).env("KLAMM", binary))
     } else if is_x86_linux && platform == Platform::WINDOWS_X86_64 {
         require("wine", "wine")?;
         let wine = Wine::start(&release.root)?;

@@ -1,0 +1,92 @@
+//! Sends the requests of admin steps, and checks their results.
+
+use klamm_common::NodeId;
+use klamm_wire::{ApiKey, ErrorCode, Request};
+
+use super::{ADMIN_CLIENT, Runner, requests, result_lines};
+use crate::backend::{Backend, RequestOutcome};
+use crate::report::Failure;
+use crate::step::{AdminOp, Resource};
+
+impl<T: Backend> Runner<T> {
+    /// Records the outcome of an admin request. Returns a failure if its error is not the expected
+    /// one.
+    pub(super) fn complete_admin_step(
+        &mut self,
+        (actual, message): (String, Option<String>),
+        expected: &str,
+    ) -> Option<Failure> {
+        let result = result_lines::admin_result(&actual, message.as_deref());
+        let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
+        let failure = Failure::of_result("the result", expected, detailed);
+        self.client_results.push(result);
+        if actual != expected {
+            return Some(failure);
+        }
+        // Let the change propagate to all reachable nodes before the next step.
+        self.run_for(self.backend.propagation_delay());
+        None
+    }
+
+    /// Sends an admin request to the first available broker, and returns the error name and
+    /// message.
+    pub(super) fn admin(&mut self, op: &AdminOp) -> (String, Option<String>) {
+        if let AdminOp::AlterUser { user, password } = op {
+            return self.alter_user(user, password.as_deref());
+        }
+        let (key, version, request) = requests::admin(op);
+        let mut brokers = self.backend.brokers();
+        if let AdminOp::DeleteRecords { partition, .. } = op {
+            // DeleteRecords must go to the leader.
+            let status = self.backend.partition(&partition.topic, partition.partition);
+            let leader = status.and_then(|status| status.leader);
+            brokers.sort_by_key(|broker| Some(*broker) != leader);
+        }
+        if let AdminOp::Metadata { broker: Some(requested), .. } = op {
+            brokers.retain(|broker| broker == requested);
+        }
+        if let AdminOp::AlterConfig { resource: Resource::Broker(Some(broker)), .. } = op {
+            // A broker validates its own configuration, and rejects a request for another broker's.
+            let (error, message) = self.send_admin_to(vec![*broker], (key, version, request));
+            let unreachable = (error == "DISCONNECTED").then(|| format!("broker {broker} did not respond"));
+            return (error, unreachable.or(message));
+        }
+        self.send_admin_to(brokers, (key, version, request))
+    }
+
+    /// Like [`Runner::admin`], but uses the first of these brokers that responds.
+    pub(super) fn send_admin_to(
+        &mut self,
+        brokers: Vec<NodeId>,
+        (key, version, request): (ApiKey, i16, Request),
+    ) -> (String, Option<String>) {
+        for broker in brokers {
+            let ticket = self.backend.send(ADMIN_CLIENT, broker, key, version, request.clone());
+            if let Some(response) = self.await_response(ticket)
+                && !matches!(response, RequestOutcome::Disconnected)
+            {
+                return requests::admin_result(&response);
+            }
+        }
+        ("DISCONNECTED".to_owned(), Some("no broker responded".to_owned()))
+    }
+
+    /// Sends an admin request to the first reachable broker without waiting for the response.
+    /// Returns `false` if none is reachable.
+    pub(super) fn send_admin_without_waiting(&mut self, op: &AdminOp) -> bool {
+        let (key, version, request) = requests::admin(op);
+        let client = self.temporary_client();
+        self.backend.brokers().into_iter().any(|broker| {
+            let ticket = self.backend.send(client, broker, key, version, request.clone());
+            !matches!(self.backend.poll_response(ticket), Some(RequestOutcome::Disconnected))
+        })
+    }
+
+    /// Allocates an admin client with its own connections, for a request that must not block
+    /// others.
+    pub(super) fn temporary_client(&mut self) -> u32 {
+        self.backend.add_admin_client(self.next_client);
+        self.next_client += 1;
+        self.next_client - 1
+    }
+}

@@ -1,0 +1,262 @@
+//! Runs one step, or passes it to the module for its kind.
+
+use std::time::Duration;
+
+use klamm_world::{Command, LinkSettings};
+
+use super::consumer::Consumer;
+use super::producer::Producer;
+use super::{Runner, SKIP_IDLE_THRESHOLD, observe, result_lines};
+use crate::backend::Backend;
+use crate::report::Failure;
+use crate::step::{Step, Wait};
+
+impl<T: Backend> Runner<T> {
+    pub(super) fn step(&mut self, step: &Step) -> Vec<Failure> {
+        let now = self.backend.now();
+        match step {
+            Step::Note(_) => {}
+            Step::Producer(spec) => {
+                if let Some(failure) = self.register_client(&spec.name, spec.credentials.as_ref()) {
+                    return vec![failure];
+                }
+                self.producers.insert(spec.name.clone(), Producer::new(self.next_client, spec.clone()));
+                self.next_client += 1;
+            }
+            Step::Consumer(spec) => {
+                self.declare_member(spec);
+                if let Some(failure) = self.register_client(&spec.name, spec.credentials.as_ref()) {
+                    return vec![failure];
+                }
+                self.consumers.insert(spec.name.clone(), Consumer::new(self.next_client, spec.clone()));
+                self.next_client += 1;
+            }
+            Step::Send { send, wait } => {
+                if let Some(producer) = self.producers.get_mut(&send.client) {
+                    producer.send(send, now);
+                }
+                self.poll_clients();
+                if let Some(wait) = wait {
+                    return self.await_results(&send.client, &send.records, wait);
+                }
+            }
+            Step::Await { client, records, wait } => {
+                let pending = || self.producers.get(client).map(Producer::pending).unwrap_or_default();
+                let records = if records.is_empty() { pending() } else { records.clone() };
+                return self.await_results(client, &records, wait);
+            }
+            Step::Transaction(transaction) => {
+                let failures = self.transaction(transaction);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::Consume(spec) => {
+                if let Some(consumer) = self.consumers.get_mut(&spec.client) {
+                    consumer.consume(spec, now);
+                }
+                self.poll_clients();
+                if !spec.wait {
+                    return Vec::new();
+                }
+                let is_done = |runner: &Self| {
+                    runner.consumers.get(&spec.client).is_none_or(|consumer| !consumer.is_reading())
+                };
+                let brokers = self.backend.brokers().len();
+                let timeout = self.consumers.get(&spec.client).map(|consumer| consumer.read_timeout(brokers));
+                self.wait(timeout.unwrap_or_default().max(Duration::from_secs(120)), is_done);
+                let position =
+                    self.consumers.get(&spec.client).and_then(|consumer| consumer.position(&spec.partition));
+                let error = position
+                    .and_then(|position| position.error.clone())
+                    .unwrap_or_else(|| "PENDING".to_owned());
+                if error != spec.error {
+                    let subject = format!("{} reads {}", spec.client, spec.partition);
+                    return vec![Failure::of_result(subject, &spec.error, &error)];
+                }
+            }
+            Step::ListOffsets(spec) => {
+                let failures = self.list_offsets(spec);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::Load { client, load } => {
+                if let Some(producer) = self.producers.get_mut(client) {
+                    producer.start_load(load, now);
+                }
+            }
+            Step::EndLoad { client, within } => {
+                let failures = self.end_load(client, *within);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::Member { client, op, error, wait, timeout } => {
+                return self.run_member_op(client, op, error, *wait, *timeout);
+            }
+            Step::ShareConsumer { name, group, credentials } => {
+                if let Some(failure) = self.register_client(name, credentials.as_ref()) {
+                    return vec![failure];
+                }
+                self.declare_share(name, group);
+            }
+            Step::Share(step) => {
+                let failures = self.share(step);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::MemberRequest(claim) => {
+                let failures = self.member_request(claim);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::KillMember(client) => self.end_member(client),
+            Step::Advance(time) if self.jump_clock(*time) => {}
+            Step::Advance(time) if *time >= SKIP_IDLE_THRESHOLD => self.skip_time(*time),
+            Step::Advance(time) => self.run_for(*time),
+            Step::AdvanceTo(time) => {
+                let at = self.started_at + *time;
+                if at < now {
+                    return vec![Failure::new(
+                        "time",
+                        format!("at most {}", observe::time(*time)),
+                        format!("already {}", observe::time(now.since(self.started_at))),
+                    )];
+                }
+                if !self.jump_clock(at.since(now)) {
+                    self.run_for(at.since(now));
+                }
+            }
+            Step::Settle(within) => {
+                if !self.wait(*within + self.backend.tolerance(), Self::is_settled) {
+                    let unsettled = self.describe_unsettled();
+                    return vec![Failure::new("all replicas", "in sync, with identical logs", unsettled)];
+                }
+            }
+            Step::Inject(all) => {
+                let failures = self.inject(all);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::FailOver(partition) => {
+                let failures = self.fail_over(partition);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::RollingRestart => {
+                let failures = self.rolling_restart();
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::RecreateTopic(topic) => {
+                let failures = self.recreate_topic(topic);
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::MoveGroupCoordinator(group) => {
+                let failures = self
+                    .move_coordinator(&format!("group {group}"), |world| world.group_coordinator_move(group));
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::MoveTransactionCoordinator(id) => {
+                let subject = format!("transactional id {id}");
+                let failures =
+                    self.move_coordinator(&subject, |world| world.transaction_coordinator_move(id));
+                if !failures.is_empty() {
+                    return failures;
+                }
+            }
+            Step::Heal(names) => self.heal(names),
+            Step::AwaitFired { name, times, within } => {
+                if !self.wait(*within + self.backend.tolerance(), |runner| runner.fired(name) >= *times) {
+                    let actual = format!("fired {} times", self.fired(name));
+                    return vec![Failure::new(
+                        format!("fault `{name}`"),
+                        format!("fired {times} times"),
+                        actual,
+                    )];
+                }
+            }
+            Step::Stop(nodes) => {
+                nodes.iter().for_each(|node| self.backend.command(Command::Stop(*node)));
+                let stopped = |runner: &Self| nodes.iter().all(|node| !runner.backend.is_up(*node));
+                if !self.wait(Duration::from_secs(300), stopped) {
+                    return vec![Failure::new(
+                        "stop",
+                        "graceful shutdown within 5 minutes",
+                        "a node is still running",
+                    )];
+                }
+            }
+            Step::Link { from, to, latency, jitter, one_way } => {
+                let link = LinkSettings { latency: *latency, jitter: *jitter };
+                self.backend.command(Command::SetLink { from: *from, to: *to, link });
+                if !one_way {
+                    self.backend.command(Command::SetLink { from: *to, to: *from, link });
+                }
+            }
+            Step::Admin { op, wait: false, .. } => {
+                if !self.send_admin_without_waiting(op) {
+                    return vec![Failure::new(
+                        "the admin request",
+                        "sent to a broker",
+                        "no broker is reachable",
+                    )];
+                }
+            }
+            Step::Admin { op, error, wait: true } => {
+                let outcome = self.admin(op);
+                if let Some(failure) = self.complete_admin_step(outcome, error) {
+                    return vec![failure];
+                }
+            }
+            Step::RemoveVoter { controller, error } => {
+                let outcome = self.remove_voter(*controller);
+                if let Some(failure) = self.complete_admin_step(outcome, error) {
+                    return vec![failure];
+                }
+            }
+            Step::AbortTransaction { partition, start, error } => {
+                let actual = self.abort_hanging_transaction(partition, *start);
+                self.client_results.push(result_lines::admin_result(&actual, None));
+                if actual != *error {
+                    return vec![Failure::of_result("the result", error, &actual)];
+                }
+            }
+            Step::Expect { when, all } => return self.expect(*when, all),
+        }
+        self.poll_clients();
+        self.backend
+            .take_problems()
+            .into_iter()
+            .map(|problem| Failure::new("the cluster", "still running", problem))
+            .collect()
+    }
+
+    /// Waits for the results of records and checks them.
+    pub(super) fn await_results(&mut self, client: &str, records: &[String], wait: &Wait) -> Vec<Failure> {
+        let timeout = self
+            .producers
+            .get(client)
+            .map_or(Duration::from_secs(120), |producer| producer.spec().delivery_timeout);
+        let done = |runner: &Self| {
+            runner
+                .producers
+                .get(client)
+                .is_none_or(|producer| records.iter().all(|record| producer.outcome(record).is_some()))
+        };
+        // Wait slightly longer, so that the client's own timeout expires first.
+        let within = wait.within.map(|within| within + self.backend.tolerance());
+        self.wait(within.unwrap_or(timeout + Duration::from_secs(1)), done);
+        self.check_results(client, records, Some(&wait.error), wait.offset)
+    }
+}

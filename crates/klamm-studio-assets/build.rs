@@ -4,9 +4,13 @@ use std::path::Path;
 use std::{env, fs, io};
 
 fn main() {
-    // Watch the directory, because the file may be missing. Cargo treats a missing file as changed,
-    // and would rebuild everything that depends on this crate each time.
-    println!("cargo::rerun-if-changed=.");
+    // A release identifies its engine, so that Cargo keeps the binaries if the engine is the same.
+    println!("cargo::rerun-if-env-changed=ENGINE_SHA256");
+    if env::var_os("ENGINE_SHA256").is_none() {
+        // Watch the directory, because the file may be missing. Cargo treats a missing file as
+        // changed, and would rebuild everything that depends on this crate each time.
+        println!("cargo::rerun-if-changed=.");
+    }
     let engine = match fs::read("engine.html.gz") {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         read => read.expect("engine.html.gz is readable"),

@@ -1,7 +1,7 @@
 //! `cargo xtask studio` and `cargo xtask install`: the web UI with its WebAssembly engine.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
 use klamm_tests::{engine, studio, workspace};
@@ -48,6 +48,10 @@ impl EmbeddedEngine {
         let file = workspace::root().join("crates/klamm-studio-assets").join(studio::ENGINE_FILE);
         fs::copy(build()?.with_file_name(studio::ENGINE_FILE), &file)?;
         Ok(Self(file))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.0
     }
 }
 

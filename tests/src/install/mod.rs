@@ -33,11 +33,7 @@ pub type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 
 /// Installs every artifact in `dist` and the packages built from the git URL, and follows every
 /// guide, including its builds from source. `run` is called with each of these.
-///
-/// # Errors
-///
-/// Fails if any installation or its test fails.
-pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>) -> Result<()>) -> Result<()> {
+pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>)) {
     let all: [Installation<'_>; 6] = [
         ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
@@ -46,9 +42,11 @@ pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>) -> Result<(
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),
     ];
-    all.into_iter().try_for_each(&mut run)?;
+    all.into_iter().for_each(&mut run);
     let artifacts = Artifacts { dist: Some(dist), binary: None };
-    Guide::ALL.iter().try_for_each(|guide| run((guide.page, &|| guide.follow(artifacts))))
+    for guide in Guide::ALL {
+        run((guide.page, &|| guide.follow(artifacts)));
+    }
 }
 
 /// Returns this repository's git URL.

@@ -24,7 +24,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use klamm_tests::{install, workspace};
 
 use self::progress::Progress;
@@ -32,9 +32,6 @@ use crate::studio::EmbeddedEngine;
 
 pub(crate) use platform::Platform;
 pub(crate) use tools::add_target;
-
-/// The part of a release that writes the output directory.
-const PACKAGES: &str = "the packages";
 
 /// Arguments of `cargo xtask release`.
 #[derive(Debug, clap::Args)]
@@ -122,19 +119,22 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     };
     let mut progress =
         Progress::open(state.join("progress.txt"), fingerprint, arguments.resume && dist.is_dir())?;
-    let must_pack = !progress.is_done(PACKAGES);
-    if must_pack {
-        empty(&dist)?;
-    }
-    // The binaries, the source distribution and the crates all get the engine.
-    let engine = (must_pack && arguments.binary.is_none()).then(EmbeddedEngine::build).transpose()?;
-    let binaries = binaries(&root, arguments, &state, &mut progress)?;
-    let release = Release { root, dist, binaries, version };
-    progress.run(PACKAGES, || pack(&release, arguments))?;
-    // The tests expect plain builds.
-    drop(engine);
+    let release = Release { binaries: binaries(&root, arguments)?, root, dist, version };
+    progress.run("the build", || build(&release, arguments))?;
     eprintln!("==> wrote {}", release.dist.display());
     if arguments.check.is_some() { check(&release, arguments, &mut progress) } else { Ok(()) }
+}
+
+/// Writes the output directory. After an interruption, Cargo reuses what it has compiled.
+fn build(release: &Release, arguments: &Arguments) -> anyhow::Result<()> {
+    empty(&release.dist)?;
+    if arguments.binary.is_some() {
+        return pack(release, arguments);
+    }
+    // The binaries, the source distribution and the crates get the engine, but the tests do not.
+    let engine = EmbeddedEngine::build()?;
+    binary::build(&release.root, &Vec::from_iter(release.binaries.keys().copied()), engine.path())?;
+    pack(release, arguments)
 }
 
 fn pack(release: &Release, arguments: &Arguments) -> anyhow::Result<()> {
@@ -163,30 +163,38 @@ fn check(release: &Release, arguments: &Arguments, progress: &mut Progress) -> a
     if arguments.images_only {
         return image::check(release);
     }
+    // The checks take hours, so one failure must not hide the next.
+    let mut failed = Vec::new();
+    let mut run = |part: &str, work: &dyn Fn() -> anyhow::Result<()>| {
+        if let Err(error) = progress.run(part, work) {
+            eprintln!("==> {error:#}");
+            failed.push(part.to_owned());
+        }
+    };
     for (platform, binary) in &release.binaries {
-        progress.run(&format!("the check of {platform}"), || {
+        run(&format!("the check of {platform}"), &|| {
             format::check(*platform, binary)?;
             emulation::test(release, *platform, binary)?;
             if arguments.binary.is_none() { binary::check_size(binary) } else { Ok(()) }
-        })?;
+        });
     }
     if arguments.check == Some(Check::All) {
-        progress.run("the check of the images", || image::check(release))?;
-        progress.run("the replication fast path", || test_fast_path(&release.root))?;
-        progress.run("the slow tests", crate::test::run_slow)?;
-        progress.run("the check of the crates", || crates::verify(release))?;
-        install::everything(&release.dist, |(name, install)| progress.run(name, install))?;
+        run("the check of the images", &|| image::check(release));
+        run("the check of the crates", &|| crates::verify(release));
+        install::everything(&release.dist, |(name, install)| run(name, install));
+        run("the replication fast path", &|| test_fast_path(&release.root));
+        run("the slow tests", &crate::test::run_slow);
     }
+    ensure!(
+        failed.is_empty(),
+        "failed: {}; with unchanged sources, --resume repeats only these",
+        failed.join(", ")
+    );
     Ok(())
 }
 
-/// Builds the binaries of the selected platforms, unless `--binary` provides one.
-fn binaries(
-    root: &Path,
-    arguments: &Arguments,
-    state: &Path,
-    progress: &mut Progress,
-) -> anyhow::Result<BTreeMap<Platform, PathBuf>> {
+/// Returns the path of each selected platform's binary.
+fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platform, PathBuf>> {
     if let Some(binary) = &arguments.binary {
         let platform = match arguments.platform[..] {
             [] => Platform::parse("host").map_err(anyhow::Error::msg)?,
@@ -198,17 +206,7 @@ fn binaries(
     let with_images = image::PLATFORMS.map(|(platform, _)| platform);
     let default = if arguments.images_only { &with_images[..] } else { &Platform::ALL };
     let platforms = if arguments.platform.is_empty() { default } else { &arguments.platform };
-    let build = |platform: &Platform| {
-        // A later build may replace Cargo's output before this release is resumed.
-        let directory = state.join(platform.to_string());
-        let copy = directory.join(platform.executable());
-        fs::create_dir_all(directory)?;
-        progress.run(&format!("the build for {platform}"), || {
-            Ok(fs::copy(binary::build(root, *platform)?, &copy).map(drop)?)
-        })?;
-        Ok((*platform, copy))
-    };
-    platforms.iter().map(build).collect()
+    Ok(platforms.iter().map(|platform| (*platform, binary::path(root, *platform))).collect())
 }
 
 /// Runs the equivalence test of the replication fast path on more seeds than CI has time for.

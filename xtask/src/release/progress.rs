@@ -42,8 +42,7 @@ impl Progress {
             return Ok(());
         }
         let started_at = Instant::now();
-        work()
-            .with_context(|| format!("{part} failed; --resume continues here unless the sources change"))?;
+        work().with_context(|| format!("{part} failed"))?;
         eprintln!("==> {part}: finished after {:.0?}", started_at.elapsed());
         self.lines.push(part.to_owned());
         Ok(fs::write(&self.file, self.lines.join("\n"))?)

@@ -38,7 +38,7 @@ pub struct BrokerSettings {
     /// The Kafka release to emulate, which determines the APIs, features and defaults.
     pub kafka_version: KafkaVersion,
     /// The legacy behaviors of older Kafka releases that are enabled.
-    pub eras: LegacyBehaviors,
+    pub legacy: LegacyBehaviors,
 }
 
 #[derive(Debug, Clone)]

@@ -59,7 +59,7 @@ fn releases(page: &mut String) {
     for release in KafkaVersion::ALL {
         let old = LegacyBehaviors::of(*release)
             .old()
-            .map(|(era, on)| format!("`{era}={}`", if on { "on" } else { "off" }));
+            .map(|(behavior, on)| format!("`{behavior}={}`", if on { "on" } else { "off" }));
         let mut seen = klamm_sorted::SortedSet::new();
         let defaults = OLDER_DEFAULTS
             .iter()

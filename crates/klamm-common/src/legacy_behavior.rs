@@ -34,18 +34,18 @@ pub struct LegacyBehaviorInfo {
 }
 
 macro_rules! switches {
-    ($($era:ident $name:literal, newest $newest:ident, since $since:ident, replaced $replaced:literal, breaks [$($breaks:literal),*],
+    ($($behavior:ident $name:literal, newest $newest:ident, since $since:ident, replaced $replaced:literal, breaks [$($breaks:literal),*],
        loss $loss:literal, rule $rule:literal;)*) => {
         /// A legacy behavior switch.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum LegacyBehavior {
-            $(#[doc = concat!("`", $name, "`: ", $rule, " Replaced by ", $replaced, ". ", $loss)] $era,)*
+            $(#[doc = concat!("`", $name, "`: ", $rule, " Replaced by ", $replaced, ". ", $loss)] $behavior,)*
         }
 
         impl LegacyBehavior {
             /// All switches, oldest rule first.
             pub const ALL: &[LegacyBehaviorInfo] = &[$(LegacyBehaviorInfo {
-                era: Self::$era,
+                era: Self::$behavior,
                 name: $name,
                 newest: switches!(@ $newest),
                 since: KafkaVersion::$since,
@@ -184,33 +184,33 @@ impl LegacyBehaviors {
 
     /// Returns the behavior of a Kafka release.
     pub const fn of(release: KafkaVersion) -> Self {
-        let mut eras = Self::NEWEST;
+        let mut legacy = Self::NEWEST;
         let mut at = 0;
         while at < LegacyBehavior::ALL.len() {
             let info = &LegacyBehavior::ALL[at];
             if (info.since as u8) > (release as u8) {
-                eras = eras.with_old(info.era);
+                legacy = legacy.with_old(info.era);
             }
             at += 1;
         }
-        eras
+        legacy
     }
 
     /// Returns whether a switch is on.
-    pub const fn on(self, era: LegacyBehavior) -> bool {
-        self.0 & era.bit() != 0
+    pub const fn on(self, behavior: LegacyBehavior) -> bool {
+        self.0 & behavior.bit() != 0
     }
 
     /// Returns a copy with one switch turned on or off.
     #[must_use]
-    pub const fn with(self, era: LegacyBehavior, on: bool) -> Self {
-        if on { Self(self.0 | era.bit()) } else { Self(self.0 & !era.bit()) }
+    pub const fn with(self, behavior: LegacyBehavior, on: bool) -> Self {
+        if on { Self(self.0 | behavior.bit()) } else { Self(self.0 & !behavior.bit()) }
     }
 
     /// Returns a copy with one switch set to its legacy behavior.
     #[must_use]
-    pub const fn with_old(self, era: LegacyBehavior) -> Self {
-        self.with(era, !era.info().newest)
+    pub const fn with_old(self, behavior: LegacyBehavior) -> Self {
+        self.with(behavior, !behavior.info().newest)
     }
 
     /// Returns the switches that differ from the newest Kafka release, with their values.
@@ -232,12 +232,12 @@ impl LegacyBehaviors {
             Some((name, value)) => (name.trim(), Some(value.trim())),
             None => (text.trim(), None),
         };
-        let era: LegacyBehavior = name.parse()?;
+        let behavior: LegacyBehavior = name.parse()?;
         *self = match value {
-            None => self.with_old(era),
-            Some("on" | "true") => self.with(era, true),
-            Some("off" | "false") => self.with(era, false),
-            Some(value) => return Err(LegacyBehaviorError::Value { era, value: value.to_owned() }),
+            None => self.with_old(behavior),
+            Some("on" | "true") => self.with(behavior, true),
+            Some("off" | "false") => self.with(behavior, false),
+            Some(value) => return Err(LegacyBehaviorError::Value { era: behavior, value: value.to_owned() }),
         };
         Ok(())
     }
@@ -254,8 +254,8 @@ impl Default for LegacyBehaviors {
 impl fmt::Display for LegacyBehaviors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut separator = "";
-        for (era, on) in self.old() {
-            write!(f, "{separator}{era}={}", if on { "on" } else { "off" })?;
+        for (behavior, on) in self.old() {
+            write!(f, "{separator}{behavior}={}", if on { "on" } else { "off" })?;
             separator = ", ";
         }
         if separator.is_empty() { f.write_str("newest") } else { Ok(()) }
@@ -264,7 +264,7 @@ impl fmt::Display for LegacyBehaviors {
 
 impl fmt::Debug for LegacyBehaviors {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Eras({self})")
+        write!(f, "LegacyBehaviors({self})")
     }
 }
 
@@ -315,17 +315,17 @@ mod tests {
 
     #[test]
     fn switch_settings_are_parsed() {
-        let mut eras = LegacyBehaviors::NEWEST;
-        eras.set("elr=off").unwrap();
-        eras.set("truncate-to-hw").unwrap();
-        assert_eq!(eras.to_string(), "truncate_to_hw=on, elr=off");
+        let mut legacy = LegacyBehaviors::NEWEST;
+        legacy.set("elr=off").unwrap();
+        legacy.set("truncate-to-hw").unwrap();
+        assert_eq!(legacy.to_string(), "truncate_to_hw=on, elr=off");
         assert_eq!(
-            eras,
+            legacy,
             LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Elr).with_old(LegacyBehavior::TruncateToHw)
         );
-        eras.set("elr=on").unwrap();
-        eras.set("truncate_to_hw=false").unwrap();
-        assert_eq!(eras.to_string(), "newest");
+        legacy.set("elr=on").unwrap();
+        legacy.set("truncate_to_hw=false").unwrap();
+        assert_eq!(legacy.to_string(), "newest");
     }
 
     #[test]

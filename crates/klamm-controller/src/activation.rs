@@ -105,7 +105,7 @@ impl Controller {
         let (node, cluster_id) = (self.settings.node, self.settings.cluster_id.clone());
         let mut elections = std::mem::take(&mut self.state.elections);
         elections.revert(self.raft.high_watermark());
-        self.state = ClusterState::new(node, cluster_id, config, self.settings.eras);
+        self.state = ClusterState::new(node, cluster_id, config, self.settings.legacy);
         self.state.elections = elections;
         self.applied = 0;
         Ok(())

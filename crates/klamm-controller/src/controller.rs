@@ -111,7 +111,8 @@ impl Controller {
         let snapshots = SnapshotGenerator::new(&config, ctx.now);
         let mutation_quotas = MutationQuotas::new(&config);
         let connection_quotas = ConnectionQuotas::new(&config);
-        let mut state = ClusterState::new(settings.node, settings.cluster_id.clone(), config, settings.eras);
+        let mut state =
+            ClusterState::new(settings.node, settings.cluster_id.clone(), config, settings.legacy);
         state.elections = ElectionMetrics::since(raft.next_offset());
         let registration = RegistrationManager::new(settings.node, raft.directory_id(), ctx.now);
         let mut controller = Self {
@@ -223,7 +224,7 @@ impl Controller {
 
     pub(crate) fn start_timers(&mut self, now: Timestamp) {
         self.timers.set(Timer::FenceStaleBroker, now + self.fence_interval());
-        if self.state.eras.on(LegacyBehavior::UncleanSweep) {
+        if self.state.legacy.on(LegacyBehavior::UncleanSweep) {
             self.timers.set(Timer::ElectUncleanLeaders, now + self.unclean_interval());
         }
         if self.state.config.get(broker::AUTO_LEADER_REBALANCE_ENABLE) {

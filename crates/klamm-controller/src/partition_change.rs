@@ -24,7 +24,7 @@ pub(crate) struct PartitionChangeRules {
     /// Whether `eligible.leader.replicas.version` is 1 (KIP-966).
     pub(crate) elr_enabled: bool,
     /// The legacy behaviors that are enabled.
-    pub(crate) eras: LegacyBehaviors,
+    pub(crate) legacy: LegacyBehaviors,
 }
 
 /// A builder for a partition change. Start from the current partition, set the target values, and
@@ -38,7 +38,7 @@ pub(crate) struct PartitionChangeBuilder<'a> {
     /// The smaller of `min.insync.replicas` and the replica count.
     min_isr: usize,
     elr_enabled: bool,
-    eras: LegacyBehaviors,
+    legacy: LegacyBehaviors,
     election: Election,
     isr: Vec<NodeId>,
     replicas: Vec<NodeId>,
@@ -72,7 +72,7 @@ impl<'a> PartitionChangeBuilder<'a> {
             default_dir,
             min_isr,
             elr_enabled: rules.elr_enabled,
-            eras: rules.eras,
+            legacy: rules.legacy,
             election: Election::Online,
             isr: partition.isr.clone(),
             replicas: partition.replicas.clone(),
@@ -265,7 +265,7 @@ impl<'a> PartitionChangeBuilder<'a> {
     /// the ISR shrinks.
     fn bump_epoch_for_removed_replicas(&self, record: &mut PartitionChangeRecord) {
         let removed = self.partition.replicas.iter().any(|id| !self.replicas.contains(id));
-        let shrunk = self.eras.on(LegacyBehavior::EpochBumpOnShrink)
+        let shrunk = self.legacy.on(LegacyBehavior::EpochBumpOnShrink)
             && self.partition.isr.iter().any(|id| !self.isr.contains(id));
         if record.leader == NO_LEADER_CHANGE && (removed || shrunk) {
             record.leader = self.partition.leader.0;

@@ -25,7 +25,7 @@ pub struct ControllerSettings {
     /// The Kafka release to emulate, which determines the defaults.
     pub kafka_version: KafkaVersion,
     /// The legacy behaviors that are enabled.
-    pub eras: LegacyBehaviors,
+    pub legacy: LegacyBehaviors,
     /// Brokers that registered before this metadata log offset are known to have stopped. They are
     /// fenced immediately, and may register again without waiting for their old sessions to expire.
     /// 0 disables this.
@@ -44,7 +44,7 @@ impl ControllerSettings {
             config: SortedMap::new(),
             bootstrap_features: SortedMap::new(),
             kafka_version: KafkaVersion::NEWEST,
-            eras: LegacyBehaviors::NEWEST,
+            legacy: LegacyBehaviors::NEWEST,
             stopped_before_offset: 0,
         }
         .with_release(KafkaVersion::NEWEST, LegacyBehaviors::NEWEST)
@@ -52,11 +52,11 @@ impl ControllerSettings {
 
     /// Applies the defaults, features and legacy behaviors of a release.
     #[must_use]
-    pub fn with_release(mut self, kafka_version: KafkaVersion, eras: LegacyBehaviors) -> Self {
+    pub fn with_release(mut self, kafka_version: KafkaVersion, legacy: LegacyBehaviors) -> Self {
         let mut features = supported_features(kafka_version);
         for feature in &mut features {
             if feature.name == ELIGIBLE_LEADER_REPLICAS_VERSION {
-                feature.default = i16::from(eras.on(LegacyBehavior::Elr));
+                feature.default = i16::from(legacy.on(LegacyBehavior::Elr));
             }
         }
         self.bootstrap_features = features
@@ -65,7 +65,7 @@ impl ControllerSettings {
             .map(|feature| (feature.name.to_owned(), feature.default))
             .collect();
         self.kafka_version = kafka_version;
-        self.eras = eras;
+        self.legacy = legacy;
         self
     }
 }

@@ -35,7 +35,7 @@ pub(crate) struct ClusterState {
     pub(crate) heartbeats: HeartbeatManager,
     pub(crate) config: BrokerConfig,
     /// The legacy behaviors that are enabled.
-    pub(crate) eras: LegacyBehaviors,
+    pub(crate) legacy: LegacyBehaviors,
     /// The offset of each broker's latest registration.
     register_offsets: SortedMap<NodeId, i64>,
     /// Topics whose names contain `.` or `_`, by collision key.
@@ -51,7 +51,7 @@ impl ClusterState {
         node: NodeId,
         cluster_id: StrBytes,
         config: BrokerConfig,
-        eras: LegacyBehaviors,
+        legacy: LegacyBehaviors,
     ) -> Self {
         let timeout = config.get(broker::BROKER_SESSION_TIMEOUT_MS).max(1);
         Self {
@@ -61,7 +61,7 @@ impl ClusterState {
             index: PartitionIndex::default(),
             heartbeats: HeartbeatManager::new(Duration::from_millis(u64::from(timeout.unsigned_abs()))),
             config,
-            eras,
+            legacy,
             register_offsets: SortedMap::new(),
             collisions: SortedMap::new(),
             elections: ElectionMetrics::default(),
@@ -225,7 +225,7 @@ impl ClusterState {
     }
 
     pub(crate) fn partition_rules(&self) -> PartitionChangeRules {
-        PartitionChangeRules { elr_enabled: self.image.features.elr_enabled(), eras: self.eras }
+        PartitionChangeRules { elr_enabled: self.image.features.elr_enabled(), legacy: self.legacy }
     }
 
     /// Returns the smaller of a topic's `min.insync.replicas` and its replica count.

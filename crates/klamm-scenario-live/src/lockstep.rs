@@ -77,7 +77,7 @@ fn settings(setup: &RunSetup<'_>) -> WorldSettings {
         wall_epoch: WallTime(WALL_EPOCH),
         trace_capacity: TRACE_CAPACITY,
         kafka_version: cluster.release,
-        eras: cluster.eras,
+        eras: cluster.legacy,
         ..WorldSettings::default()
     }
 }
@@ -107,13 +107,14 @@ impl LockstepBackend {
             .map(|broker| broker.rack.as_deref().unwrap_or_default().to_owned())
             .collect();
         let sasl_addresses = setup.cluster.sasl_listener.then(|| SASL_LISTENER.parse()).transpose()?;
-        let eras = world.eras.old().map(|(era, on)| format!("{era}={}", if on { "on" } else { "off" }));
+        let legacy =
+            world.eras.old().map(|(behavior, on)| format!("{behavior}={}", if on { "on" } else { "off" }));
         let server = Server::start(ServerSettings {
             brokers: u16::try_from(world.brokers.len()).map_err(|error| error.to_string())?,
             controllers: u16::try_from(world.controllers.len()).map_err(|error| error.to_string())?,
             config: world.config.clone(),
             kafka_version: Some(world.kafka_version.to_string()),
-            legacy_behaviors: eras.collect(),
+            legacy_behaviors: legacy.collect(),
             racks: if racks.iter().all(String::is_empty) { Vec::new() } else { racks },
             seed: Some(world.seed),
             link: world.link,

@@ -134,7 +134,7 @@ impl State {
             legacy_behaviors: requested
                 .eras
                 .old()
-                .map(|(era, on)| format!("{era}={}", if on { "on" } else { "off" }))
+                .map(|(behavior, on)| format!("{behavior}={}", if on { "on" } else { "off" }))
                 .collect(),
             racks: if racks.iter().all(String::is_empty) { Vec::new() } else { racks },
             seed: Some(requested.seed),

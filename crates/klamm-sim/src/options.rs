@@ -143,7 +143,7 @@ pub struct PlanParams {
     /// The length of the fault phase, in simulated minutes.
     pub minutes: u64,
     /// The legacy behaviors to enable.
-    pub eras: LegacyBehaviors,
+    pub legacy: LegacyBehaviors,
     /// The maximum `transaction.version` of transactional producers. At 0, leaders do not verify
     /// with the coordinator before they append. Below 2, producers abort without waiting for
     /// in-flight batches, which is the case that the newer versions make safe.
@@ -158,7 +158,7 @@ impl Default for PlanParams {
             profile: Profile::Default,
             faults: None,
             minutes: 2,
-            eras: LegacyBehaviors::NEWEST,
+            legacy: LegacyBehaviors::NEWEST,
             transaction_version: 2,
             disabled_repairs: Vec::new(),
         }
@@ -215,7 +215,7 @@ pub struct Options {
     /// The profile that the options were generated from.
     pub profile: Profile,
     /// The legacy behaviors that are enabled.
-    pub eras: LegacyBehaviors,
+    pub legacy: LegacyBehaviors,
     /// The length of the fault phase.
     pub duration: Duration,
     /// The number of brokers. Their ids start at 1.
@@ -318,7 +318,7 @@ impl Options {
         let mut options = Self {
             seed,
             profile: params.profile,
-            eras: params.eras,
+            legacy: params.legacy,
             duration,
             brokers,
             controllers,
@@ -442,8 +442,8 @@ impl fmt::Display for Options {
             "brokers {} controllers {} link {:?} +{:?}",
             self.brokers, self.controllers, self.link.latency, self.link.jitter
         )?;
-        if self.eras != LegacyBehaviors::NEWEST {
-            writeln!(f, "legacy behaviors {}", self.eras)?;
+        if self.legacy != LegacyBehaviors::NEWEST {
+            writeln!(f, "legacy behaviors {}", self.legacy)?;
         }
         for (key, value) in &self.config {
             writeln!(f, "config {key}={value}")?;

@@ -57,8 +57,8 @@ impl PlanFile {
             o.link.jitter.as_micros(),
             o.duration.as_millis()
         );
-        for (era, on) in o.eras.old() {
-            let _ = writeln!(text, "    era {:?}", format!("{era}={on}"));
+        for (behavior, on) in o.legacy.old() {
+            let _ = writeln!(text, "    era {:?}", format!("{behavior}={on}"));
         }
         for (key, value) in &o.config {
             let _ = writeln!(text, "    config {key:?} {value:?}");
@@ -150,7 +150,7 @@ impl PlanFile {
         let mut options = Options {
             seed: root.number("seed")?,
             profile: root.string_property("profile")?.parse().unwrap_or(Profile::Default),
-            eras: LegacyBehaviors::NEWEST,
+            legacy: LegacyBehaviors::NEWEST,
             duration: Duration::ZERO,
             brokers: 0,
             controllers: 1,
@@ -179,7 +179,7 @@ impl PlanFile {
                     options.duration = Duration::from_millis(node.number("duration-ms")?);
                 }
                 "era" => options
-                    .eras
+                    .legacy
                     .set(node.string_argument(0)?)
                     .map_err(|error| node.invalid(&error.to_string()))?,
                 "config" => {

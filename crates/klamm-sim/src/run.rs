@@ -155,7 +155,7 @@ impl<'a> Runner<'a> {
             wall_epoch: WallTime(1_700_000_000_000),
             trace_capacity,
             client_history: CLIENT_HISTORY_CAPACITY,
-            eras: options.eras,
+            eras: options.legacy,
             ..WorldSettings::default()
         };
         let mut world = World::new(settings, SortedMap::new());

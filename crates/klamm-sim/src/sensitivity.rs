@@ -15,7 +15,7 @@ use crate::shrink::{ShrinkResult, shrink_with_invariants};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sensitivity {
     /// The legacy behavior.
-    pub era: &'static LegacyBehaviorInfo,
+    pub behavior: &'static LegacyBehaviorInfo,
     /// The seed that violated an invariant, which is the last one tried, or `None` if none did.
     pub failing_seed: Option<u64>,
     /// The shrunk plan, and the invariant that it violates.
@@ -24,10 +24,10 @@ pub struct Sensitivity {
 
 /// Returns the plan parameters for exposing a legacy behavior: the faults that it needs, and few
 /// others.
-pub(crate) fn plan_params(era: LegacyBehavior) -> PlanParams {
+pub(crate) fn plan_params(behavior: LegacyBehavior) -> PlanParams {
     use FaultKind::{Admin, Controller, Crash, Cut, Pause, Power, Slow, Stop};
-    let info = era.info();
-    let faults = match era {
+    let info = behavior.info();
+    let faults = match behavior {
         LegacyBehavior::Kip101Only => Some(vec![Admin, Slow, Stop]),
         LegacyBehavior::NoFetchFencing => Some(vec![Crash, Cut, Pause, Stop]),
         LegacyBehavior::NoBrokerEpoch => Some(vec![Power, Slow]),
@@ -35,7 +35,7 @@ pub(crate) fn plan_params(era: LegacyBehavior) -> PlanParams {
         LegacyBehavior::CheckQuorum | LegacyBehavior::Prevote => Some(vec![Controller, Cut]),
         _ => None,
     };
-    let profile = match era {
+    let profile = match behavior {
         LegacyBehavior::Elr
         | LegacyBehavior::Kip101Only
         | LegacyBehavior::NoBrokerEpoch
@@ -46,7 +46,7 @@ pub(crate) fn plan_params(era: LegacyBehavior) -> PlanParams {
         profile,
         faults,
         minutes: 2,
-        eras: LegacyBehaviors::NEWEST.with(era, !info.newest),
+        legacy: LegacyBehaviors::NEWEST.with(behavior, !info.newest),
         ..PlanParams::default()
     }
 }
@@ -54,9 +54,9 @@ pub(crate) fn plan_params(era: LegacyBehavior) -> PlanParams {
 /// Returns the plan for testing a legacy behavior with a seed. Two behaviors lose data only when
 /// faults occur in quick succession, which is rare in a generated plan, so their plans are
 /// adjusted.
-fn plan(era: LegacyBehavior, seed: u64) -> Plan {
-    let mut plan = Plan::from_seed(seed, &plan_params(era));
-    match era {
+fn plan(behavior: LegacyBehavior, seed: u64) -> Plan {
+    let mut plan = Plan::from_seed(seed, &plan_params(behavior));
+    match behavior {
         LegacyBehavior::Kip101Only => force_consecutive_elections(&mut plan),
         LegacyBehavior::NoBrokerEpoch => force_stale_fetches(&mut plan),
         _ => {}
@@ -121,35 +121,35 @@ fn between_brokers(from: NodeId) -> (NodeId, NodeId) {
 }
 
 /// Like [`sensitivity_in`], for the seeds from 1 to `seeds`.
-pub fn sensitivity(era: LegacyBehavior, seeds: u64, max_runs: u32) -> Sensitivity {
-    sensitivity_in(era, SeedRange { first: 1, last: seeds }, max_runs)
+pub fn sensitivity(behavior: LegacyBehavior, seeds: u64, max_runs: u32) -> Sensitivity {
+    sensitivity_in(behavior, SeedRange { first: 1, last: seeds }, max_runs)
 }
 
 /// Runs the seeds in order with one legacy behavior, until a run violates an invariant that the
 /// behavior is known to violate. Shrinks that plan in at most `max_runs` runs.
-pub fn sensitivity_in(era: LegacyBehavior, seeds: SeedRange, max_runs: u32) -> Sensitivity {
-    let info = era.info();
+pub fn sensitivity_in(behavior: LegacyBehavior, seeds: SeedRange, max_runs: u32) -> Sensitivity {
+    let info = behavior.info();
     for seed in seeds.first..=seeds.last {
-        let plan = plan(era, seed);
+        let plan = plan(behavior, seed);
         let outcome = run_with_invariants(&plan, info.breaks);
         if outcome.violated_invariant().is_some() {
             let shrunk = shrink_with_invariants(&plan, outcome, max_runs, info.breaks);
-            return Sensitivity { era: info, failing_seed: Some(seed), shrunk: Some(shrunk) };
+            return Sensitivity { behavior: info, failing_seed: Some(seed), shrunk: Some(shrunk) };
         }
     }
-    Sensitivity { era: info, failing_seed: None, shrunk: None }
+    Sensitivity { behavior: info, failing_seed: None, shrunk: None }
 }
 
 /// Runs one seed with a legacy behavior. Returns the id of the first violated invariant among those
 /// that the behavior is known to violate.
-pub fn first_violation(era: LegacyBehavior, seed: u64) -> Option<&'static str> {
-    run_with_invariants(&plan(era, seed), era.info().breaks).violated_invariant()
+pub fn first_violation(behavior: LegacyBehavior, seed: u64) -> Option<&'static str> {
+    run_with_invariants(&plan(behavior, seed), behavior.info().breaks).violated_invariant()
 }
 
 /// Runs the same plan without the legacy behavior, and returns the id of the first violated
 /// invariant, if any.
-pub fn first_violation_without(era: LegacyBehavior, seed: u64) -> Option<&'static str> {
-    let mut plan = plan(era, seed);
-    plan.options.eras = LegacyBehaviors::NEWEST;
+pub fn first_violation_without(behavior: LegacyBehavior, seed: u64) -> Option<&'static str> {
+    let mut plan = plan(behavior, seed);
+    plan.options.legacy = LegacyBehaviors::NEWEST;
     run(&plan).violated_invariant()
 }

@@ -174,10 +174,11 @@ fn unsupported(setting: &RunSetup<'_>, longest: Duration) -> Option<String> {
         return Some(format!("no jars of Kafka {} are known", cluster.release));
     }
     // ELR is the only legacy behavior that Kafka can toggle too.
-    let differs = |era: LegacyBehavior| {
-        era != LegacyBehavior::Elr && cluster.eras.on(era) != LegacyBehaviors::of(cluster.release).on(era)
+    let differs = |behavior: LegacyBehavior| {
+        behavior != LegacyBehavior::Elr
+            && cluster.legacy.on(behavior) != LegacyBehaviors::of(cluster.release).on(behavior)
     };
-    if let Some(old) = LegacyBehavior::ALL.iter().find(|era| differs(era.era)) {
+    if let Some(old) = LegacyBehavior::ALL.iter().find(|behavior| differs(behavior.era)) {
         return Some(format!("Kafka has no switch for `{}`", old.name));
     }
     if !cluster.latency.is_zero() || !cluster.jitter.is_zero() {

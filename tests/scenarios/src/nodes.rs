@@ -104,7 +104,7 @@ impl Nodes {
         let addresses = brokers_at.chain(controllers_at).collect();
         let sasl_addresses =
             brokers.iter().filter_map(|id| Some((*id, address(ports[id].sasl?.1)))).collect();
-        let elr = cluster.eras.on(LegacyBehavior::Elr);
+        let elr = cluster.legacy.on(LegacyBehavior::Elr);
         let elr = (elr != LegacyBehaviors::of(cluster.release).on(LegacyBehavior::Elr)).then_some(elr);
         format_storage(dir.path(), &class_path, elr, &controllers, &brokers)?;
         let listens = ports.iter().map(|(node, ports)| {

@@ -125,7 +125,7 @@ fn lookup(
     // A new leader's high watermark may be lower than the one that the previous leader exposed
     // (KIP-207).
     let lagging = from_client
-        && !partition.eras.on(LegacyBehavior::NoOffsetGuard)
+        && !partition.legacy.on(LegacyBehavior::NoOffsetGuard)
         && partition.leader_state.as_ref().is_some_and(|l| l.epoch_start_offset > offsets.high_watermark);
     let by_timestamp = || {
         partition

@@ -145,7 +145,7 @@ fn by_name(
     let version = rc.api_version;
     // Versions before 4 cannot opt out of auto-creation, and Kafka treats that as allowing it.
     let creates = (may_create || version < 4) && services.config.hot.auto_create_topics;
-    let error = if creates && services.config.settings.eras.on(LegacyBehavior::ZookeeperAutoCreate) {
+    let error = if creates && services.config.settings.legacy.on(LegacyBehavior::ZookeeperAutoCreate) {
         ErrorCode::LeaderNotAvailable
     } else {
         ErrorCode::UnknownTopicOrPartition

@@ -116,7 +116,7 @@ impl Broker {
                     offsets.log_end_offset,
                     env,
                 ),
-                is_eligible: is_eligible(env.cluster, replica, partition.eras),
+                is_eligible: is_eligible(env.cluster, replica, partition.legacy),
                 behind_for: behind_for(replica, offsets.log_end_offset, env),
                 leaves_at: self.leaves_at(partition, replica, clock),
             })
@@ -137,7 +137,7 @@ impl Broker {
             proposed: state.isr_state.sent().map(|sent| sent.isr.iter().map(|(id, _)| *id).collect()),
             min_isr: partition.effective_min_isr(),
             is_high_watermark_stalled: partition.is_high_watermark_stalled(),
-            stops_below_min_isr: partition.eras.on(LegacyBehavior::StrictMinIsr),
+            stops_below_min_isr: partition.legacy.on(LegacyBehavior::StrictMinIsr),
             produce_error: partition.check_append(env.me, true).err().map(|error| error.code),
             max_lag: Duration::from_millis(env.max_lag_ms.max(0).unsigned_abs()),
             followers: partition.replicas.iter().filter_map(follower).collect(),

@@ -147,7 +147,7 @@ impl ReplicaManager {
         }
         self.replicas.enqueue_if_changed(slot);
         if (change.new_role || change.new_epoch)
-            && services.config.settings.eras.on(LegacyBehavior::TruncateToHw)
+            && services.config.settings.legacy.on(LegacyBehavior::TruncateToHw)
         {
             self.truncate_to_high_watermark(services, ctx, slot);
         }

@@ -34,9 +34,9 @@ pub(super) struct PartitionFetchState {
 
 impl PartitionFetchState {
     /// Whether a fetch includes the last fetched epoch, which lets the leader detect divergence.
-    pub(super) const fn sends_last_fetched_epoch(&self, eras: LegacyBehaviors) -> bool {
-        let once = eras.on(LegacyBehavior::Kip101Only) || eras.on(LegacyBehavior::NoFetchFencing);
-        !(eras.on(LegacyBehavior::TruncateToHw) || once && self.reconciled)
+    pub(super) const fn sends_last_fetched_epoch(&self, legacy: LegacyBehaviors) -> bool {
+        let once = legacy.on(LegacyBehavior::Kip101Only) || legacy.on(LegacyBehavior::NoFetchFencing);
+        !(legacy.on(LegacyBehavior::TruncateToHw) || once && self.reconciled)
     }
 }
 

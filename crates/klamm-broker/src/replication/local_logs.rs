@@ -27,7 +27,7 @@ impl ReplicaManager {
         topic: &StrBytes,
         registration: &PartitionRegistration,
     ) -> Option<Slot> {
-        let eras = services.config.settings.eras;
+        let legacy = services.config.settings.legacy;
         let name = TopicPartition { topic: topic.clone(), partition: key.partition };
         // Same name but a different ID: the topic was deleted and recreated without this broker
         // seeing the deletion.
@@ -44,7 +44,7 @@ impl ReplicaManager {
                 let mut log = loaded.log;
                 log.update_config(self.topic_log_config(services, topic));
                 let slot =
-                    self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, eras));
+                    self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, legacy));
                 self.resume_move(services, ctx, slot);
                 return Some(slot);
             }
@@ -72,7 +72,7 @@ impl ReplicaManager {
             match manager.create_log(&mut *services.storage.disk, topic, name.partition, id, config, now) {
                 Ok(log) => {
                     return Some(
-                        self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, eras)),
+                        self.insert_partition(services, Partition::new(name, key.topic_id, dir, log, legacy)),
                     );
                 }
                 Err(error) => self.on_log_failure(services, ctx, dir, &error),

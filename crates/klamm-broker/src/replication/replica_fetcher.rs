@@ -96,7 +96,7 @@ impl ReplicaManager {
             // No partitions remain, so close the leader's session.
             fetcher.session_epoch = FINAL_EPOCH;
         }
-        let eras = services.config.settings.eras;
+        let legacy = services.config.settings.legacy;
         let mut data = SmallVec::new();
         while let Some(slot) = fetcher.to_send.pop_first() {
             let Some(fetch_state) = fetcher.partitions.get_mut(&slot) else { continue };
@@ -107,7 +107,7 @@ impl ReplicaManager {
             let offset = partition.log.log_end_offset();
             fetch_state.in_session = true;
             fetch_state.requested_position = Some((offset, fetch_state.leader_epoch));
-            let sends_epoch = fetch_state.sends_last_fetched_epoch(eras);
+            let sends_epoch = fetch_state.sends_last_fetched_epoch(legacy);
             let fetch = PartitionFetch {
                 fetch_offset: offset,
                 log_start_offset: partition.log.log_start_offset(),
@@ -135,7 +135,11 @@ impl ReplicaManager {
             call,
             timeout_ms: services.config.hot.request_timeout_ms,
             follower: services.config.settings.node,
-            epoch: if eras.on(LegacyBehavior::NoBrokerEpoch) { -1 } else { services.controller_link.epoch() },
+            epoch: if legacy.on(LegacyBehavior::NoBrokerEpoch) {
+                -1
+            } else {
+                services.controller_link.epoch()
+            },
             max_wait_ms: wait,
             min_bytes: services.config.hot.replica_fetch_min_bytes,
             max_bytes: services.config.hot.replica_fetch_response_max_bytes,
@@ -247,7 +251,7 @@ impl ReplicaManager {
         }
         match partition_data.error_code {
             ErrorCode::None => {
-                let eras = services.config.settings.eras;
+                let legacy = services.config.settings.legacy;
                 let (high_watermark, diverges) =
                     (partition_data.high_watermark, partition_data.diverging_epoch.is_some());
                 let result = match &partition_data.diverging_epoch {
@@ -259,7 +263,7 @@ impl ReplicaManager {
                         self.append_fetched(services, ctx, slot, data)
                     }
                 };
-                let is_reconciled = !diverges || eras.on(LegacyBehavior::Kip101Only);
+                let is_reconciled = !diverges || legacy.on(LegacyBehavior::Kip101Only);
                 self.update_fetch_state(services, ctx, leader, slot, (high_watermark, is_reconciled), result);
             }
             ErrorCode::OffsetOutOfRange => {
@@ -398,7 +402,7 @@ impl ReplicaManager {
         } else {
             match partition.log.end_offset_for_epoch(leader_epoch) {
                 None => leader_end.min(log_end),
-                Some(_) if services.config.settings.eras.on(LegacyBehavior::Kip101Only) => {
+                Some(_) if services.config.settings.legacy.on(LegacyBehavior::Kip101Only) => {
                     leader_end.min(log_end)
                 }
                 Some(own) if own.epoch != leader_epoch => own.end_offset.min(log_end),

@@ -67,8 +67,12 @@ impl Cluster {
         Self::build(brokers, config, KafkaVersion::NEWEST, LegacyBehaviors::NEWEST, link, SortedMap::new())
     }
 
-    pub(crate) fn with_legacy_behavior(brokers: i32, config: &[(&str, &str)], eras: LegacyBehaviors) -> Self {
-        Self::build(brokers, config, KafkaVersion::NEWEST, eras, LinkSettings::default(), SortedMap::new())
+    pub(crate) fn with_legacy_behavior(
+        brokers: i32,
+        config: &[(&str, &str)],
+        legacy: LegacyBehaviors,
+    ) -> Self {
+        Self::build(brokers, config, KafkaVersion::NEWEST, legacy, LinkSettings::default(), SortedMap::new())
     }
 
     pub(crate) fn with_release(brokers: i32, config: &[(&str, &str)], release: KafkaVersion) -> Self {
@@ -101,7 +105,7 @@ impl Cluster {
         brokers: i32,
         config: &[(&str, &str)],
         kafka_version: KafkaVersion,
-        eras: LegacyBehaviors,
+        legacy: LegacyBehaviors,
         link: LinkSettings,
         disks: SortedMap<NodeId, Box<dyn Disk>>,
     ) -> Self {
@@ -117,7 +121,7 @@ impl Cluster {
                 .collect(),
             config: config.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect(),
             kafka_version,
-            eras,
+            eras: legacy,
             link,
             wall_epoch: WallTime(1_700_000_000_000),
             trace_capacity: 10_000,

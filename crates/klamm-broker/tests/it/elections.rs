@@ -227,8 +227,8 @@ fn last_known_leader_is_elected_when_no_replica_is_eligible() {
 
 /// Broker 1 has flushed six records and has ten in memory. Brokers 2 and 3 have all ten, and shut
 /// down gracefully, broker 3 first. Broker 1 then accepts one more with acks=1 and loses power.
-fn last_replica_standing(eras: LegacyBehaviors) -> Cluster {
-    let mut c = Cluster::with_legacy_behavior(3, &[("min.insync.replicas", "2")], eras);
+fn last_replica_standing(legacy: LegacyBehaviors) -> Cluster {
+    let mut c = Cluster::with_legacy_behavior(3, &[("min.insync.replicas", "2")], legacy);
     c.create_assigned("t", &[1, 2, 3], &[("flush.messages", "6")]);
     for _ in 0..10 {
         c.produce("t", 0, "v");

@@ -22,8 +22,8 @@ const CUT: LinkSettings = LinkSettings { latency: Duration::from_secs(1_000_000)
 const CONTROLLER: i32 = 100;
 const SECOND: Duration = Duration::from_secs(1);
 
-fn old(era: LegacyBehavior) -> LegacyBehaviors {
-    LegacyBehaviors::NEWEST.with_old(era)
+fn old(behavior: LegacyBehavior) -> LegacyBehaviors {
+    LegacyBehaviors::NEWEST.with_old(behavior)
 }
 
 fn error(code: i16) -> ErrorCode {
@@ -37,8 +37,8 @@ fn ids(ids: &[i32]) -> Vec<NodeId> {
 impl Cluster {
     /// Starts three brokers with a single-partition topic led by broker 1 in epoch 0. Every replica
     /// has `records` records and knows that they are committed.
-    fn led_by_1(eras: LegacyBehaviors, min_isr: &'static str, records: i64) -> Self {
-        let mut c = Self::with_legacy_behavior(3, &[], eras);
+    fn led_by_1(legacy: LegacyBehaviors, min_isr: &'static str, records: i64) -> Self {
+        let mut c = Self::with_legacy_behavior(3, &[], legacy);
         // Placement is random, so create topics until the replicas are 1, 2, 3.
         for name in ["t", "t2", "t3", "t4", "t5", "t6"] {
             c.create_topic(name, 1, 3, &[("min.insync.replicas", min_isr)]);
@@ -144,43 +144,43 @@ impl Cluster {
 /// ACK-05.
 #[test]
 fn strict_min_isr_freezes_the_high_watermark_below_min_isr() {
-    for (eras, high_watermark) in [(LegacyBehaviors::NEWEST, 1), (old(LegacyBehavior::StrictMinIsr), 2)] {
-        let mut c = Cluster::led_by_1(eras, "2", 1);
+    for (legacy, high_watermark) in [(LegacyBehaviors::NEWEST, 1), (old(LegacyBehavior::StrictMinIsr), 2)] {
+        let mut c = Cluster::led_by_1(legacy, "2", 1);
         c.crash(2);
         c.crash(3);
         c.wait_for_isr(&[1]);
         assert_eq!(c.produce_to(1, -1, "all"), ErrorCode::NotEnoughReplicas);
         assert_eq!(c.produce_to(1, 1, "one"), ErrorCode::None);
-        assert_eq!((c.log_end(1), c.high_watermark_of(1)), (2, high_watermark), "{eras}");
+        assert_eq!((c.log_end(1), c.high_watermark_of(1)), (2, high_watermark), "{legacy}");
     }
 }
 
 /// ACK-06.
 #[test]
 fn strict_min_isr_determines_the_error_of_a_produce_whose_isr_shrinks() {
-    for (eras, outcome, high_watermark) in [
+    for (legacy, outcome, high_watermark) in [
         (LegacyBehaviors::NEWEST, ErrorCode::RequestTimedOut, 10),
         (old(LegacyBehavior::StrictMinIsr), ErrorCode::NotEnoughReplicasAfterAppend, 11),
     ] {
-        let mut c = Cluster::led_by_1(eras, "2", 10);
+        let mut c = Cluster::led_by_1(legacy, "2", 10);
         c.produce_timeout_ms = 60_000;
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
         c.crash(2);
         assert_eq!(c.produce_to(1, -1, "r10"), outcome);
-        assert_eq!((c.log_end(1), c.high_watermark_of(1)), (11, high_watermark), "{eras}");
+        assert_eq!((c.log_end(1), c.high_watermark_of(1)), (11, high_watermark), "{legacy}");
     }
 }
 
 /// The leader epoch bumps of KAFKA-15021.
 #[test]
 fn epoch_bump_on_shrink_bumps_the_leader_epoch_when_a_replica_leaves_the_isr() {
-    for (eras, epoch) in [(LegacyBehaviors::NEWEST, 0), (old(LegacyBehavior::EpochBumpOnShrink), 1)] {
-        let mut c = Cluster::led_by_1(eras, "1", 1);
+    for (legacy, epoch) in [(LegacyBehaviors::NEWEST, 0), (old(LegacyBehavior::EpochBumpOnShrink), 1)] {
+        let mut c = Cluster::led_by_1(legacy, "1", 1);
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
         let status = c.status(c.topic, 0);
-        assert_eq!((status.leader_epoch, status.partition_epoch), (epoch, 1), "{eras}");
+        assert_eq!((status.leader_epoch, status.partition_epoch), (epoch, 1), "{legacy}");
         // Broker 3 rejoins without an epoch bump under either rule.
         c.boot(3);
         c.wait_for_isr(&[1, 2, 3]);
@@ -192,10 +192,10 @@ fn epoch_bump_on_shrink_bumps_the_leader_epoch_when_a_replica_leaves_the_isr() {
 #[test]
 fn truncate_to_hw_loses_records_above_a_followers_high_watermark() {
     let both = old(LegacyBehavior::TruncateToHw).with_old(LegacyBehavior::EpochBumpOnShrink);
-    for (eras, survivors) in
+    for (legacy, survivors) in
         [(old(LegacyBehavior::EpochBumpOnShrink), vec!["committed", "m2"]), (both, vec!["committed"])]
     {
-        let mut c = Cluster::led_by_1(eras, "1", 1);
+        let mut c = Cluster::led_by_1(legacy, "1", 1);
         assert_eq!(c.produce_to(1, -1, "m2"), ErrorCode::None);
         assert_eq!(
             (c.log_end(2), c.high_watermark_of(2)),
@@ -212,7 +212,7 @@ fn truncate_to_hw_loses_records_above_a_followers_high_watermark() {
         c.link(1, 2, LinkSettings::default());
         c.boot(1);
         c.wait_for_isr(&[1, 2]);
-        assert_eq!(c.consume(), survivors, "{eras}");
+        assert_eq!(c.consume(), survivors, "{legacy}");
         assert_eq!(c.log_end(1), survivors.len() as i64);
     }
 }
@@ -220,11 +220,11 @@ fn truncate_to_hw_loses_records_above_a_followers_high_watermark() {
 /// EPO-03.
 #[test]
 fn kip101_only_leaves_divergent_logs_after_two_quick_elections() {
-    for (eras, broker_2_values) in [
+    for (legacy, broker_2_values) in [
         (LegacyBehaviors::NEWEST, ["a", "c1", "c2", "c3", "f1", "f2"]),
         (old(LegacyBehavior::Kip101Only), ["a", "b", "d", "c3", "f1", "f2"]),
     ] {
-        let mut c = Cluster::with_legacy_behavior(2, &[], eras);
+        let mut c = Cluster::with_legacy_behavior(2, &[], legacy);
         c.topic = "t";
         c.create_topic("t", 1, 2, &[("unclean.leader.election.enable", "true")]);
         let (first, second) = (c.leader("t", 0), 3 - c.leader("t", 0));
@@ -251,7 +251,7 @@ fn kip101_only_leaves_divergent_logs_after_two_quick_elections() {
         assert_eq!(c.consume(), ["a", "c1", "c2", "c3", "f1", "f2"]);
         c.crash(first);
         c.wait_for_leader(second);
-        assert_eq!(c.consume(), broker_2_values, "{eras}");
+        assert_eq!(c.consume(), broker_2_values, "{legacy}");
     }
 }
 
@@ -259,8 +259,9 @@ fn kip101_only_leaves_divergent_logs_after_two_quick_elections() {
 /// those epochs and lost in the second. EPO-05.
 #[test]
 fn no_fetch_fencing_counts_a_zombie_replica_towards_the_high_watermark() {
-    for (eras, committed) in [(LegacyBehaviors::NEWEST, false), (old(LegacyBehavior::NoFetchFencing), true)] {
-        let mut c = Cluster::led_by_1(eras, "1", 10);
+    for (legacy, committed) in [(LegacyBehaviors::NEWEST, false), (old(LegacyBehavior::NoFetchFencing), true)]
+    {
+        let mut c = Cluster::led_by_1(legacy, "1", 10);
         // Broker 3 receives all metadata six seconds late.
         c.link(CONTROLLER, 3, LinkSettings { latency: 6 * SECOND, jitter: Duration::ZERO });
         // Broker 2 does not get this record in time; broker 3 does.
@@ -277,14 +278,14 @@ fn no_fetch_fencing_counts_a_zombie_replica_towards_the_high_watermark() {
         c.run(2 * SECOND);
         let zombie = c.status(c.topic, 0).logs[&NodeId(3)];
         assert_eq!((zombie.leader_epoch, zombie.log_end), (0, 11), "broker 3 has not seen the elections");
-        assert_eq!(c.high_watermark_of(1) == 11, committed, "{eras}");
+        assert_eq!(c.high_watermark_of(1) == 11, committed, "{legacy}");
     }
 }
 
 /// Makes broker 2 the leader with a high watermark of 5, although offsets up to 10 were already
 /// committed. ISR-02.
-fn leader_with_lagging_high_watermark(eras: LegacyBehaviors) -> Cluster {
-    let mut c = Cluster::led_by_1(eras, "2", 5);
+fn leader_with_lagging_high_watermark(legacy: LegacyBehaviors) -> Cluster {
+    let mut c = Cluster::led_by_1(legacy, "2", 5);
     for (from, to) in [(1, 3), (3, 1)] {
         c.cut(from, to);
     }
@@ -307,22 +308,22 @@ fn leader_with_lagging_high_watermark(eras: LegacyBehaviors) -> Cluster {
 
 #[test]
 fn isr_expand_hw_only_admits_a_replica_that_lacks_committed_records() {
-    for (eras, isr) in
+    for (legacy, isr) in
         [(LegacyBehaviors::NEWEST, [2].as_slice()), (old(LegacyBehavior::IsrExpandHwOnly), &[2, 3])]
     {
-        let c = leader_with_lagging_high_watermark(eras);
-        assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{eras}");
+        let c = leader_with_lagging_high_watermark(legacy);
+        assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{legacy}");
     }
 }
 
 #[test]
 fn no_offset_guard_exposes_a_decreasing_end_offset() {
     let ended_at_5 = (ErrorCode::None, 5);
-    for (eras, response) in [
+    for (legacy, response) in [
         (LegacyBehaviors::NEWEST, (ErrorCode::OffsetNotAvailable, -1)),
         (old(LegacyBehavior::NoOffsetGuard), ended_at_5),
     ] {
-        let mut c = leader_with_lagging_high_watermark(eras);
+        let mut c = leader_with_lagging_high_watermark(legacy);
         let latest = ListOffsetsPartition::default().with_current_leader_epoch(-1).with_timestamp(-1);
         let topic = ListOffsetsTopic::default().with_name(topic_name(c.topic)).with_partitions(vec![latest]);
         let request = ListOffsetsRequest::default().with_replica_id((-1).into()).with_topics(vec![topic]);
@@ -330,7 +331,7 @@ fn no_offset_guard_exposes_a_decreasing_end_offset() {
             panic!("unexpected response type")
         };
         let listed = &listed.topics[0].partitions[0];
-        assert_eq!((error(listed.error_code), listed.offset), response, "{eras}");
+        assert_eq!((error(listed.error_code), listed.offset), response, "{legacy}");
     }
 }
 
@@ -338,17 +339,17 @@ fn no_offset_guard_exposes_a_decreasing_end_offset() {
 /// knowing. ISR-03.
 #[test]
 fn no_maximal_isr_lets_a_zombie_leader_commit_alone() {
-    for (eras, outcome) in [
+    for (legacy, outcome) in [
         (LegacyBehaviors::NEWEST, ErrorCode::RequestTimedOut),
         (old(LegacyBehavior::NoMaximalIsr), ErrorCode::None),
     ] {
-        let mut c = Cluster::led_by_1(eras, "1", 10);
+        let mut c = Cluster::led_by_1(legacy, "1", 10);
         c.produce_timeout_ms = 60_000;
         for other in [2, 3, CONTROLLER] {
             c.cut(1, other);
             c.cut(other, 1);
         }
-        assert_eq!(c.produce_to(1, -1, "acknowledged by a zombie"), outcome, "{eras}");
+        assert_eq!(c.produce_to(1, -1, "acknowledged by a zombie"), outcome, "{legacy}");
         assert_eq!((c.leader(c.topic, 0), c.log_end(2)), (2, 10), "the cluster has elected a new leader");
     }
 }
@@ -356,26 +357,26 @@ fn no_maximal_isr_lets_a_zombie_leader_commit_alone() {
 /// ISR-04.
 #[test]
 fn no_isr_fencing_lets_a_fenced_broker_into_the_isr() {
-    for (eras, isr) in
+    for (legacy, isr) in
         [(LegacyBehaviors::NEWEST, [1, 2].as_slice()), (old(LegacyBehavior::NoIsrFencing), &[1, 2, 3])]
     {
-        let mut c = Cluster::led_by_1(eras, "2", 1);
+        let mut c = Cluster::led_by_1(legacy, "2", 1);
         c.cut(3, CONTROLLER);
         c.wait_for_isr(&[1, 2]);
         c.produce(c.topic, 0, "fetched by the fenced broker too");
         c.run(5 * SECOND);
         assert_eq!(c.log_end(3), 2);
-        assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{eras}");
+        assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{legacy}");
     }
 }
 
 /// ISR-05: a fetch outlives the incarnation that sent it.
 #[test]
 fn no_broker_epoch_lets_a_stale_fetch_admit_a_broker_that_lost_records() {
-    for (eras, isr) in
+    for (legacy, isr) in
         [(LegacyBehaviors::NEWEST, [1, 2].as_slice()), (old(LegacyBehavior::NoBrokerEpoch), &[1, 2, 3])]
     {
-        let mut c = Cluster::led_by_1(eras, "1", 9);
+        let mut c = Cluster::led_by_1(legacy, "1", 9);
         // The fetch that reports ten records on broker 3 is delayed by half a minute.
         c.link(3, 1, LinkSettings { latency: 30 * SECOND, jitter: Duration::ZERO });
         assert_eq!(c.produce_to(1, 1, "r9"), ErrorCode::None);
@@ -386,15 +387,15 @@ fn no_broker_epoch_lets_a_stale_fetch_admit_a_broker_that_lost_records() {
         c.wait_for_isr(&[1, 2]);
         c.run(40 * SECOND);
         assert!(c.log_end(3) < 10, "the power loss discarded records");
-        assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{eras}");
+        assert_eq!(c.status(c.topic, 0).isr, ids(isr), "{legacy}");
     }
 }
 
 /// ELE-04.
 #[test]
 fn elr_elects_a_complete_replica_instead_of_the_last_isr_member() {
-    for (eras, lost) in [(LegacyBehaviors::NEWEST, false), (old(LegacyBehavior::Elr), true)] {
-        let mut c = Cluster::led_by_1(eras, "2", 10);
+    for (legacy, lost) in [(LegacyBehaviors::NEWEST, false), (old(LegacyBehavior::Elr), true)] {
+        let mut c = Cluster::led_by_1(legacy, "2", 10);
         c.crash(3);
         c.wait_for_isr(&[1, 2]);
         // Shut down gracefully, so that broker 2 is known to have all committed records when it
@@ -403,7 +404,7 @@ fn elr_elects_a_complete_replica_instead_of_the_last_isr_member() {
         c.wait_for_isr(&[1]);
         c.wait_for("broker 2 to stop", 20 * SECOND, |c| !c.world.is_up(NodeId(2)));
         let elr = |c: &Cluster| c.status(c.topic, 0).elr;
-        assert_eq!(elr(&c), if lost { ids(&[]) } else { ids(&[2]) }, "{eras}");
+        assert_eq!(elr(&c), if lost { ids(&[]) } else { ids(&[2]) }, "{legacy}");
         assert_eq!(c.produce_to(1, 1, "@10"), ErrorCode::None);
         assert_eq!((c.log_end(1), c.high_watermark_of(1)), (11, 10));
         c.command(Command::PowerLoss(NodeId(1)));
@@ -427,7 +428,7 @@ fn elr_elects_a_complete_replica_instead_of_the_last_isr_member() {
         c.wait_for("both to be in sync", 60 * SECOND, |c| c.status(topic, 0).isr.len() == 2);
         c.run(SECOND);
         let expected = if lost { kept } else { 10 };
-        assert_eq!((c.log_end(1), c.log_end(2)), (expected, expected), "{eras}");
+        assert_eq!((c.log_end(1), c.log_end(2)), (expected, expected), "{legacy}");
         assert_eq!(c.status(topic, 0).high_watermark(), Some(expected));
     }
 }
@@ -435,10 +436,10 @@ fn elr_elects_a_complete_replica_instead_of_the_last_isr_member() {
 /// Unclean election is enabled on a topic while it has no leader. ELE-02.
 #[test]
 fn unclean_sweep_elects_a_leader_after_unclean_election_is_enabled() {
-    for (eras, leader) in
+    for (legacy, leader) in
         [(LegacyBehaviors::NEWEST, Some(NodeId(2))), (old(LegacyBehavior::UncleanSweep), None)]
     {
-        let mut c = Cluster::led_by_1(eras, "1", 6);
+        let mut c = Cluster::led_by_1(legacy, "1", 6);
         c.crash(3);
         c.crash(2);
         c.wait_for_isr(&[1]);
@@ -462,6 +463,6 @@ fn unclean_sweep_elects_a_leader_after_unclean_election_is_enabled() {
         };
         assert_eq!(response.responses[0].error_code, 0);
         c.run(301 * SECOND);
-        assert_eq!(c.status(c.topic, 0).leader, leader, "{eras}");
+        assert_eq!(c.status(c.topic, 0).leader, leader, "{legacy}");
     }
 }

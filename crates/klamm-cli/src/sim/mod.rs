@@ -106,9 +106,9 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     if arguments.sensitivity {
         return Ok(sensitivity::print(arguments)?);
     }
-    let mut eras = LegacyBehaviors::NEWEST;
-    for era in &arguments.legacy_behavior {
-        if let Err(error) = eras.set(era) {
+    let mut legacy = LegacyBehaviors::NEWEST;
+    for behavior in &arguments.legacy_behavior {
+        if let Err(error) = legacy.set(behavior) {
             eprintln!("error: {error}");
             return Ok(ExitCode::from(2));
         }
@@ -126,7 +126,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         transaction_version: arguments.transaction_version,
         faults: arguments.faults.clone(),
         minutes: arguments.minutes.unwrap_or(2),
-        eras,
+        legacy,
         disabled_repairs: arguments.without_repair.clone(),
     };
     if arguments.shard().seed_count(arguments.seeds) == 0 {

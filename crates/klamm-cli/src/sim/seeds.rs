@@ -24,7 +24,7 @@ pub(super) struct Totals {
     losses: u64,
     leader_ack_losses: u64,
     hit_event_limit: u64,
-    inert: u64,
+    inconclusive: u64,
     /// The number of runs that used each exemption.
     exemptions: BTreeMap<Exemption, u64>,
     /// The number of runs in which an exemption switched checks off.
@@ -50,7 +50,7 @@ impl Totals {
         self.losses += outcome.losses.len() as u64;
         self.leader_ack_losses += outcome.lost_with_leader_acks;
         self.hit_event_limit += u64::from(outcome.truncated);
-        self.inert += u64::from(outcome.is_vacuous());
+        self.inconclusive += u64::from(outcome.is_vacuous());
         for exemption in &outcome.exemptions {
             *self.exemptions.entry(*exemption).or_default() += 1;
         }
@@ -85,8 +85,8 @@ impl Summary for Totals {
         if self.hit_event_limit > 0 {
             let _ = write!(text, "; {} runs stopped at the event limit", self.hit_event_limit);
         }
-        if self.inert > 0 {
-            let _ = write!(text, "; {} runs committed no records and are inconclusive", self.inert);
+        if self.inconclusive > 0 {
+            let _ = write!(text, "; {} runs committed no records and are inconclusive", self.inconclusive);
         }
         if self.has_failures() {
             let seeds: Vec<_> = self.failed.iter().map(|(seed, id)| format!("{seed} ({id})")).collect();
@@ -101,8 +101,11 @@ impl Summary for Totals {
         json!({
             "type": "summary", "interrupted": interrupted, "seeds": self.seeds, "violations": self.failed.len(), "events": self.events,
             "simulated_seconds": self.simulated, "seconds": seconds, "committed": self.committed,
-            "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses, "cut_short": self.hit_event_limit,
-            "inert": self.inert, "exemptions": exemptions, "checks_switched_off": self.partly_checked,
+            "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses,
+            "hit_event_limit": self.hit_event_limit, "inconclusive": self.inconclusive,
+            // The former names of those two.
+            "cut_short": self.hit_event_limit, "inert": self.inconclusive,
+            "exemptions": exemptions, "checks_switched_off": self.partly_checked,
         })
     }
 }

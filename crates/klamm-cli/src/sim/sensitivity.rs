@@ -40,11 +40,11 @@ impl Summary for Progress {
 pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
     warn_about_ignored_options(arguments);
     let (seeds, max_runs) = (arguments.seeds, arguments.max_shrink_runs);
-    let eras: Vec<_> = LegacyBehavior::ALL.iter().filter(|era| !era.breaks.is_empty()).collect();
+    let legacy: Vec<_> = LegacyBehavior::ALL.iter().filter(|behavior| !behavior.breaks.is_empty()).collect();
     let versions: Vec<_> =
         (0..=2).filter(|version| !invariants_violated_by_version(*version).is_empty()).collect();
     let progress =
-        Progress { total: eras.len() + versions.len(), tried: 0, found: 0, current: String::new() };
+        Progress { total: legacy.len() + versions.len(), tried: 0, found: 0, current: String::new() };
     let summary = SummaryPrinter::start(progress, arguments.json)?;
     if !arguments.json {
         println!("| legacy behavior | invariant | failing seed | smallest run |\n|---|---|---|---|");
@@ -60,10 +60,11 @@ pub(super) fn print(arguments: &Arguments) -> std::io::Result<ExitCode> {
             println!("{}", if arguments.json { object(&name, found) } else { row(arguments, &name, found) });
         });
     };
-    for era in eras {
-        let name = if era.newest { format!("{}=false", era.name) } else { era.name.to_owned() };
+    for behavior in legacy {
+        let name =
+            if behavior.newest { format!("{}=false", behavior.name) } else { behavior.name.to_owned() };
         test_behavior(name, &|| {
-            let found = sensitivity_in(era.era, seeds, max_runs);
+            let found = sensitivity_in(behavior.era, seeds, max_runs);
             found.failing_seed.zip(found.shrunk)
         });
     }

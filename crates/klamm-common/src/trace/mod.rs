@@ -122,7 +122,7 @@ impl Trace {
         if !self.is_observed() {
             return;
         }
-        if !kind.is_told_only() {
+        if !kind.is_informational() {
             (at, node, &kind).hash(&mut self.hash);
         }
         let event = Arc::new(TraceEvent { id, cause: self.cause, at, node, kind });
@@ -244,7 +244,7 @@ impl Trace {
     }
 
     /// Returns the rolling hash over all events recorded while events were retained or buffered.
-    /// Informational events ([`TraceKind::is_told_only`]) are excluded.
+    /// Informational events ([`TraceKind::is_informational`]) are excluded.
     pub fn hash(&self) -> u64 {
         self.hash.finish()
     }

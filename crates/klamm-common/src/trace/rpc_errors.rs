@@ -25,8 +25,14 @@ impl TraceKind {
 
     /// Returns whether the event is only informational. The trace hash excludes such events, so
     /// that existing recordings keep their hash.
-    pub const fn is_told_only(&self) -> bool {
+    pub const fn is_informational(&self) -> bool {
         matches!(self, Self::RequestRefused { .. } | Self::TestEnded)
+    }
+
+    /// The former name of [`is_informational`](Self::is_informational).
+    #[doc(hidden)]
+    pub const fn is_told_only(&self) -> bool {
+        self.is_informational()
     }
 }
 
@@ -125,7 +131,7 @@ mod tests {
         assert_eq!(response(ErrorCode::None), None);
         let rejected = response(ErrorCode::StaleBrokerEpoch).unwrap();
         assert_eq!(rejected.to_string(), "BrokerHeartbeat rejected by 100: STALE_BROKER_EPOCH");
-        assert!(rejected.is_told_only());
+        assert!(rejected.is_informational());
         // Responses to forwarded client requests are not traced.
         let forwarded = ResponseKind::CreateTopics(CreateTopicsResponse::default()).into();
         assert_eq!(TraceKind::refusal(NodeId(100), &forwarded), None);

@@ -36,7 +36,7 @@ fn corrupt(history: &mut History, what: Kind, at: Index) -> Option<()> {
     match what {
         Kind::LostWrite => remove_reads(history, at, false),
         Kind::TornTransaction => remove_reads(history, at, true),
-        Kind::Unseen => cut_short(history),
+        Kind::Unseen => truncate(history),
         Kind::AbortedRead => {
             // The send is reported as failed, although the value was read.
             let seen = seen(history);
@@ -144,7 +144,7 @@ fn remove_reads(history: &mut History, at: Index, of_transaction: bool) -> Optio
 }
 
 /// Ends the final read before the last acknowledged non-transactional value.
-fn cut_short(history: &mut History) -> Option<()> {
+fn truncate(history: &mut History) -> Option<()> {
     let last = history.events.iter().rev().find_map(|event| match event {
         Event::Sent { value, outcome: Outcome::Acked { offset: Some(offset) } } => Some((*value, *offset)),
         _ => None,

@@ -75,7 +75,7 @@ struct RaftConfig {
 }
 
 impl RaftConfig {
-    fn new(config: &BrokerConfig, eras: LegacyBehaviors) -> Self {
+    fn new(config: &BrokerConfig, legacy: LegacyBehaviors) -> Self {
         let millis = |value: i32| Duration::from_millis(u64::from(value.unsigned_abs()));
         Self {
             election_timeout: millis(config.get(broker::CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS)),
@@ -87,8 +87,8 @@ impl RaftConfig {
             fetch_snapshot_max_bytes: config.get(broker::CONTROLLER_QUORUM_FETCH_SNAPSHOT_MAX_BYTES),
             retention_bytes: config.get(broker::METADATA_MAX_RETENTION_BYTES),
             retention_ms: config.get(broker::METADATA_MAX_RETENTION_MS),
-            pre_vote: eras.on(LegacyBehavior::Prevote),
-            check_quorum: eras.on(LegacyBehavior::CheckQuorum),
+            pre_vote: legacy.on(LegacyBehavior::Prevote),
+            check_quorum: legacy.on(LegacyBehavior::CheckQuorum),
             listener_name: config
                 .get(broker::CONTROLLER_LISTENER_NAMES)
                 .and_then(|names| names.into_iter().next())
@@ -177,7 +177,7 @@ impl Raft {
             voter_sets: VoterSetHistory::new(settings.voters.clone()),
             voter_change: None,
             bootstrap_controllers: settings.bootstrap_controllers.clone(),
-            config: RaftConfig::new(config, settings.eras),
+            config: RaftConfig::new(config, settings.legacy),
             rng: Rng::stream(directory_id.as_u64_pair().1, &stream),
             epoch: 0,
             voted: None,

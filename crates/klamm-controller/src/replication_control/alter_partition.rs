@@ -141,6 +141,6 @@ fn validate(
 /// Whether a broker may be in an ISR: it is active, and its epoch matches the one that the leader
 /// saw in its fetches (KIP-841, KIP-903).
 fn is_eligible(state: &ClusterState, id: NodeId, epoch: i64) -> bool {
-    (state.image.cluster.is_active(id) || state.eras.on(LegacyBehavior::NoIsrFencing))
+    (state.image.cluster.is_active(id) || state.legacy.on(LegacyBehavior::NoIsrFencing))
         && (epoch == -1 || state.image.cluster.epoch(id) == Some(epoch))
 }

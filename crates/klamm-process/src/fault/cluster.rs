@@ -160,8 +160,8 @@ impl<'a> Faults<'a> {
     /// line that injected the fault.
     #[track_caller]
     pub fn assert_all_fired(self) {
-        let inert = or_panic(self.handle.unfired_faults());
-        assert!(inert.is_empty(), "{} faults never fired:\n  {}", inert.len(), inert.join("\n  "));
+        let unfired = or_panic(self.handle.unfired_faults());
+        assert!(unfired.is_empty(), "{} faults never fired:\n  {}", unfired.len(), unfired.join("\n  "));
     }
 
     /// Heals all faults and releases everything that they hold.

@@ -119,7 +119,7 @@ fn plan_lines(
     let mut used_blocks = SortedSet::new();
     let cluster = ClusterSpec {
         release: live.release,
-        eras: LegacyBehaviors::of(live.release),
+        legacy: LegacyBehaviors::of(live.release),
         ..ClusterSpec::default()
     };
     let run = Run {

@@ -92,7 +92,7 @@ pub struct ClusterSpec {
     /// The Kafka version to emulate.
     pub release: KafkaVersion,
     /// The enabled legacy behaviors.
-    pub eras: LegacyBehaviors,
+    pub legacy: LegacyBehaviors,
     /// Whether the cluster has a SASL listener in addition to the plaintext one.
     pub sasl_listener: bool,
 }
@@ -108,7 +108,7 @@ impl Default for ClusterSpec {
             racks: SortedMap::new(),
             configs: SortedMap::new(),
             release: KafkaVersion::NEWEST,
-            eras: LegacyBehaviors::NEWEST,
+            legacy: LegacyBehaviors::NEWEST,
             sasl_listener: false,
         }
     }
@@ -289,7 +289,7 @@ impl Planner<'_> {
     fn set_release(&mut self) {
         if let Some(release) = self.run.version.as_deref().and_then(|version| version.parse().ok()) {
             self.run.cluster.release = release;
-            self.run.cluster.eras = LegacyBehaviors::of(release);
+            self.run.cluster.legacy = LegacyBehaviors::of(release);
         }
     }
 
@@ -311,7 +311,7 @@ impl Planner<'_> {
                 "legacy-behavior" => {
                     for arg in &line.args {
                         let Value::Text(text) = &arg.value else { continue };
-                        if let Err(error) = self.run.cluster.eras.set(text) {
+                        if let Err(error) = self.run.cluster.legacy.set(text) {
                             self.diagnostics.push(ScenarioError::new(error.to_string(), arg.span, "unknown"));
                         }
                     }

@@ -67,7 +67,7 @@ impl SimulatedBackend {
             wall_epoch: WallTime(WALL_EPOCH),
             trace_capacity: TRACE_CAPACITY,
             kafka_version: cluster.release,
-            eras: cluster.eras,
+            eras: cluster.legacy,
             ..WorldSettings::default()
         };
         Self { next_connection: 0, ..Self::from_world(World::new(settings, SortedMap::new())) }

@@ -53,11 +53,11 @@ pub(crate) fn profile(settings: &ServerSettings) -> Result<(KafkaVersion, Legacy
         None => KafkaVersion::NEWEST,
         Some(text) => text.parse().map_err(|error: UnknownRelease| invalid(&error))?,
     };
-    let mut eras = LegacyBehaviors::of(version);
+    let mut legacy = LegacyBehaviors::of(version);
     for text in &settings.legacy_behaviors {
-        eras.set(text).map_err(|error| invalid(&error))?;
+        legacy.set(text).map_err(|error| invalid(&error))?;
     }
-    Ok((version, eras))
+    Ok((version, legacy))
 }
 
 pub(crate) fn controllers(settings: &ServerSettings) -> Result<Vec<NodeId>, StartError> {

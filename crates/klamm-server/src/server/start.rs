@@ -75,7 +75,7 @@ impl Server {
         })?;
         let run_dir = RunDir::join(&mut settings)?;
         let enlargement = run_dir.as_ref().and_then(|dir| dir.enlargement);
-        let (kafka_version, eras) = profile(&settings)?;
+        let (kafka_version, legacy) = profile(&settings)?;
         let mut config = properties(&settings, kafka_version)?;
         let mode = Mode::resolve(&settings, run_dir.is_some())?;
         mode.add_defaults(&mut config);
@@ -109,7 +109,7 @@ impl Server {
             Some(dir) => data_dir_compatibility::open_existing(
                 dir,
                 &settings,
-                (kafka_version, eras),
+                (kafka_version, legacy),
                 &controllers,
                 &mut config,
             )?,
@@ -165,7 +165,7 @@ impl Server {
             controller_addresses: quorum.iter().map(|(at, _)| (NodeId(at.id), address(at))).collect(),
             config,
             kafka_version,
-            eras,
+            eras: legacy,
             link: settings.link,
             wall_epoch: settings.wall_epoch.unwrap_or_else(wall_now),
             trace_capacity: settings.trace_capacity,

@@ -33,7 +33,7 @@ const INTERNAL_TOPIC_KEYS: [(&str, &str); 3] = [
 pub(crate) fn open_existing(
     dir: &mut DataDir,
     settings: &ServerSettings,
-    (release, eras): (KafkaVersion, LegacyBehaviors),
+    (release, legacy): (KafkaVersion, LegacyBehaviors),
     controllers: &[NodeId],
     config: &mut SortedMap<String, String>,
 ) -> Result<i64, StartError> {
@@ -48,7 +48,7 @@ pub(crate) fn open_existing(
             let metadata = handover.metadata();
             check_release(dir, &metadata.image, release)?;
             warnings.extend(
-                SettingsComparison { settings, image: &metadata.image, brokers: &brokers, release, eras }
+                SettingsComparison { settings, image: &metadata.image, brokers: &brokers, release, legacy }
                     .warnings(),
             );
             warnings.extend(strays(dir, &metadata.image, &brokers));
@@ -113,7 +113,7 @@ struct SettingsComparison<'a> {
     image: &'a MetadataImage,
     brokers: &'a [NodeId],
     release: KafkaVersion,
-    eras: LegacyBehaviors,
+    legacy: LegacyBehaviors,
 }
 
 impl SettingsComparison<'_> {
@@ -146,7 +146,7 @@ impl SettingsComparison<'_> {
             return None;
         }
         let new =
-            ControllerSettings::new(NodeId(0), "").with_release(self.release, self.eras).bootstrap_features;
+            ControllerSettings::new(NodeId(0), "").with_release(self.release, self.legacy).bootstrap_features;
         let names: SortedSet<String> =
             new.keys().cloned().chain(self.image.features.iter().map(|(name, _)| name.to_string())).collect();
         let downgraded = features::unsupported_levels(&self.image.features, self.release);

@@ -121,7 +121,7 @@ fn brief_run_waits_for_broker_that_is_still_down() {
 #[test]
 fn brief_run_reports_same_violation_as_full_run() {
     let mut params = PlanParams { profile: Profile::Small, minutes: 1, ..PlanParams::default() };
-    params.eras.set("no_maximal_isr").unwrap();
+    params.legacy.set("no_maximal_isr").unwrap();
     let plan = Plan::from_seed(2, &params);
     let brief = run_until_recovered(&plan);
     assert!(brief.violated_invariant().is_some());

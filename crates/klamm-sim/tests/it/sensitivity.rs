@@ -7,27 +7,27 @@ use klamm_sim::{
     run_with_invariants, sensitivity, sensitivity_in,
 };
 
-fn assert_detected(era: LegacyBehavior, seed: u64, invariant: &str) {
-    assert_eq!(first_violation(era, seed), Some(invariant), "{era} with seed {seed}");
+fn assert_detected(behavior: LegacyBehavior, seed: u64, invariant: &str) {
+    assert_eq!(first_violation(behavior, seed), Some(invariant), "{behavior} with seed {seed}");
 }
 
 #[test]
 fn violation_is_shrunk_and_reproduced_from_its_file() {
-    let era = LegacyBehavior::CheckQuorum;
-    let shrunk = sensitivity(era, 5, 10).shrunk.unwrap();
+    let behavior = LegacyBehavior::CheckQuorum;
+    let shrunk = sensitivity(behavior, 5, 10).shrunk.unwrap();
     let violated = shrunk.outcome.violated_invariant();
     assert_eq!(violated, Some("K11"));
     let file = PlanFile { plan: shrunk.plan, breaks: violated.map(str::to_owned) };
     let again = PlanFile::parse(&file.render()).unwrap();
-    assert_eq!(run_with_invariants(&again.plan, era.info().breaks).violated_invariant(), violated);
+    assert_eq!(run_with_invariants(&again.plan, behavior.info().breaks).violated_invariant(), violated);
 }
 
 #[test]
 fn search_starts_at_first_seed_of_range() {
-    let era = LegacyBehavior::CheckQuorum;
-    let first = sensitivity(era, 20, 0).failing_seed.unwrap();
+    let behavior = LegacyBehavior::CheckQuorum;
+    let first = sensitivity(behavior, 20, 0).failing_seed.unwrap();
     let others = SeedRange { first: first + 1, last: first + 20 };
-    let next = sensitivity_in(era, others, 0).failing_seed.unwrap();
+    let next = sensitivity_in(behavior, others, 0).failing_seed.unwrap();
     assert!(next > first, "seed {next} must be greater than {first}");
 }
 

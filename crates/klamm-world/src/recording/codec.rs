@@ -138,8 +138,8 @@ impl Encoder {
         // Encoded by name, because the discriminants change when a release or a switch is added.
         self.bytes(kafka_version.name().as_bytes());
         self.varint(eras.old().count() as u64);
-        for (era, on) in eras.old() {
-            self.bytes(format!("{era}={on}").as_bytes());
+        for (behavior, on) in eras.old() {
+            self.bytes(format!("{behavior}={on}").as_bytes());
         }
         self.link(*link);
         self.signed(wall_epoch.0);

@@ -195,7 +195,7 @@ impl World {
             config: self.settings.config.clone(),
             keys: self.keys.clone(),
             kafka_version: self.settings.kafka_version,
-            eras: self.settings.eras,
+            legacy: self.settings.eras,
         })
     }
 

@@ -77,7 +77,8 @@ impl Partition {
     ) -> Result<LogAppendInfo, AppendError> {
         let log_end = self.log.log_end_offset();
         // Before fetches carried a leader epoch, followers accepted batches from any epoch.
-        let newest_epoch = if self.eras.on(LegacyBehavior::NoFetchFencing) { i32::MAX } else { leader_epoch };
+        let newest_epoch =
+            if self.legacy.on(LegacyBehavior::NoFetchFencing) { i32::MAX } else { leader_epoch };
         let info = self.log.append_as_follower(disk, records, newest_epoch, now_ms)?;
         if self.log.log_end_offset() != log_end {
             self.changes.add(Changes::LOG_END);

@@ -41,7 +41,7 @@ impl Partition {
 
     /// Whether the high watermark cannot advance because too few replicas are in sync.
     pub(crate) fn is_high_watermark_stalled(&self) -> bool {
-        self.is_under_min_isr() && self.eras.on(LegacyBehavior::StrictMinIsr)
+        self.is_under_min_isr() && self.legacy.on(LegacyBehavior::StrictMinIsr)
     }
 
     /// Whether the high watermark must wait for this follower. `log_end` is the leader's log end
@@ -54,7 +54,7 @@ impl Partition {
     ) -> bool {
         self.in_maximal_isr(replica.id)
             || (replica.is_caught_up(log_end, env.now_ms, env.max_lag_ms)
-                && is_eligible(env.cluster, replica, self.eras))
+                && is_eligible(env.cluster, replica, self.legacy))
     }
 
     /// Sets a follower's high watermark to the leader's, capped at its own log end offset. It may

@@ -11,9 +11,9 @@ use crate::replication::partition::{Changes, LeaderEnv, LeaderState, Partition};
 
 /// Whether a replica may join the ISR: not fenced, not shutting down, and fetching with its
 /// registered broker epoch.
-pub(crate) fn is_eligible(cluster: &ClusterImage, replica: &Replica, eras: LegacyBehaviors) -> bool {
+pub(crate) fn is_eligible(cluster: &ClusterImage, replica: &Replica, legacy: LegacyBehaviors) -> bool {
     let Some(stored) = replica.broker_epoch else { return false };
-    (cluster.is_active(replica.id) || eras.on(LegacyBehavior::NoIsrFencing))
+    (cluster.is_active(replica.id) || legacy.on(LegacyBehavior::NoIsrFencing))
         && (stored == -1 || cluster.epoch(replica.id) == Some(stored))
 }
 
@@ -21,7 +21,7 @@ impl Partition {
     /// Whether a replica is in the maximal ISR: committed, or proposed to join.
     pub(crate) fn in_maximal_isr(&self, id: NodeId) -> bool {
         let state = self.leader_state.as_ref().map(|l| &l.isr_state);
-        if self.eras.on(LegacyBehavior::NoMaximalIsr) {
+        if self.legacy.on(LegacyBehavior::NoMaximalIsr) {
             let kept =
                 state.and_then(IsrState::sent).is_none_or(|sent| sent.isr.iter().any(|(m, _)| *m == id));
             return kept && self.isr.contains(&id);
@@ -34,10 +34,12 @@ impl Partition {
     pub(crate) fn maximal_isr_len(&self) -> usize {
         let Some(state) = &self.leader_state else { return self.isr.len() };
         match &state.isr_state {
-            IsrState::PendingExpand { .. } if !self.eras.on(LegacyBehavior::NoMaximalIsr) => {
+            IsrState::PendingExpand { .. } if !self.legacy.on(LegacyBehavior::NoMaximalIsr) => {
                 self.isr.len() + 1
             }
-            IsrState::PendingShrink { sent } if self.eras.on(LegacyBehavior::NoMaximalIsr) => sent.isr.len(),
+            IsrState::PendingShrink { sent } if self.legacy.on(LegacyBehavior::NoMaximalIsr) => {
+                sent.isr.len()
+            }
             _ => self.isr.len(),
         }
     }
@@ -45,7 +47,7 @@ impl Partition {
     /// Returns `min.insync.replicas`, capped at the number of replicas.
     pub(crate) fn effective_min_isr(&self) -> usize {
         let configured = usize::try_from(self.log.config().min_insync_replicas).unwrap_or(1);
-        if self.eras.on(LegacyBehavior::StrictMinIsr) {
+        if self.legacy.on(LegacyBehavior::StrictMinIsr) {
             configured.min(self.replicas.len())
         } else {
             configured
@@ -66,7 +68,7 @@ impl Partition {
         }
         let replica = state.remote(follower)?;
         if replica.log_end_offset < self.needed_to_join(state)
-            || !is_eligible(env.cluster, replica, self.eras)
+            || !is_eligible(env.cluster, replica, self.legacy)
         {
             return None;
         }
@@ -82,7 +84,7 @@ impl Partition {
     /// watermark and the start offset of the leader epoch.
     pub(crate) fn needed_to_join(&self, state: &LeaderState) -> i64 {
         let high_watermark = self.log.high_watermark();
-        match self.eras.on(LegacyBehavior::IsrExpandHwOnly) {
+        match self.legacy.on(LegacyBehavior::IsrExpandHwOnly) {
             true => high_watermark,
             false => high_watermark.max(state.epoch_start_offset),
         }
@@ -106,7 +108,7 @@ impl Partition {
         }
         let sent = self.proposal(&isr, env);
         self.leader_state.as_mut()?.isr_state = IsrState::PendingShrink { sent: sent.clone() };
-        if self.eras.on(LegacyBehavior::NoMaximalIsr) {
+        if self.legacy.on(LegacyBehavior::NoMaximalIsr) {
             self.maybe_increment_high_watermark(env);
         }
         Some(sent)

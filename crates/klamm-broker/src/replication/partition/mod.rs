@@ -136,7 +136,7 @@ pub(crate) struct Partition {
     /// The future log, while the replica is moving to another directory.
     pub(crate) future: Option<Box<FutureReplica>>,
     /// The enabled legacy behaviors.
-    pub(crate) eras: LegacyBehaviors,
+    pub(crate) legacy: LegacyBehaviors,
     /// The leader's ID, or -1 if there is none.
     pub(crate) leader: NodeId,
     /// The leader epoch, or -1 if not known yet.
@@ -178,7 +178,7 @@ impl Partition {
         topic_id: Uuid,
         dir: Dir,
         log: Log,
-        eras: LegacyBehaviors,
+        legacy: LegacyBehaviors,
     ) -> Self {
         let is_internal = klamm_coordinator::host::is_internal(&name.topic);
         Self {
@@ -192,7 +192,7 @@ impl Partition {
             dir,
             log,
             future: None,
-            eras,
+            legacy,
             leader: NodeId(-1),
             leader_epoch: -1,
             partition_epoch: -1,
@@ -219,7 +219,7 @@ impl Partition {
     /// Checks a request's leader epoch against the local one (`Partition.checkCurrentLeaderEpoch`,
     /// KIP-320).
     pub(crate) const fn check_epoch(&self, known: Option<i32>) -> Result<(), ErrorCode> {
-        if self.eras.on(LegacyBehavior::NoFetchFencing) {
+        if self.legacy.on(LegacyBehavior::NoFetchFencing) {
             return Ok(());
         }
         match known {

@@ -12,7 +12,7 @@ use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const G8: Invariant = Invariant {
     id: "G8",
-    name: "SilentMembersGo",
+    name: "SessionsExpire",
     statement: "a member is removed once the coordinator has received nothing from it for its session timeout",
     when: When::Checkpoint,
 };

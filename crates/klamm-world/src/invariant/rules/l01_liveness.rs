@@ -22,12 +22,12 @@ pub(crate) const L4: Invariant =
     invariant("L4", "MetadataConverges", "every broker starts and catches up with the controller's metadata");
 pub(crate) const L5: Invariant = invariant(
     "L5",
-    "ProducesDecided",
+    "ProducesComplete",
     "every record that a producer sends is acknowledged or fails within the delivery timeout",
 );
 pub(crate) const L7: Invariant = invariant(
     "L7",
-    "OffsetsMeet",
+    "OffsetsConverge",
     "an idle leader's last stable offset reaches its high watermark, so no transaction stays open",
 );
 pub(crate) const L9: Invariant =
@@ -41,7 +41,7 @@ pub(crate) const L11: Invariant = invariant(
 );
 pub(crate) const L12: Invariant = invariant(
     "L12",
-    "QuorumLed",
+    "QuorumLeaderElected",
     "the metadata quorum elects a leader while a majority of its voters is connected",
 );
 

@@ -29,7 +29,7 @@ pub(crate) const T2: Invariant = Invariant {
 
 pub(crate) const T12: Invariant = Invariant {
     id: "T12",
-    name: "AbortedTransactionsTold",
+    name: "AbortedTransactionsListed",
     statement: "a read_committed fetch response lists every aborted transaction that has records in it",
     when: When::Event,
 };

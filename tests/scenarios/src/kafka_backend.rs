@@ -292,7 +292,7 @@ impl Backend for Kafka {
         let started_at = Instant::now();
         while started_at.elapsed() < TIMEOUT {
             if let Some(down) = all.iter().find(|node| !self.is_up(**node)) {
-                return Err(format!("node {down} exited"));
+                return Err(format!("node {down} exited:\n{}", self.nodes.borrow().last_exit));
             }
             let unfenced = self.metadata(|image| {
                 self.brokers.iter().all(|id| image.cluster.broker(*id).is_some_and(|broker| !broker.fenced))

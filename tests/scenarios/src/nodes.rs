@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
-use std::net::{Ipv4Addr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -17,6 +17,7 @@ use klamm_tests::kafka::copy_bootstrap;
 use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, java};
 use klamm_wire::KafkaVersion;
+use socket2::{Domain, Socket, Type};
 
 use crate::data_dir::DataDir;
 use crate::network_faults::NetworkFaults;
@@ -42,6 +43,9 @@ pub(crate) struct Nodes {
     starting: BTreeSet<NodeId>,
     /// The number of processes started, used to name their output files.
     started: u32,
+    /// The end of the output of the last node that was found to have exited.
+    pub(crate) last_exit: String,
+    _reserved: Vec<Socket>,
 }
 
 /// A node's listener ports, and the proxy ports that it advertises.
@@ -70,14 +74,14 @@ impl Nodes {
         };
         let controllers: Vec<_> = (0..cluster.controllers).map(|at| NodeId(100 + at)).collect();
         let brokers: Vec<_> = (1..=cluster.brokers).map(NodeId).collect();
-        let mut ports = BTreeMap::new();
+        let (mut ports, mut reserved) = (BTreeMap::new(), Vec::new());
         for node in controllers.iter().chain(&brokers) {
-            let (listens, internal_port) = (free_port()?, free_port()?);
+            let (listens, internal_port) = (reserve_port(&mut reserved)?, reserve_port(&mut reserved)?);
             let (proxy_port, internal_proxy_port) =
                 (proxy::open(faults, *node, listens)?, proxy::open(faults, *node, internal_port)?);
             let sasl = match cluster.sasl_listener && brokers.contains(node) {
                 true => {
-                    let listens = free_port()?;
+                    let listens = reserve_port(&mut reserved)?;
                     Some((listens, proxy::open(faults, *node, listens)?))
                 }
                 false => None,
@@ -122,6 +126,8 @@ impl Nodes {
             listens,
             starting: BTreeSet::new(),
             started: 0,
+            last_exit: String::new(),
+            _reserved: reserved,
         })
     }
 
@@ -162,6 +168,7 @@ impl Nodes {
         let Some(running) = self.running.get_mut(&node) else { return false };
         let up = matches!(running.try_wait(), Ok(None));
         if !up {
+            self.last_exit = process::tail(&running.stderr());
             self.running.remove(&node);
         }
         up
@@ -241,8 +248,15 @@ pub(crate) fn has_jars(version: KafkaVersion) -> bool {
     version == KafkaVersion::NEWEST || release(version).is_some()
 }
 
-fn free_port() -> Result<u16> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port())
+/// Returns a free port, and adds a socket to `reserved` that keeps the system from assigning it
+/// again while a JVM starts. Only Linux lets a node listen on a port that is reserved in this way.
+fn reserve_port(reserved: &mut Vec<Socket>) -> Result<u16> {
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
+    socket.set_reuse_address(true)?;
+    socket.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, 0)).into())?;
+    let port = socket.local_addr()?.as_socket().context("the socket has no IP address")?.port();
+    reserved.extend(cfg!(target_os = "linux").then_some(socket));
+    Ok(port)
 }
 
 fn properties_file(dir: &Path, node: NodeId) -> PathBuf {
@@ -374,4 +388,17 @@ fn format_storage(
         }
     }
     Ok(())
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reserved_ports_are_distinct_and_a_node_can_listen_on_them() {
+        let mut reserved = Vec::new();
+        let ports = BTreeSet::from_iter((0..500).map(|_| reserve_port(&mut reserved).unwrap()));
+        assert_eq!(ports.len(), 500);
+        std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, *ports.first().unwrap())).unwrap();
+    }
 }

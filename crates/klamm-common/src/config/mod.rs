@@ -35,6 +35,7 @@ mod oauthbearer;
 mod older;
 mod principal_rules;
 mod properties;
+#[cfg(test)]
 mod reference;
 pub mod repair;
 mod security;
@@ -66,7 +67,6 @@ pub use oauthbearer::{JwtValidatorConfig, OAUTHBEARER, SignedJwtConfig, Unsecure
 pub use older::{OLDER_MINIMUMS, REMOVED_TOPIC_KEYS, topic_key_of};
 pub use principal_rules::PrincipalRules;
 pub use properties::{PropertiesError, Property, read_properties};
-pub use reference::reference;
 pub use repair::REPAIR_KEYS;
 pub use security::validate_security_config;
 pub use share::SHARE_KEYS;

@@ -6,7 +6,7 @@ use super::topic::NO_EFFECT;
 use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, Valid, broker_keys};
 
 /// Returns the contents of `docs/reference/defaults.md`.
-pub fn reference() -> String {
+fn reference() -> String {
     let mut page = String::from(
         "# Configuration reference\n\n\
          This page is generated from the tables in `crates/klamm-common/src/config/`. A test checks that it is up to date.\n\n\
@@ -23,8 +23,9 @@ pub fn reference() -> String {
         "\nAll other defaults match Apache Kafka 4.4.\n\n\
          ## Topic configuration\n\n\
          klamm accepts all of Kafka's topic keys. If the broker key in the last column is set, its value is the \
-         topic's default. Keys marked * are stored and reported, but have no effect.\n\n\
-         | Key | Type | Default | Valid values | Description | Broker key |\n|---|---|---|---|---|---|\n",
+         topic's default. Unless it is listed below, that key has the same default and is cluster-wide. \
+         Keys marked * are stored and reported, but have no effect.\n\n\
+         | Key | Type | Default | Description | Broker key |\n|---|---|---|---|---|\n",
     );
     for key in TOPIC_KEYS {
         let mark = if NO_EFFECT.contains(&key.name) { " *" } else { "" };
@@ -33,28 +34,26 @@ pub fn reference() -> String {
     }
     page.push_str(
         "\n## Broker configuration\n\n\
-         These keys have an effect. Set them at startup in a properties file (`klamm serve --properties`), with \
+         Set these keys at startup in a properties file (`klamm serve --properties`), with \
          `--config`, or with `Cluster::builder().config`. The last column shows when a key can be changed:\n\n\
          - **read-only**: only at startup.\n\
          - **per-broker**: also at run time, for one broker.\n\
          - **cluster-wide**: also at run time, for one broker or as the default for all brokers.\n\
          - **topology**: only at startup. The value differs for each broker: it configures the first broker, and \
          klamm derives the values of the others from it.\n\n\
-         | Key | Type | Default | Valid values | Description | Update mode |\n|---|---|---|---|---|---|\n",
+         | Key | Type | Default | Description | Update mode |\n|---|---|---|---|---|\n",
     );
-    for key in broker_keys().into_iter().filter(|key| !UNUSED_KEYS.contains(key)) {
+    for key in broker_keys().into_iter().filter(|key| !UNUSED_KEYS.contains(key) && !repeats_topic_key(key)) {
         key_row(&mut page, key, "", update_mode(key));
     }
     page.push_str(
         "\n## Broker keys without effect\n\n\
          klamm accepts and reports all other broker keys of Kafka, but ignores their values. `klamm serve` lists the \
-         ones that you set. A key that is in neither table is rejected, and the error suggests the closest known key.\n\n\
-         | Key | Type | Default | Valid values | Update mode |\n|---|---|---|---|---|\n",
+         ones that you set. A key that is not on this page is rejected, and the error suggests the closest known key.\n\n",
     );
-    for key in UNUSED_KEYS {
-        let [name, kind, default, valid, _] = cells(key, "");
-        row(&mut page, &[&name, &kind, &default, &valid, update_mode(key)]);
-    }
+    let names = Vec::from_iter(UNUSED_KEYS.iter().map(|key| format!("`{}`", key.name)));
+    page.push_str(&names.join(",\n"));
+    page.push('\n');
     page
 }
 
@@ -67,25 +66,24 @@ fn update_mode(key: &ConfigKey) -> &'static str {
     }
 }
 
-fn key_row(page: &mut String, key: &ConfigKey, mark: &str, last: &str) {
-    let cells = cells(key, mark);
-    let cells: Vec<&str> = cells.iter().map(String::as_str).chain([last]).collect();
-    row(page, &cells);
+/// Returns whether the row of a topic key already describes this broker key.
+fn repeats_topic_key(key: &ConfigKey) -> bool {
+    key.scope == Scope::ClusterWide
+        && TOPIC_KEYS.iter().any(|topic| {
+            matches!(topic.synonyms, [only] if only.name == key.name)
+                && (topic.kind, topic.default, topic.valid) == (key.kind, key.default, key.valid)
+        })
 }
 
-fn cells(key: &ConfigKey, mark: &str) -> [String; 5] {
+fn key_row(page: &mut String, key: &ConfigKey, mark: &str, last: &str) {
     let default = match key.default {
         None => "null".to_owned(),
         Some("") => "empty".to_owned(),
         Some(default) => format!("`{default}`"),
     };
-    [
-        format!("`{}`{mark}", key.name),
-        key.kind.name().to_lowercase(),
-        default,
-        valid(key.valid),
-        key.documentation().to_owned(),
-    ]
+    let (kind, valid) = (key.kind.name().to_lowercase(), valid(key.valid));
+    let kind = if valid.is_empty() { kind } else { format!("{kind}: {valid}") };
+    row(page, &[&format!("`{}`{mark}", key.name), &kind, &default, key.documentation(), last]);
 }
 
 fn valid(valid: Valid) -> String {

@@ -119,22 +119,20 @@ fn scrape_of_stopped_node_returns_503() {
 
 #[test]
 fn metrics_reference_lists_every_series() {
-    let mut table = String::new();
+    let mut table = String::from("\n| Type | Name | Series |\n|---|---|---|\n");
     let mut last = "";
     for metric in METRICS {
-        if metric.kind != last {
-            last = metric.kind;
-            let title = match metric.shape {
-                MetricFormat::Exporter => "`kafka_exporter` metrics".to_owned(),
-                _ => format!("`{}:type={}`", metric.domain, metric.kind),
-            };
-            let _ = write!(table, "\n### {title}\n\n| Name | Series | Description |\n|---|---|---|\n");
-        }
+        let kind = match metric.shape {
+            _ if metric.kind == last => String::new(),
+            MetricFormat::Exporter => "`kafka_exporter`".to_owned(),
+            _ => format!("`{}:type={}`", metric.domain, metric.kind),
+        };
+        last = metric.kind;
         let labels = match metric.shape {
             MetricFormat::Times => "`, `…_count",
             _ => "",
         };
-        let _ = writeln!(table, "| `{}` | `{}{labels}` | {} |", metric.name, metric.exposed(), metric.doc);
+        let _ = writeln!(table, "| {kind} | `{}` | `{}{labels}` |", metric.name, metric.exposed());
     }
     let (path, text) = read_reference();
     let (head, _) =

@@ -37,10 +37,12 @@ pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>)) {
     let all: [Installation<'_>; 6] = [
         ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
-        ("pip install of the source distribution", &|| pip_sdist(dist)),
         ("cargo add --git", &cargo_add),
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),
+        // Its files have a fixed, old time, so Cargo reuses whatever was compiled last. That must be
+        // the build of this commit above, and not one of an earlier release.
+        ("pip install of the source distribution", &|| pip_sdist(dist)),
     ];
     all.into_iter().for_each(&mut run);
     let artifacts = Artifacts { dist: Some(dist), binary: None };

@@ -40,8 +40,8 @@ pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>)) {
         ("cargo add --git", &cargo_add),
         ("cargo install --git", &cargo_install),
         ("pip install from the git URL", &|| pip_git(None)),
-        // Its files have a fixed, old time, so Cargo reuses whatever was compiled last. That must be
-        // the build of this commit above, and not one of an earlier release.
+        // Its files have a fixed, old time, so Cargo reuses whatever was compiled last. That must
+        // be the build of this commit above, and not one of an earlier release.
         ("pip install of the source distribution", &|| pip_sdist(dist)),
     ];
     all.into_iter().for_each(&mut run);

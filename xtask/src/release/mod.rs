@@ -24,7 +24,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use klamm_tests::{install, workspace};
 
 use self::progress::Progress;
@@ -163,34 +163,21 @@ fn check(release: &Release, arguments: &Arguments, progress: &mut Progress) -> a
     if arguments.images_only {
         return image::check(release);
     }
-    // The checks take hours, so one failure must not hide the next.
-    let mut failed = Vec::new();
-    let mut run = |part: &str, work: &dyn Fn() -> anyhow::Result<()>| {
-        if let Err(error) = progress.run(part, work) {
-            eprintln!("==> {error:#}");
-            failed.push(part.to_owned());
-        }
-    };
     for (platform, binary) in &release.binaries {
-        run(&format!("the check of {platform}"), &|| {
+        progress.check(&format!("the check of {platform}"), || {
             format::check(*platform, binary)?;
             emulation::test(release, *platform, binary)?;
             if arguments.binary.is_none() { binary::check_size(binary) } else { Ok(()) }
         });
     }
     if arguments.check == Some(Check::All) {
-        run("the check of the images", &|| image::check(release));
-        run("the check of the crates", &|| crates::verify(release));
-        install::everything(&release.dist, |(name, install)| run(name, install));
-        run("the replication fast path", &|| test_fast_path(&release.root));
-        run("the slow tests", &crate::test::run_slow);
+        progress.check("the check of the images", || image::check(release));
+        progress.check("the check of the crates", || crates::verify(release));
+        install::everything(&release.dist, |(name, install)| progress.check(name, install));
+        progress.check("the replication fast path", || test_fast_path(&release.root));
+        progress.check("the slow tests", crate::test::run_slow);
     }
-    ensure!(
-        failed.is_empty(),
-        "failed: {}; with unchanged sources, --resume repeats only these",
-        failed.join(", ")
-    );
-    Ok(())
+    progress.finish()
 }
 
 /// Returns the path of each selected platform's binary.

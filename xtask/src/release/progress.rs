@@ -14,6 +14,8 @@ use super::checksums;
 pub(super) struct Progress {
     file: PathBuf,
     lines: Vec<String>,
+    /// The checks that have failed in this run.
+    failed: Vec<String>,
 }
 
 impl Progress {
@@ -28,7 +30,7 @@ impl Progress {
             fs::write(&file, &fingerprint)?;
             lines = vec![fingerprint];
         }
-        Ok(Self { file, lines })
+        Ok(Self { file, lines, failed: Vec::new() })
     }
 
     pub(super) fn is_done(&self, part: &str) -> bool {
@@ -47,6 +49,25 @@ impl Progress {
         self.lines.push(part.to_owned());
         Ok(fs::write(&self.file, self.lines.join("\n"))?)
     }
+
+    /// Runs a part like [`Self::run`], but defers its failure to [`Self::finish`]. The checks are
+    /// slow, so one failure must not hide the next.
+    pub(super) fn check(&mut self, part: &str, work: impl FnOnce() -> Result<()>) {
+        if let Err(error) = self.run(part, work) {
+            eprintln!("==> {error:#}");
+            self.failed.push(part.to_owned());
+        }
+    }
+
+    /// Returns an error if any check has failed.
+    pub(super) fn finish(&self) -> Result<()> {
+        ensure!(
+            self.failed.is_empty(),
+            "failed: {}; with unchanged sources, --resume repeats only these",
+            self.failed.join(", ")
+        );
+        Ok(())
+    }
 }
 
 /// Returns a hash of the commit, the uncommitted changes to tracked files, and `options`.
@@ -62,7 +83,23 @@ pub(super) fn fingerprint(root: &Path, options: &str) -> Result<String> {
 
 #[cfg(test)]
 mod tests {
+    use anyhow::bail;
+
     use super::*;
+
+    #[test]
+    fn checks_continue_after_a_failure_and_all_failures_are_reported() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut progress = Progress::open(directory.path().join("progress"), String::new(), false).unwrap();
+        progress.check("binaries", || Ok(()));
+        progress.finish().unwrap();
+        progress.check("images", || bail!("no runtime"));
+        progress.check("crates", || bail!("no license"));
+        progress.check("guides", || Ok(()));
+        assert!(progress.is_done("guides"));
+        let error = progress.finish().unwrap_err().to_string();
+        assert!(error.starts_with("failed: images, crates;"), "{error}");
+    }
 
     #[test]
     fn only_the_passed_parts_of_the_same_inputs_are_resumed() {

@@ -7,13 +7,17 @@
 use std::io;
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock, mpsc};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::Thread;
+use std::time::Duration;
 
 use klamm_common::NodeId;
 use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle};
+
+/// Time that [`handle_pending_io`] waits for a blocked thread.
+const PENDING_IO_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The runtimes, each started on first use.
 static WORKERS: LazyLock<Box<[OnceLock<Handle>]>> = LazyLock::new(|| {
@@ -66,6 +70,27 @@ pub(crate) fn for_next_server() -> &'static Handle {
 /// they benefit from more threads.
 pub(crate) fn for_bulk(broker: NodeId) -> &'static Handle {
     worker_or_shared(usize::try_from(broker.0).unwrap_or(0))
+}
+
+/// Blocks until every runtime has polled its sockets, and has run the tasks that this woke.
+///
+/// A test can end before its broker has noticed that the clients closed their connections. Without
+/// those disconnects in the recording, a producer that dropped a record seems about to retry.
+pub(crate) fn handle_pending_io() {
+    // A bulk connection needs a second pass, because it reports its end on its first runtime.
+    for _ in 0..2 {
+        for runtime in WORKERS.iter().filter_map(OnceLock::get) {
+            let (done, finished) = mpsc::channel();
+            runtime.spawn(async move {
+                // tokio polls for I/O before it resumes a task that has yielded.
+                tokio::task::yield_now().await;
+                done.send(())
+            });
+            if finished.recv_timeout(PENDING_IO_TIMEOUT).is_err() {
+                tracing::warn!("a server thread is blocked, so the recording may lack the last disconnects");
+            }
+        }
+    }
 }
 
 /// Runs a future to completion on this thread, even if the thread is inside another runtime.

@@ -38,6 +38,7 @@ impl Server {
     ///
     /// Returns an error if there is no in-memory recording.
     pub fn recording(&self) -> Result<Vec<u8>, NoRecording> {
+        runtime::handle_pending_io();
         self.core.driver.recording()
     }
 
@@ -77,7 +78,10 @@ impl Core {
             return;
         }
         let driver = self.driver.clone();
-        // This blocks on file I/O.
-        let _ = runtime::handle().spawn_blocking(move || driver.end_recording()).await;
+        let ended = runtime::handle().spawn_blocking(move || {
+            runtime::handle_pending_io();
+            driver.end_recording();
+        });
+        let _ = ended.await;
     }
 }

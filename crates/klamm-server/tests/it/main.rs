@@ -11,5 +11,6 @@ mod early_clients;
 mod generated_ca;
 mod keystore_reload;
 mod node_lifecycle;
+mod recording;
 mod tls;
 mod tls_errors;

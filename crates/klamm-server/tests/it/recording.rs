@@ -1,0 +1,52 @@
+//! Tests of where a recording ends.
+
+use std::fs;
+
+use klamm_server::{Server, ServerSettings};
+use klamm_wire::ApiKey;
+use klamm_wire::messages::ApiVersionsRequest;
+use klamm_world::recording::RecordingReader;
+use klamm_world::{DriverInput, Input};
+
+use crate::client::{Client, socket};
+
+const CLIENTS: usize = 100;
+/// The number of repetitions, because the broker's thread races with the test's.
+const ROUNDS: usize = 20;
+
+/// Starts a broker, and returns as soon as its clients have closed their sockets.
+fn after_clients_exit(settings: ServerSettings) -> Server {
+    let server = Server::start(ServerSettings { brokers: 1, ..settings }).unwrap();
+    let mut clients = Vec::from_iter((0..CLIENTS).map(|_| Client(socket(server.brokers()[0].port))));
+    for client in &mut clients {
+        client.send(ApiKey::ApiVersions, 0, ApiVersionsRequest::default()).unwrap();
+    }
+    // The broker cannot handle the disconnects while its world is locked.
+    server.inspect(|_| drop(clients));
+    server
+}
+
+fn disconnects(recording: &[u8]) -> usize {
+    let mut reader = RecordingReader::start(recording).unwrap();
+    std::iter::from_fn(|| reader.next_input().unwrap())
+        .filter(|(_, input)| matches!(input, DriverInput::Basic(Input::Disconnect { .. })))
+        .count()
+}
+
+#[test]
+fn file_has_the_disconnects_that_precede_the_shutdown() {
+    let directory = tempfile::tempdir().unwrap();
+    for round in 0..ROUNDS {
+        let path = directory.path().join(round.to_string());
+        drop(after_clients_exit(ServerSettings { record: Some(path.clone()), ..ServerSettings::default() }));
+        assert_eq!(disconnects(&fs::read(path).unwrap()), CLIENTS, "round {round}");
+    }
+}
+
+#[test]
+fn snapshot_has_the_disconnects_that_precede_it() {
+    for round in 0..ROUNDS {
+        let server = after_clients_exit(ServerSettings { keep_recording: true, ..ServerSettings::default() });
+        assert_eq!(disconnects(&server.recording().unwrap()), CLIENTS, "round {round}");
+    }
+}

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use klamm_findings::{Finding, FindingKind, Guarantee};
 use klamm_points::Api;
+use klamm_wire::ErrorCode;
 
 use crate::run::{Outcome, Run};
 use crate::runner::{Ending, Error};
@@ -139,7 +140,11 @@ fn is_error(message: &str) -> bool {
         text = text.replace(of_runner, "");
     }
     let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    has(&["error", "exception", "panic", "kafka server:", "kafka:"])
+    let has_error_code = message
+        .split(|character: char| !character.is_ascii_alphanumeric() && character != '_')
+        .filter_map(ErrorCode::from_name)
+        .any(|code| !matches!(code, ErrorCode::None | ErrorCode::RequestTimedOut));
+    (has_error_code || has(&["error", "exception", "panic", "kafka server:", "kafka:"]))
         && !has(&["timeout", "timed out", "deadline"])
 }
 
@@ -153,6 +158,9 @@ mod tests {
             ("aiokafka.errors.UnknownMemberIdError: [Error 25]", true),
             ("Received unexpected error: kafka server: The provided member is not known", true),
             ("AssertionError: assert [KafkaError{code=INVALID_RECORD}] == []", true),
+            ("cannot produce to t-0: SASL_AUTHENTICATION_FAILED", true),
+            ("cannot produce to t-0: REQUEST_TIMED_OUT", false),
+            ("expected ORDER_SHIPPED, but found NONE", false),
             ("org.opentest4j.AssertionFailedError: expected: <3> but was: <2>", false),
             ("Error: expect(received).toHaveLength(expected)", false),
             ("org.awaitility.core.ConditionTimeoutException: not fulfilled", false),

@@ -156,7 +156,9 @@ fn lasting_fault_of_a_test_ends_after_its_duration() {
 #[test]
 fn expired_credentials_reach_the_client() {
     let script = r#"echo a | "$KLAMM" produce --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" t --command-config "$KLAMM_CLIENT_PROPERTIES""#;
-    explore(&["--user", "a:b", "--faults", "expire-credentials"], script).assert(1, "Authentication failed");
+    let explored = explore(&["--user", "a:b", "--faults", "expire-credentials"], script);
+    explored.assert(1, "Authentication failed");
+    explored.assert(1, "Errors that reached the caller:");
 }
 
 #[test]

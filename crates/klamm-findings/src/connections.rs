@@ -42,6 +42,18 @@ struct Connection {
     pending: VecDeque<Sent>,
 }
 
+impl Connection {
+    /// Returns `true` if a consumer is waiting for records or for a rebalance.
+    fn has_waiting_consumer(&self) -> bool {
+        self.pending.iter().any(|sent| {
+            matches!(
+                sent.request,
+                Request::Fetch(_) | Request::ShareFetch(_) | Request::JoinGroup(_) | Request::SyncGroup(_)
+            )
+        })
+    }
+}
+
 /// All connections, including closed ones.
 #[derive(Debug, Default)]
 pub(crate) struct Connections(BTreeMap<ConnectionId, Connection>);
@@ -79,9 +91,13 @@ impl Connections {
 
     /// Returns `true` if no connection with this `client.id` is open, and the client closed the
     /// last one. A client that was disconnected by a broker may be about to reconnect.
+    ///
+    /// Ignores the connections of waiting consumers, which often share the default `client.id` with
+    /// a producer. A broker notices their disconnects only after it has responded.
     pub(crate) fn has_exited(&self, client: &StrBytes) -> bool {
         let own = self.0.values().filter(|connection| connection.client.as_ref() == Some(client));
-        let closes: Option<Vec<_>> = own.map(|connection| connection.closed).collect();
+        let observable = own.filter(|connection| !connection.has_waiting_consumer());
+        let closes: Option<Vec<_>> = observable.map(|connection| connection.closed).collect();
         let last = closes.and_then(|closes| closes.into_iter().max_by_key(|(_, at)| *at));
         matches!(last, Some((ClosedBy::Client, _)))
     }

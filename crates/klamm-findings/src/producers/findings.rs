@@ -72,9 +72,10 @@ impl Producers {
             } else if copies.is_empty() && last.attempt.has_succeeded() {
                 incidents.extend(lost(model, tries, last));
             } else if copies.is_empty() && last.attempt.outcome != Outcome::Pending {
-                let Attempt { client, partition, ended, .. } = last.attempt;
+                let Attempt { client, connection, partition, ended, .. } = last.attempt;
                 let has_moved_on = latest.get(&(client, partition)).is_some_and(|sent| sent > ended)
-                    || *exited.entry(client).or_insert_with(|| model.connections.has_exited(client));
+                    || (model.connections.closed_by(*connection).is_some()
+                        && *exited.entry(client).or_insert_with(|| model.connections.has_exited(client)));
                 let incident = self.overtaken(last);
                 incidents.push(incident.unwrap_or_else(|| not_retried(last, has_moved_on)));
             }

@@ -61,6 +61,12 @@ pub(crate) fn topic() -> TopicName {
     TopicName(TOPIC.into())
 }
 
+fn fetch_request(offset: i64) -> FetchRequest {
+    let partition = FetchPartition::default().with_fetch_offset(offset).with_partition_max_bytes(1 << 20);
+    let topic = FetchTopic::default().with_topic(topic()).with_partitions(vec![partition]);
+    FetchRequest::default().with_topics(vec![topic])
+}
+
 impl Harness {
     pub(crate) fn new() -> Self {
         let broker = |id| BrokerSpec {
@@ -232,10 +238,14 @@ impl Harness {
     }
 
     pub(crate) fn fetch_with(&mut self, client: Client, offset: i64, isolation_level: i8) {
-        let partition = FetchPartition::default().with_fetch_offset(offset).with_partition_max_bytes(1 << 20);
-        let topic = FetchTopic::default().with_topic(topic()).with_partitions(vec![partition]);
-        let request = FetchRequest::default().with_isolation_level(isolation_level).with_topics(vec![topic]);
+        let request = fetch_request(offset).with_isolation_level(isolation_level);
         assert!(self.call(client, 11, Request::Fetch(request)).is_some());
+    }
+
+    /// Sends a Fetch request that stays pending.
+    pub(crate) fn wait_for_records(&mut self, client: Client, offset: i64) {
+        let request = fetch_request(offset).with_min_bytes(1).with_max_wait_ms(500);
+        assert!(self.call(client, 11, Request::Fetch(request)).is_none());
     }
 
     pub(crate) fn fetch(&mut self, client: Client, offset: i64) {

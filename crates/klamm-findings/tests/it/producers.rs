@@ -159,6 +159,31 @@ fn rejected_record_is_a_warning_once_the_producer_has_moved_on() {
 }
 
 #[test]
+fn pending_fetch_of_the_same_client_id_does_not_hide_the_exit_of_a_producer() {
+    let mut cluster = Harness::new();
+    let [producer, consumer] = [(); 2].map(|()| cluster.connect("rdkafka", 1));
+    cluster.on_next(ApiKey::Produce, RequestAction::Error(ErrorCode::NotEnoughReplicas));
+    cluster.produce(producer, -1, &["a"]);
+    cluster.disconnect(producer);
+    cluster.fetch(consumer, 0);
+    cluster.expect([(RecordNotRetried, Note)]);
+    cluster.wait_for_records(consumer, 0);
+    cluster.expect([(RecordNotRetried, Warning)]);
+}
+
+#[test]
+fn producer_may_still_retry_on_a_connection_with_a_pending_fetch() {
+    let mut cluster = Harness::new();
+    let [bootstrap, shared] = [(); 2].map(|()| cluster.connect("sarama", 1));
+    cluster.fetch(bootstrap, 0);
+    cluster.disconnect(bootstrap);
+    cluster.on_next(ApiKey::Produce, RequestAction::Error(ErrorCode::NotEnoughReplicas));
+    cluster.produce(shared, -1, &["a"]);
+    cluster.wait_for_records(shared, 0);
+    cluster.expect([(RecordNotRetried, Note)]);
+}
+
+#[test]
 fn retry_of_a_rejected_record_can_differ_only_in_tracing_headers() {
     for header in ["event-id", "traceparent"] {
         let mut cluster = Harness::new();

@@ -135,16 +135,21 @@ pub(crate) fn reports_error(run: &Run) -> bool {
 
 /// A broker cannot know whether a client passed an error on, so the runner's message decides.
 fn is_error(message: &str) -> bool {
+    let error_codes: Vec<_> = message
+        .split(|character: char| !character.is_ascii_alphanumeric() && character != '_')
+        .filter_map(ErrorCode::from_name)
+        .filter(|code| !matches!(code, ErrorCode::None | ErrorCode::RequestTimedOut))
+        .collect();
     let mut text = message.to_lowercase();
     for of_runner in ["assertionerror", "assertionfailederror", "error: expect"] {
         text = text.replace(of_runner, "");
     }
+    // A name such as `INVALID_SESSION_TIMEOUT` does not mean that a wait ended.
+    for code in &error_codes {
+        text = text.replace(&code.name().to_lowercase(), "");
+    }
     let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
-    let has_error_code = message
-        .split(|character: char| !character.is_ascii_alphanumeric() && character != '_')
-        .filter_map(ErrorCode::from_name)
-        .any(|code| !matches!(code, ErrorCode::None | ErrorCode::RequestTimedOut));
-    (has_error_code || has(&["error", "exception", "panic", "kafka server:", "kafka:"]))
+    (!error_codes.is_empty() || has(&["error", "exception", "panic", "kafka server:", "kafka:"]))
         && !has(&["timeout", "timed out", "deadline"])
 }
 
@@ -160,6 +165,8 @@ mod tests {
             ("AssertionError: assert [KafkaError{code=INVALID_RECORD}] == []", true),
             ("cannot produce to t-0: SASL_AUTHENTICATION_FAILED", true),
             ("cannot produce to t-0: REQUEST_TIMED_OUT", false),
+            ("cannot join g: INVALID_SESSION_TIMEOUT", true),
+            ("timed out after 3 s; last response: NOT_LEADER_OR_FOLLOWER", false),
             ("expected ORDER_SHIPPED, but found NONE", false),
             ("org.opentest4j.AssertionFailedError: expected: <3> but was: <2>", false),
             ("Error: expect(received).toHaveLength(expected)", false),

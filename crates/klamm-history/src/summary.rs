@@ -194,8 +194,10 @@ fn fetch(world: &World, request: &Request, response: &FetchResponse) -> (Vec<Str
             codes.push(data.error_code.code());
             let partition = partition_of(world, &topic.topic, topic.topic_id, data.partition);
             // The first batch can start before the fetch offset.
-            let position =
-                requested.clone().flat_map(|it| &it.partitions).find(|it| it.partition == data.partition);
+            let position = requested
+                .clone()
+                .flat_map(|topic| &topic.partitions)
+                .find(|position| position.partition == data.partition);
             let first = fetched.len();
             for batch in BatchIter::new(data.records.concat().into()).map_while(Result::ok) {
                 let (epoch, end) = (batch.header.partition_leader_epoch, batch.header.next_offset());

@@ -14,16 +14,24 @@ const CLIENTS: usize = 100;
 /// The number of repetitions, because the broker's thread races with the test's.
 const ROUNDS: usize = 20;
 
-/// Starts a broker, and returns as soon as its clients have closed their sockets.
-fn after_clients_exit(settings: ServerSettings) -> Server {
+/// Starts a broker, and returns as soon as its clients have closed their sockets. Each client first
+/// sends requests of about `request_size` bytes.
+fn after_clients_exit(settings: ServerSettings, request_size: usize) -> Server {
     let server = Server::start(ServerSettings { brokers: 1, ..settings }).unwrap();
     let mut clients = Vec::from_iter((0..CLIENTS).map(|_| Client(socket(server.brokers()[0].port))));
+    let request = ApiVersionsRequest::default().with_client_software_name("a".repeat(request_size).into());
     for client in &mut clients {
-        client.send(ApiKey::ApiVersions, 0, ApiVersionsRequest::default()).unwrap();
+        for _ in 0..3 {
+            client.send(ApiKey::ApiVersions, 3, request.clone()).unwrap();
+        }
     }
     // The broker cannot handle the disconnects while its world is locked.
     server.inspect(|_| drop(clients));
     server
+}
+
+fn in_memory() -> ServerSettings {
+    ServerSettings { keep_recording: true, ..ServerSettings::default() }
 }
 
 fn disconnects(recording: &[u8]) -> usize {
@@ -38,7 +46,8 @@ fn file_has_the_disconnects_that_precede_the_shutdown() {
     let directory = tempfile::tempdir().unwrap();
     for round in 0..ROUNDS {
         let path = directory.path().join(round.to_string());
-        drop(after_clients_exit(ServerSettings { record: Some(path.clone()), ..ServerSettings::default() }));
+        let settings = ServerSettings { record: Some(path.clone()), ..ServerSettings::default() };
+        drop(after_clients_exit(settings, 1));
         assert_eq!(disconnects(&fs::read(path).unwrap()), CLIENTS, "round {round}");
     }
 }
@@ -46,7 +55,15 @@ fn file_has_the_disconnects_that_precede_the_shutdown() {
 #[test]
 fn snapshot_has_the_disconnects_that_precede_it() {
     for round in 0..ROUNDS {
-        let server = after_clients_exit(ServerSettings { keep_recording: true, ..ServerSettings::default() });
+        let server = after_clients_exit(in_memory(), 1);
+        assert_eq!(disconnects(&server.recording().unwrap()), CLIENTS, "round {round}");
+    }
+}
+
+#[test]
+fn snapshot_has_the_disconnects_of_bulk_connections() {
+    for round in 0..ROUNDS {
+        let server = after_clients_exit(in_memory(), 32_000);
         assert_eq!(disconnects(&server.recording().unwrap()), CLIENTS, "round {round}");
     }
 }

@@ -58,7 +58,7 @@ struct Arguments {
     #[arg(long, value_name = "REVISION", default_value = baseline::LAST_RELEASE, requires = "instructions")]
     baseline: String,
     /// Analyze the cases where klamm is not the fastest.
-    #[arg(long, conflicts_with_all = ["parts", "sim", "instructions"])]
+    #[arg(long, conflicts_with_all = ["parts", "sim", "instructions", "write"])]
     gaps: bool,
     /// Measure what klamm adds to a test: the start, the recording and `klamm explore`.
     #[arg(long, conflicts_with_all = ["parts", "sim", "instructions", "gaps"])]
@@ -96,7 +96,7 @@ fn main() -> Result<()> {
         return Ok(());
     }
     let (all, command) = match (arguments.gaps, arguments.testing) {
-        (true, _) => (&gaps::TARGETS[..], "--gaps --write"),
+        (true, _) => (&gaps::TARGETS[..], "--gaps"),
         (_, true) => (&testing::TARGETS[..], "--testing --write"),
         _ if arguments.waits => (&waits::TARGETS[..], "--waits --write"),
         _ => (&Target::ALL[..], "--write"),

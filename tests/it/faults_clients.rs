@@ -39,7 +39,7 @@ fn clients_survive_lost_acknowledgements() {
     };
     fired(&harness, closed, 3);
     harness.wait_for_progress("after lost acknowledgements");
-    let silent = harness.inject(Fault::Request(produce().nth(1).then(RequestAction::DropAnswer)));
+    let silent = harness.inject(Fault::Request(produce().nth(1).then(RequestAction::DropResponse)));
     fired(&harness, silent, 1);
     for broker in 1..=3 {
         let link = Link::between(Peer::Clients, Peer::Node(NodeId(broker)));

@@ -233,7 +233,7 @@ impl Nemesis {
         let by = Duration::from_millis(millis);
         let fault: Fault = match minor {
             MinorFault::LostAcks => on(ApiKey::Produce).first(3).then(RequestAction::CloseAfter).into(),
-            MinorFault::SilentAck => on(ApiKey::Produce).nth(2).then(RequestAction::DropAnswer).into(),
+            MinorFault::SilentAck => on(ApiKey::Produce).nth(2).then(RequestAction::DropResponse).into(),
             MinorFault::LostCommit => {
                 on(ApiKey::OffsetCommit).first(2).then(RequestAction::CloseAfter).into()
             }

@@ -33,30 +33,45 @@ pub enum BreakpointKind {
     AfterMetadataAppendBeforeReplication,
 }
 
+#[expect(non_upper_case_globals, reason = "these are used like variants")]
 impl BreakpointKind {
+    /// The standard name of [`AlterPartitionAnswerInFlight`](Self::AlterPartitionAnswerInFlight).
+    pub const AlterPartitionResponseInFlight: Self = Self::AlterPartitionAnswerInFlight;
+    /// The standard name of [`FollowerFetchAnswerInFlight`](Self::FollowerFetchAnswerInFlight).
+    pub const FollowerFetchResponseInFlight: Self = Self::FollowerFetchAnswerInFlight;
+
     /// All breakpoint locations.
     pub const ALL: &'static [Self] = &[
         Self::AfterAppendBeforeAck,
         Self::AfterHwAdvanceBeforePurgatory,
         Self::AlterPartitionInFlight,
-        Self::AlterPartitionAnswerInFlight,
+        Self::AlterPartitionResponseInFlight,
         Self::BetweenTruncateAndFetch,
-        Self::FollowerFetchAnswerInFlight,
+        Self::FollowerFetchResponseInFlight,
         Self::CoordinatorLoading,
         Self::AfterMetadataAppendBeforeReplication,
     ];
 
-    /// Returns the name used in tests and scenarios.
+    /// Returns the name that recordings, traces and plan files contain.
     pub const fn name(self) -> &'static str {
         match self {
             Self::AfterAppendBeforeAck => "after_append_before_ack",
             Self::AfterHwAdvanceBeforePurgatory => "after_hw_advance_before_purgatory",
             Self::AlterPartitionInFlight => "alterpartition_inflight",
-            Self::AlterPartitionAnswerInFlight => "alterpartition_answer_inflight",
+            Self::AlterPartitionResponseInFlight => "alterpartition_answer_inflight",
             Self::BetweenTruncateAndFetch => "between_truncate_and_fetch",
-            Self::FollowerFetchAnswerInFlight => "follower_fetch_answer_inflight",
+            Self::FollowerFetchResponseInFlight => "follower_fetch_answer_inflight",
             Self::CoordinatorLoading => "coordinator_loading",
             Self::AfterMetadataAppendBeforeReplication => "after_metadata_append_before_replication",
+        }
+    }
+
+    /// Returns the documented name. Tests and scenarios can use this or [`name`](Self::name).
+    const fn standard_name(self) -> &'static str {
+        match self {
+            Self::AlterPartitionResponseInFlight => "alterpartition_response_inflight",
+            Self::FollowerFetchResponseInFlight => "follower_fetch_response_inflight",
+            _ => self.name(),
         }
     }
 }
@@ -76,7 +91,7 @@ pub struct UnknownBreakpointKind {
 }
 
 fn names() -> String {
-    let names: Vec<_> = BreakpointKind::ALL.iter().map(|point| point.name()).collect();
+    let names: Vec<_> = BreakpointKind::ALL.iter().map(|point| point.standard_name()).collect();
     names.join(", ")
 }
 
@@ -84,7 +99,7 @@ impl FromStr for BreakpointKind {
     type Err = UnknownBreakpointKind;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        let point = Self::ALL.iter().find(|point| point.name() == name);
+        let point = Self::ALL.iter().find(|point| point.standard_name() == name || point.name() == name);
         point.copied().ok_or_else(|| UnknownBreakpointKind { name: name.to_owned() })
     }
 }

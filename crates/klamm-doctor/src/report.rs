@@ -22,6 +22,7 @@ pub fn report(observed: &Observed, findings: &[Finding], score: &Score) -> Value
         "score": score.points,
         "lost": lost,
         "findings": findings.iter().map(finding).collect::<Vec<_>>(),
+        "skipped_checks": gaps,
         "not_looked_at": gaps,
     })
 }

@@ -80,7 +80,7 @@ impl Observer {
     pub(crate) fn step(&mut self, replay: &mut Replay<impl Read>) -> Result<bool, RecordingError> {
         let mut input = None;
         let has_more = replay.step_instant(|applied| input = Some(applied.clone()))?;
-        let events = replay.world_mut().take_heard();
+        let events = replay.world_mut().take_buffered_events();
         self.observe(replay.world(), input, &events, replay.outputs());
         Ok(has_more)
     }

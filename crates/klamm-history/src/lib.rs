@@ -123,7 +123,7 @@ impl History {
                     break;
                 }
             }
-            let events = replay.world_mut().take_heard();
+            let events = replay.world_mut().take_buffered_events();
             history.observe(replay.world(), input.as_ref(), &events, replay.outputs());
             if incomplete.is_none() {
                 analyzer.observe(replay.world(), input, &events, replay.outputs());

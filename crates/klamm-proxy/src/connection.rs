@@ -204,7 +204,9 @@ impl Connection {
         } else {
             response
         };
-        match matched.filter(|(id, action)| action.is_of_answer() && !self.shared.faults.is_healed(*id)) {
+        match matched
+            .filter(|(id, action)| action.applies_to_response() && !self.shared.faults.is_healed(*id))
+        {
             Some((id, action)) => self.respond_with_fault(header, response, id, action).await,
             None => self.respond(response).await,
         }
@@ -257,7 +259,7 @@ impl Connection {
 
     /// Sends a response to the client, subject to network faults.
     async fn respond(&mut self, response: Bytes) -> Result<(), Disconnect> {
-        self.apply_network_faults(MessageFilter::Answers, response.len()).await?;
+        self.apply_network_faults(MessageFilter::Responses, response.len()).await?;
         Ok(send(&mut self.to_client, response).await?)
     }
 
@@ -286,8 +288,8 @@ impl Connection {
                 self.shared.faults.record_fired(id);
                 match action {
                     RequestAction::DelayAnswer(by) => self.wait(sleep(by)).await?,
-                    RequestAction::HoldAnswer => self.hold(id).await?,
-                    RequestAction::DropAnswer => return self.blackhole().await,
+                    RequestAction::HoldResponse => self.hold(id).await?,
+                    RequestAction::DropResponse => return self.blackhole().await,
                     _ => return Err(Disconnect::Closed),
                 }
                 return self.respond(response).await;
@@ -297,7 +299,7 @@ impl Connection {
         let len = u32::try_from(response.len()).unwrap_or(u32::MAX);
         let mut frame = [&len.to_be_bytes(), &response[..]].concat();
         let closes = damage.apply(&mut frame);
-        self.apply_network_faults(MessageFilter::Answers, frame.len()).await?;
+        self.apply_network_faults(MessageFilter::Responses, frame.len()).await?;
         tokio::io::AsyncWriteExt::write_all(&mut self.to_client, &frame).await?;
         if closes { Err(Disconnect::Closed) } else { Ok(()) }
     }

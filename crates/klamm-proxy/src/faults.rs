@@ -118,7 +118,7 @@ impl Faults {
             }
             // A fault that holds messages stays armed until it is healed.
             status.armed = fault.action.holds() || !aim.is_used_up(&fault.on);
-            status.fired += u64::from(!fault.action.is_of_answer());
+            status.fired += u64::from(!fault.action.applies_to_response());
             return Some((*id, fault.action));
         }
         None

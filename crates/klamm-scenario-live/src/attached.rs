@@ -15,7 +15,7 @@ use klamm_net_client::ClientSecurityConfig;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};
 use klamm_wire::{ApiKey, Request};
-use klamm_world::login::{Credentials, Mechanism};
+use klamm_world::sasl::{Credentials, Mechanism};
 use klamm_world::{Command, FaultId, FaultInfo, FaultSpec, World};
 
 use crate::admin_clients::AdminClients;

@@ -9,7 +9,7 @@ use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_metadata::MetadataImage;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
-use klamm_world::login::Credentials;
+use klamm_world::sasl::Credentials;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{
     ClientId, ClientSpec, Command, Fault, FaultId, FaultInfo, FaultSpec, GroupStatus, NodeState,

@@ -7,7 +7,7 @@ use klamm_wire::KafkaVersion;
 
 use klamm_metadata::Acl;
 use klamm_world::FaultSpec;
-use klamm_world::login::Credentials;
+use klamm_world::sasl::Credentials;
 use klamm_world::scripted::{ConsumerOp, GroupSettings, OffsetReset};
 
 use crate::expect::Expectation;

@@ -388,7 +388,7 @@ impl State {
     /// Publishes the trace events emitted while the lock was held.
     fn publish_trace(&mut self) {
         let Some(trace_subscribers) = &self.trace_subscribers else { return };
-        for event in self.world.take_heard() {
+        for event in self.world.take_buffered_events() {
             // An error only means that there are no subscribers left.
             let _ = trace_subscribers.send(event);
         }

@@ -15,8 +15,8 @@ mod address;
 mod client;
 mod ctx;
 mod load;
-pub mod login;
 pub mod rules;
+pub mod sasl;
 pub mod scripted;
 mod standalone;
 

@@ -245,7 +245,7 @@ fn random_action(kind: FaultKind, options: &Options, id: u32, rng: &mut Rng) -> 
             let at = BreakpointKind::ALL[rng.below(BreakpointKind::ALL.len() as u64) as usize];
             let is_controller_breakpoint = matches!(
                 at,
-                BreakpointKind::AlterPartitionAnswerInFlight
+                BreakpointKind::AlterPartitionResponseInFlight
                     | BreakpointKind::AfterMetadataAppendBeforeReplication
             );
             Action::Breakpoint(if is_controller_breakpoint { controller(rng) } else { broker(rng) }, at)

@@ -58,7 +58,7 @@ pub use klamm_broker::{
     StoredRecord,
 };
 #[doc(inline)]
-pub use klamm_sim_client::login;
+pub use klamm_sim_client::sasl;
 /// Scripted clients, which run one requested operation at a time. [`Command::AddClient`] adds one
 /// with a [`ClientSpec::ScriptedProducer`], `ScriptedConsumer` or `Admin`, and [`Command::Client`]
 /// starts an operation. [`World::client_op`] returns its result, and [`World::client_history`]

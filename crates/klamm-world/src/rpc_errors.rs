@@ -14,7 +14,7 @@ impl World {
         call: CallId,
         response: &Response,
     ) {
-        let Some(event) = TraceKind::refusal(by, response) else { return };
+        let Some(event) = TraceKind::from_error_response(by, response) else { return };
         let waits = |slot: usize| self.slots[slot].calls.to(by).any(|open: CallId| open == call);
         if self.slot(caller).is_some_and(waits) {
             self.trace.record(self.now(), Some(caller), event);

@@ -229,7 +229,7 @@ impl World {
         &self.trace
     }
 
-    /// Enables or disables buffering of trace events for [`World::take_heard`].
+    /// Enables or disables buffering of trace events for [`World::take_buffered_events`].
     pub fn listen_to_trace(&mut self, on: bool) {
         self.trace.listen(on);
     }
@@ -245,8 +245,14 @@ impl World {
 
     /// Drains the trace events buffered since the last call. See [`World::listen_to_trace`].
     #[doc(hidden)]
+    pub fn take_buffered_events(&mut self) -> Vec<Arc<TraceEvent>> {
+        self.trace.take_buffered_events()
+    }
+
+    /// The former name of [`take_buffered_events`](Self::take_buffered_events).
+    #[doc(hidden)]
     pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
-        self.trace.take_heard()
+        self.take_buffered_events()
     }
 
     /// Returns the livelock that stopped the world, if any.

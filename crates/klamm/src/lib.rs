@@ -104,7 +104,7 @@ pub use klamm_world::{
     StoredRecord, TransactionalReport, TransactionalSpec, WatcherSpec, World,
 };
 pub use klamm_world::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
-pub use klamm_world::{login as sasl, scripted};
+pub use klamm_world::{sasl, scripted};
 
 // Old names, which keep working. See `docs/reference/compatibility.md`.
 #[doc(hidden)]
@@ -112,7 +112,7 @@ pub use klamm_common::{ClientDid, PausePoint};
 #[doc(hidden)]
 pub use klamm_world::fault::{self as vocabulary, Keep, Messages, Place};
 #[doc(hidden)]
-pub use klamm_world::{CannotFork, Damage, Stall, login};
+pub use klamm_world::{CannotFork, Damage, Stall, sasl as login};
 
 // The interface between a world and its driver.
 #[doc(hidden)]

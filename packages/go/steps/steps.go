@@ -3653,8 +3653,8 @@ func (l *ExpireMemberStep) Step() *line.Line {
 }
 
 // Breakpoint: Suspends a node at a named point in its processing until heal. The points are: after_append_before_ack,
-// after_hw_advance_before_purgatory, alterpartition_inflight, alterpartition_answer_inflight, between_truncate_and_fetch,
-// follower_fetch_answer_inflight, coordinator_loading, after_metadata_append_before_replication.
+// after_hw_advance_before_purgatory, alterpartition_inflight, alterpartition_response_inflight, between_truncate_and_fetch,
+// follower_fetch_response_inflight, coordinator_loading, after_metadata_append_before_replication.
 //
 //   - name: a name
 //   - point: a string

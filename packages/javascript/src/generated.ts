@@ -1900,8 +1900,9 @@ export abstract class Steps<T> {
   /**
    * Suspends a node at a named point in its processing until `heal`. The points are:
    * after_append_before_ack, after_hw_advance_before_purgatory, alterpartition_inflight,
-   * alterpartition_answer_inflight, between_truncate_and_fetch, follower_fetch_answer_inflight,
-   * coordinator_loading, after_metadata_append_before_replication.
+   * alterpartition_response_inflight, between_truncate_and_fetch,
+   * follower_fetch_response_inflight, coordinator_loading,
+   * after_metadata_append_before_replication.
    */
   breakpoint(name: string, point: string, options?: StepsBreakpoint): T {
     return this.line("breakpoint", [name, point, options]);

@@ -82,7 +82,7 @@ pub(super) fn subjects(report: &Value, kind: &str) -> Vec<String> {
 
 /// Returns the skipped checks as `WHAT: WHY`.
 pub(super) fn gaps(report: &Value) -> Vec<String> {
-    pairs(&report["not_looked_at"], "what", "why")
+    pairs(&report["skipped_checks"], "what", "why")
 }
 
 fn pairs(list: &Value, first: &str, second: &str) -> Vec<String> {

@@ -34,7 +34,7 @@ fn produces() -> RequestMatch {
 #[test]
 fn dropped_response_still_appends_record() {
     let (cluster, proxy) = start();
-    let fault = proxy.inject(produces().nth(2).then(RequestAction::DropAnswer)).unwrap();
+    let fault = proxy.inject(produces().nth(2).then(RequestAction::DropResponse)).unwrap();
     let mut client = Client::to(&address(&proxy, leader(&cluster, 0)));
     client.request(9, produce(None, 0, 1)).into_response();
     client.send(9, produce(None, 0, 1));
@@ -104,7 +104,7 @@ fn responses_can_be_delayed_corrupted_or_throttled() {
 fn held_messages_are_released_on_heal() {
     let (cluster, proxy) = start();
     let broker_address = address(&proxy, leader(&cluster, 0));
-    for (action, handled) in [(RequestAction::Hold, 0), (RequestAction::HoldAnswer, 2)] {
+    for (action, handled) in [(RequestAction::Hold, 0), (RequestAction::HoldResponse, 2)] {
         let fault = proxy.inject(produces().then(action)).unwrap();
         let mut client = Client::to(&broker_address);
         client.send(9, produce(None, 0, 1));

@@ -87,7 +87,7 @@ fn librdkafka_producer_survives_every_fault() {
     let produce = || RequestMatch::api(ApiKey::Produce).client_id("producer").topic(TOPIC);
     let by = Duration::from_millis(400);
     for action in [
-        RequestAction::DropAnswer,
+        RequestAction::DropResponse,
         RequestAction::CloseAfter,
         RequestAction::Error(ErrorCode::NotLeaderOrFollower),
         RequestAction::Truncate { bytes: 11 },

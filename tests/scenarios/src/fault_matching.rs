@@ -96,10 +96,10 @@ pub(crate) fn request_fault(fault: &Fault) -> Option<(RequestMatch, RequestActio
         Fault::Breakpoint(breakpoint) => {
             let (api, action) = match breakpoint.at {
                 BreakpointKind::AlterPartitionInFlight => (ApiKey::AlterPartition, RequestAction::Hold),
-                BreakpointKind::AlterPartitionAnswerInFlight => {
-                    (ApiKey::AlterPartition, RequestAction::HoldAnswer)
+                BreakpointKind::AlterPartitionResponseInFlight => {
+                    (ApiKey::AlterPartition, RequestAction::HoldResponse)
                 }
-                BreakpointKind::FollowerFetchAnswerInFlight => (ApiKey::Fetch, RequestAction::HoldAnswer),
+                BreakpointKind::FollowerFetchResponseInFlight => (ApiKey::Fetch, RequestAction::HoldResponse),
                 _ => return None,
             };
             let node = breakpoint.node?;
@@ -128,10 +128,10 @@ pub(crate) fn matches_request(on: &RequestMatch, from: Option<NodeId>, to: NodeI
 pub(crate) fn affects(fault: &NetworkFault, route: Route) -> bool {
     match fault {
         NetworkFault::Cut { link, messages, .. } => {
-            let meant = match messages {
+            let meant = match *messages {
                 MessageFilter::All => true,
                 MessageFilter::Requests => !route.is_response,
-                MessageFilter::Answers => route.is_response,
+                MessageFilter::Responses => route.is_response,
             };
             meant && is_on(link, route)
         }

@@ -164,9 +164,9 @@ impl NetworkFaults {
 const fn applies_to_response(action: RequestAction) -> bool {
     matches!(
         action,
-        RequestAction::HoldAnswer
+        RequestAction::HoldResponse
             | RequestAction::DelayAnswer(_)
-            | RequestAction::DropAnswer
+            | RequestAction::DropResponse
             | RequestAction::CloseAfter
     )
 }

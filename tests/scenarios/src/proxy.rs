@@ -138,7 +138,7 @@ impl Connection {
                 self.faults.count_response_hit(id);
             }
             match fate {
-                Some((id, RequestAction::HoldAnswer)) => {
+                Some((id, RequestAction::HoldResponse)) => {
                     self.faults.wait(id);
                     // Drop the response if the node died in the meantime: its connections were
                     // reset.
@@ -149,7 +149,7 @@ impl Connection {
                     target.set_read_timeout(None)?;
                 }
                 Some((_, RequestAction::DelayAnswer(by))) => thread::sleep(by),
-                Some((_, RequestAction::DropAnswer)) => return discard(&mut &*target).map(drop),
+                Some((_, RequestAction::DropResponse)) => return discard(&mut &*target).map(drop),
                 Some((_, RequestAction::CloseAfter)) => return Ok(()),
                 _ => {}
             }

@@ -97,7 +97,7 @@ fn report_has_an_exit_code_and_a_score() {
     let (code, out, _) = run_klamm(&[&["doctor", "--json"], &at[..]].concat());
     let report: Value = serde_json::from_str(&out).unwrap();
     assert_eq!((code, &report["score"], &report["level"]), (Some(1), &90.into(), &"at risk".into()));
-    assert_eq!((&report["lost"]["durability"], &report["not_looked_at"]), (&10.into(), &json!([])));
+    assert_eq!((&report["lost"]["durability"], &report["skipped_checks"]), (&10.into(), &json!([])));
     assert_eq!(report["findings"][0]["kind"], "one-replica");
     assert_eq!(report["findings"][0]["subjects"], json!([{ "name": "alone", "detail": "1 partition" }]));
 }

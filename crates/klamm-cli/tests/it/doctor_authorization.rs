@@ -66,7 +66,8 @@ fn missing_permissions_are_reported_as_gaps_not_findings() {
     };
     let report = diagnose();
     assert_eq!((&report["level"], &report["findings"]), (&"incomplete".into(), &json!([])), "{report}");
-    let gaps = report["not_looked_at"].as_array().unwrap();
+    let gaps = report["skipped_checks"].as_array().unwrap();
+    assert_eq!(report["not_looked_at"], report["skipped_checks"], "the old name remains");
     let reasons: BTreeSet<_> = gaps.iter().map(|gap| gap["why"].as_str().unwrap().to_owned()).collect();
     let missing = |resource| format!("this client lacks Describe permission on {resource}");
     assert_eq!(reasons, ["all topics", "the cluster"].map(missing).into());
@@ -82,7 +83,7 @@ fn missing_permissions_are_reported_as_gaps_not_findings() {
         let report = diagnose();
         let findings = report["findings"].as_array().unwrap();
         assert!(findings.iter().all(|finding| finding["kind"] != "transaction-hangs"), "{report}");
-        if report["not_looked_at"].as_array().unwrap().contains(&hidden) {
+        if report["skipped_checks"].as_array().unwrap().contains(&hidden) {
             break;
         }
         assert!(started_at.elapsed() < Duration::from_secs(30), "{report}");

@@ -87,7 +87,7 @@ fn every_command_authenticates() {
     klamm_ok(&[&["lag", "--for", "0s"], &with[..]].concat(), "");
     let report = klamm(&[&["doctor", "--json", "--for", "0s"], &with[..]].concat());
     let report: serde_json::Value = serde_json::from_slice(&report.stdout).unwrap();
-    assert_eq!((&report["lost"]["brokers"], &report["not_looked_at"]), (&0.into(), &serde_json::json!([])));
+    assert_eq!((&report["lost"]["brokers"], &report["skipped_checks"]), (&0.into(), &serde_json::json!([])));
     let scenario = files.write("login.kdl", SCENARIO);
     klamm_ok(&[&["scenario", "run", &scenario, "--bootstrap", served.bootstrap()], &with[..]].concat(), "");
 }

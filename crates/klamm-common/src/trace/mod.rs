@@ -174,7 +174,7 @@ impl Trace {
         }
     }
 
-    /// Starts or stops buffering events for [`Trace::take_heard`].
+    /// Starts or stops buffering events for [`Trace::take_buffered_events`].
     pub fn listen(&mut self, on: bool) {
         if on != self.subscriber_events.is_some() {
             self.subscriber_events = on.then(Vec::new);
@@ -182,8 +182,14 @@ impl Trace {
     }
 
     /// Takes the events buffered since the last call. See [`Trace::listen`].
-    pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
+    pub fn take_buffered_events(&mut self) -> Vec<Arc<TraceEvent>> {
         self.subscriber_events.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// The former name of [`take_buffered_events`](Self::take_buffered_events).
+    #[doc(hidden)]
+    pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
+        self.take_buffered_events()
     }
 
     /// Starts computing a digest of the following events, whether or not they are retained. Only
@@ -306,9 +312,9 @@ mod tests {
         trace.listen(true);
         started(&mut trace, 2);
         started(&mut trace, 3);
-        let subscriber_events = trace.take_heard();
+        let subscriber_events = trace.take_buffered_events();
         assert_eq!(subscriber_events.iter().map(|event| event.id.0).collect::<Vec<_>>(), [2, 3]);
-        assert!(trace.take_heard().is_empty() && trace.events().len() == 0);
+        assert!(trace.take_buffered_events().is_empty() && trace.events().len() == 0);
     }
 
     #[test]

@@ -14,13 +14,19 @@ impl TraceKind {
     /// no error, or if a more specific event covers it: [`TraceKind::FetchRefused`],
     /// [`TraceKind::RegistrationRefused`], [`TraceKind::IsrRefused`] or
     /// [`TransactionEvent::TransactionVerified`](super::TransactionEvent::TransactionVerified).
-    pub fn refusal(by: NodeId, response: &Response) -> Option<Self> {
+    pub fn from_error_response(by: NodeId, response: &Response) -> Option<Self> {
         let (api, code) = match response {
             Response::Fetch(fetch) => ("Fetch", fetch_error(fetch)),
             Response::Other(kind) => error(kind)?,
         };
         let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
         (error != ErrorCode::None).then_some(Self::RequestRefused { api, by, error: error.name() })
+    }
+
+    /// The former name of [`from_error_response`](Self::from_error_response).
+    #[doc(hidden)]
+    pub fn refusal(by: NodeId, response: &Response) -> Option<Self> {
+        Self::from_error_response(by, response)
     }
 
     /// Returns whether the event is only informational. The trace hash excludes such events, so
@@ -126,7 +132,7 @@ mod tests {
     fn error_response_becomes_request_refused_event() {
         let response = |code: ErrorCode| {
             let response = BrokerHeartbeatResponse::default().with_error_code(code.code());
-            TraceKind::refusal(NodeId(100), &ResponseKind::BrokerHeartbeat(response).into())
+            TraceKind::from_error_response(NodeId(100), &ResponseKind::BrokerHeartbeat(response).into())
         };
         assert_eq!(response(ErrorCode::None), None);
         let rejected = response(ErrorCode::StaleBrokerEpoch).unwrap();
@@ -134,7 +140,7 @@ mod tests {
         assert!(rejected.is_informational());
         // Responses to forwarded client requests are not traced.
         let forwarded = ResponseKind::CreateTopics(CreateTopicsResponse::default()).into();
-        assert_eq!(TraceKind::refusal(NodeId(100), &forwarded), None);
+        assert_eq!(TraceKind::from_error_response(NodeId(100), &forwarded), None);
     }
 
     #[test]
@@ -143,7 +149,7 @@ mod tests {
             let partitions = vec![FetchPartition::error(0, ErrorCode::NotLeaderOrFollower)];
             let topic = FetchTopic { topic: StrBytes::default(), topic_id, partitions };
             let fetch = FetchResponse { topics: vec![topic], ..FetchResponse::default() };
-            TraceKind::refusal(NodeId(101), &Response::Fetch(fetch)).map(|kind| kind.to_string())
+            TraceKind::from_error_response(NodeId(101), &Response::Fetch(fetch)).map(|kind| kind.to_string())
         };
         let rejected = fetch(METADATA_TOPIC).unwrap();
         assert_eq!(rejected, "Fetch rejected by 101: NOT_LEADER_OR_FOLLOWER");

@@ -27,7 +27,7 @@ fn excerpt_uses_the_callers_decoder() {
     while has_more {
         let mut input = None;
         has_more = replay.step_instant(|applied| input = Some(applied.clone())).unwrap();
-        let events = replay.world_mut().take_heard();
+        let events = replay.world_mut().take_buffered_events();
         analyzer.observe(replay.world(), input, &events, replay.outputs());
     }
     assert_eq!(analyzer.finish(None).findings[0].record.as_deref(), Some("value=[8]"));

@@ -4,7 +4,7 @@ use klamm_common::Principal;
 use klamm_common::config::{STANDARD_AUTHORIZER, SUPER_USERS, broker, plain_jaas_config};
 use klamm_metadata::acl::{CLUSTER_NAME, WILDCARD};
 use klamm_metadata::{Acl, AclOperation, AclPermission, ResourceType};
-use klamm_world::login::{Credentials, Mechanism};
+use klamm_world::sasl::{Credentials, Mechanism};
 
 use super::Planner;
 use super::steps::error;

@@ -7,7 +7,7 @@ use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateResponse};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
-use klamm_world::login::{Asked, Credentials, Login, Progress, renew_after};
+use klamm_world::sasl::{Authenticator, Credentials, Progress, VersionedRequest, renew_after};
 
 use super::ADMIN_CLIENT;
 use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
@@ -38,8 +38,8 @@ struct SaslSession {
     connection: Option<u64>,
     /// The time to re-authenticate.
     reauthenticate_at: Timestamp,
-    authenticator: Option<(Login, Ticket)>,
-    waiting: Vec<(Ticket, Asked)>,
+    authenticator: Option<(Authenticator, Ticket)>,
+    waiting: Vec<(Ticket, VersionedRequest)>,
 }
 
 /// The state of a request from an authenticating client.
@@ -182,7 +182,8 @@ impl<T: Backend> SaslBackend<T> {
         {
             return;
         }
-        let (authenticator, (key, version, request)) = Login::begin(credentials.clone(), &mut self.rng);
+        let (authenticator, (key, version, request)) =
+            Authenticator::begin(credentials.clone(), &mut self.rng);
         session.authenticator =
             Some((authenticator, self.inner_backend.send(at.0, at.1, key, version, request)));
     }

@@ -4,7 +4,7 @@ use klamm_common::scram::ScramMechanism;
 use klamm_wire::messages::AlterUserScramCredentialsRequest;
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes};
-use klamm_world::login::Credentials;
+use klamm_world::sasl::Credentials;
 
 use super::Runner;
 use crate::backend::Backend;

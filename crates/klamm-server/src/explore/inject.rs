@@ -68,7 +68,7 @@ pub(super) fn inject(
         (Action::StorageError, _) => on_request(RequestAction::Error(ErrorCode::KafkaStorageError)),
         // The service waits for the response until `klamm explore` has killed it.
         (Action::CrashBefore, _) => on_request(RequestAction::Drop),
-        (Action::CrashAfter, _) => on_request(RequestAction::DropAnswer),
+        (Action::CrashAfter, _) => on_request(RequestAction::DropResponse),
         (Action::Restart, _) => return Ok(None),
         (Action::Failover, _) => return fail_over(state, partition, request).map(Some),
         (Action::Rebalance, Request::OffsetCommit(commit)) => expire(&commit.member_id),

@@ -68,7 +68,7 @@ pub fn replay_trace(
 ) -> Result<Fidelity, RecordingError> {
     let replayed = run(path, extent, |world| {
         world.listen_to_trace(true);
-        for event in world.take_heard() {
+        for event in world.take_buffered_events() {
             on_event(&event);
         }
     })?;

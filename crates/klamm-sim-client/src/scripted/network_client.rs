@@ -11,7 +11,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use super::backoff::Backoff;
 use crate::ctx::{ClientCtx, ClientResponse};
-use crate::login::{Credentials, Login, Progress, renew_after};
+use crate::sasl::{Authenticator, Credentials, Progress, renew_after};
 
 /// `socket.connection.setup.timeout.ms`.
 const SETUP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -41,7 +41,7 @@ struct Channel {
     /// The broker's highest supported version of each API.
     versions: SortedMap<i16, i16>,
     /// The SASL exchange in progress.
-    authenticator: Option<Login>,
+    authenticator: Option<Authenticator>,
     /// The time from which the client re-authenticates before sending another request.
     reauthenticate_at: Timestamp,
 }
@@ -55,7 +55,7 @@ impl Channel {
         credentials: &Credentials,
         timeout: Duration,
     ) {
-        let (authenticator, (key, version, request)) = Login::begin(credentials.clone(), ctx.rng);
+        let (authenticator, (key, version, request)) = Authenticator::begin(credentials.clone(), ctx.rng);
         self.authenticator = Some(authenticator);
         self.state = State::Authenticating(ctx.send_with_timeout(broker, key, version, request, timeout));
     }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use klamm_wire::StrBytes;
 
 use super::group::Assignor;
-use crate::login::Credentials;
 use crate::rules::offsets;
+use crate::sasl::Credentials;
 
 /// The settings common to all scripted clients.
 #[derive(Debug, Clone, PartialEq, Eq)]

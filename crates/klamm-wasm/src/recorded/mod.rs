@@ -91,7 +91,7 @@ impl RecordedRun {
                     break;
                 }
             }
-            let events = current.replay.world_mut().take_heard();
+            let events = current.replay.world_mut().take_buffered_events();
             history.observe(current.replay.world(), applied.as_ref(), &events, current.replay.outputs());
             timeline.on_events(events);
             timeline.on_outputs(current.replay.outputs(), current.replay.world());

@@ -91,8 +91,13 @@ pub enum MessageFilter {
     /// Requests only.
     Requests,
     /// Responses only.
-    #[doc(alias = "Responses")]
     Answers,
+}
+
+impl MessageFilter {
+    /// The standard name of [`Answers`](Self::Answers).
+    #[expect(non_upper_case_globals, reason = "this is used like a variant")]
+    pub const Responses: Self = Self::Answers;
 }
 
 /// A network fault. It lasts until it is healed.
@@ -166,10 +171,10 @@ impl fmt::Display for NetworkFault {
         };
         match self {
             Self::Cut { link, messages, fate: message_fate } => {
-                let detail = match messages {
+                let detail = match *messages {
                     MessageFilter::All => "",
                     MessageFilter::Requests => " for requests",
-                    MessageFilter::Answers => " for responses",
+                    MessageFilter::Responses => " for responses",
                 };
                 write!(f, "cut {link}{detail}{}", fate(message_fate))
             }

@@ -33,12 +33,10 @@ pub enum RequestAction {
     Drop,
     /// Handles the request but drops its response, like a lost acknowledgement. The connection goes
     /// silent.
-    #[doc(alias = "DropResponse")]
     DropAnswer,
     /// Holds the request until the fault is healed.
     Hold,
     /// Handles the request, but holds its response until the fault is healed.
-    #[doc(alias = "HoldResponse")]
     HoldAnswer,
     /// Closes the connection without handling the request.
     CloseBefore,
@@ -66,24 +64,36 @@ pub enum RequestAction {
     Throttle(Duration),
 }
 
+#[expect(non_upper_case_globals, reason = "these are used like variants")]
 impl RequestAction {
+    /// The standard name of [`DropAnswer`](Self::DropAnswer).
+    pub const DropResponse: Self = Self::DropAnswer;
+    /// The standard name of [`HoldAnswer`](Self::HoldAnswer).
+    pub const HoldResponse: Self = Self::HoldAnswer;
+
     /// Returns `true` if the action holds messages. Such a fault ends only when it is healed.
     pub const fn holds(self) -> bool {
-        matches!(self, Self::Hold | Self::HoldAnswer)
+        matches!(self, Self::Hold | Self::HoldResponse)
     }
 
     /// Returns `true` if the request is handled and the action applies to its response.
-    pub const fn is_of_answer(self) -> bool {
+    pub const fn applies_to_response(self) -> bool {
         match self {
             Self::DelayAnswer(_)
-            | Self::DropAnswer
-            | Self::HoldAnswer
+            | Self::DropResponse
+            | Self::HoldResponse
             | Self::CloseAfter
             | Self::Truncate { .. }
             | Self::Corrupt { .. }
             | Self::Throttle(_) => true,
             Self::Error(_) | Self::Delay(_) | Self::Drop | Self::Hold | Self::CloseBefore => false,
         }
+    }
+
+    /// The former name of [`applies_to_response`](Self::applies_to_response).
+    #[doc(hidden)]
+    pub const fn is_of_answer(self) -> bool {
+        self.applies_to_response()
     }
 }
 

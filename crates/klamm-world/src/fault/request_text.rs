@@ -19,14 +19,14 @@ impl RequestAction {
 
     /// Returns the action's verb, the verb's past tense, and the rest of the phrase.
     fn phrase(&self, request: impl fmt::Display) -> (&'static str, &'static str, String) {
-        match self {
+        match *self {
             Self::Error(error) => ("respond", "responded", format!("with {} to {request}", error.name())),
             Self::Delay(by) => ("delay", "delayed", format!("{request} by {by:?}")),
             Self::DelayAnswer(by) => ("delay", "delayed", format!("the response to {request} by {by:?}")),
             Self::Drop => ("drop", "dropped", request.to_string()),
-            Self::DropAnswer => ("drop", "dropped", format!("the response to {request}")),
+            Self::DropResponse => ("drop", "dropped", format!("the response to {request}")),
             Self::Hold => ("hold", "held", request.to_string()),
-            Self::HoldAnswer => ("hold", "held", format!("the response to {request}")),
+            Self::HoldResponse => ("hold", "held", format!("the response to {request}")),
             Self::CloseBefore => ("close", "closed", format!("the connection before handling {request}")),
             Self::CloseAfter => ("close", "closed", format!("the connection after handling {request}")),
             Self::Truncate { bytes } => {

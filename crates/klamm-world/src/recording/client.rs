@@ -1,7 +1,7 @@
 //! Encoding and decoding of scripted clients and their operations.
 
 use klamm_sim_client::TransactionalSpec;
-use klamm_sim_client::login::{Credentials, Mechanism};
+use klamm_sim_client::sasl::{Credentials, Mechanism};
 use klamm_sim_client::scripted::{
     AdminSpec, Assignor, ClientOp, ClientSettings, CommittedOffset, ConsumerOp, GroupProtocol, GroupSettings,
     NewRecord, OffsetReset, RequestOp, ScriptedConsumerSpec, ScriptedProducerSpec, SeekTo, SendOp, Target,

@@ -6,7 +6,7 @@ use klamm_common::{
     Address, ClientAddress, ConnectionId, LegacyBehavior, LegacyBehaviors, NodeId, TopicPartition, WallTime,
 };
 use klamm_log::disk::{DiskError, DiskErrorKind, FlushId, FlushOutcome};
-use klamm_sim_client::login::{Credentials, Mechanism};
+use klamm_sim_client::sasl::{Credentials, Mechanism};
 use klamm_sim_client::scripted::{
     AdminSpec, Assignor, ClientOp, ClientSettings, ConsumerOp, GroupProtocol, GroupSettings, NewRecord,
     RequestOp, ScriptedConsumerSpec, ScriptedProducerSpec, SeekTo, SendOp, Target,
@@ -72,9 +72,9 @@ fn faults() -> Vec<crate::Fault> {
         RequestAction::Delay(ms),
         RequestAction::DelayAnswer(ms),
         RequestAction::Drop,
-        RequestAction::DropAnswer,
+        RequestAction::DropResponse,
         RequestAction::Hold,
-        RequestAction::HoldAnswer,
+        RequestAction::HoldResponse,
         RequestAction::CloseBefore,
         RequestAction::CloseAfter,
         RequestAction::Truncate { bytes: u32::MAX },
@@ -104,7 +104,7 @@ fn faults() -> Vec<crate::Fault> {
         ]
         .map(node),
     );
-    let (messages, fate) = (MessageFilter::Answers, CutMode::Lost);
+    let (messages, fate) = (MessageFilter::Responses, CutMode::Lost);
     faults.extend(
         [
             NetworkFault::cut(Link::between(Peer::Clients, Peer::Anyone)),

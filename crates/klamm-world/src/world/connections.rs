@@ -323,7 +323,7 @@ impl World {
                 self.transmit_with_faults(
                     broker,
                     OUTSIDE,
-                    MessageFilter::Answers,
+                    MessageFilter::Responses,
                     Event::ToExternalClient { broker, output },
                 );
                 return;
@@ -338,6 +338,6 @@ impl World {
         };
         let Some(owner) = owner else { return };
         let Some(client) = self.client_node(owner) else { return };
-        self.transmit(broker, client, MessageFilter::Answers, Event::ToClient(owner, event));
+        self.transmit(broker, client, MessageFilter::Responses, Event::ToClient(owner, event));
     }
 }

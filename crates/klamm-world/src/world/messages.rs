@@ -37,7 +37,7 @@ impl World {
         let kind = if matches!(body, Body::Request { .. }) {
             MessageFilter::Requests
         } else {
-            MessageFilter::Answers
+            MessageFilter::Responses
         };
         self.transmit(from, to, kind, Event::Arrival(Message { from, to, body }));
     }

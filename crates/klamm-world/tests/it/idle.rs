@@ -379,7 +379,7 @@ fn faults_that_spare_idle_traffic(topic: &str) -> Vec<Fault> {
     let partition = TopicPartition::new(topic.clone(), 0);
     let (node, scope) = (NodeId(1), DiskScope::Partition(partition.clone()));
     let clients = Link::between(Peer::Clients, node);
-    let request = |on: RequestMatch| Fault::Request(on.then(RequestAction::DropAnswer));
+    let request = |on: RequestMatch| Fault::Request(on.then(RequestAction::DropResponse));
     vec![
         request(RequestMatch::api(ApiKey::Produce).nth(1)),
         request(RequestMatch::api(ApiKey::Fetch).from_clients().topic(topic)),
@@ -392,7 +392,7 @@ fn faults_that_spare_idle_traffic(topic: &str) -> Vec<Fault> {
             fate: CutMode::Lost,
         }),
         Fault::Cluster(ClusterFault::HoldIsr { partition }),
-        Fault::Breakpoint(Breakpoint::at(BreakpointKind::FollowerFetchAnswerInFlight)),
+        Fault::Breakpoint(Breakpoint::at(BreakpointKind::FollowerFetchResponseInFlight)),
         Fault::Breakpoint(Breakpoint::at(BreakpointKind::CoordinatorLoading)),
         Fault::Node { node, fault: NodeFault::WallClock { millis: 5_000 } },
         Fault::Disk {

@@ -111,7 +111,7 @@ impl<'a> RequestRule<'a> {
     /// connection stays open but goes silent.
     #[track_caller]
     pub fn drop_response(self) -> Result<FaultHandle<'a>, Error> {
-        self.then(RequestAction::DropAnswer)
+        self.then(RequestAction::DropResponse)
     }
 
     /// The old name of [`Self::drop_response`].
@@ -130,7 +130,7 @@ impl<'a> RequestRule<'a> {
     /// Handles the request, but holds the response until the fault is healed.
     #[track_caller]
     pub fn hold_response(self) -> Result<FaultHandle<'a>, Error> {
-        self.then(RequestAction::HoldAnswer)
+        self.then(RequestAction::HoldResponse)
     }
 
     /// The old name of [`Self::hold_response`].

@@ -262,7 +262,7 @@ fn every_fault_kind_can_be_injected_in_one_call() {
         faults.on(ApiKey::Heartbeat).hold_response(),
         faults.hold_isr("t", 0),
         cluster.network().cut_one_way(1, 100),
-        cluster.network().lose(1, 2, klamm::MessageFilter::Answers),
+        cluster.network().lose(1, 2, klamm::MessageFilter::Responses),
         cluster.network().partition(&[&[1], &[2, 3]]),
         cluster.network().latency(1, Peer::Clients, ms(1)),
         cluster.network().jitter(1, Peer::Anyone, ms(1)),

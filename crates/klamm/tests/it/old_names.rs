@@ -4,7 +4,7 @@ use std::any::TypeId;
 use std::time::Duration;
 
 use klamm::fault::{Fault, RequestAction};
-use klamm::{ApiKey, Cluster, EventKind, TracePattern, World};
+use klamm::{ApiKey, BreakpointKind, Cluster, EventKind, TracePattern, World};
 
 #[test]
 fn old_and_standard_methods_are_equivalent() -> Result<(), klamm::Error> {
@@ -54,5 +54,20 @@ fn old_and_standard_type_names_are_aliases() {
     same::<klamm::Livelock, klamm::Stall>();
     same::<klamm::ForkError, klamm::CannotFork>();
     same::<klamm::fault::CutMode, klamm::vocabulary::Fate>();
-    same::<klamm::sasl::Credentials, klamm::login::Credentials>();
+    same::<klamm::sasl::Authenticator, klamm::login::Login>();
+    same::<klamm::sasl::VersionedRequest, klamm::login::Asked>();
+}
+
+#[test]
+fn breakpoint_has_an_old_and_a_standard_name_and_keeps_the_old_one_in_files() {
+    for (prefix, kind) in [
+        ("alterpartition", BreakpointKind::AlterPartitionAnswerInFlight),
+        ("follower_fetch", BreakpointKind::FollowerFetchAnswerInFlight),
+    ] {
+        let (old, standard) = (format!("{prefix}_answer_inflight"), format!("{prefix}_response_inflight"));
+        assert_eq!((old.parse(), standard.parse()), (Ok(kind), Ok(kind)));
+        assert_eq!(kind.name(), old);
+        let error = "unknown".parse::<BreakpointKind>().unwrap_err().to_string();
+        assert!(error.contains(&standard) && !error.contains(&old), "{error}");
+    }
 }

@@ -95,7 +95,7 @@ fn replay_with_faults_is_exact() {
         by: Duration::from_micros(50),
     };
     let _ = cluster.broker(other).unwrap().disk(slow).unwrap();
-    let held = cluster.breakpoint("follower_fetch_answer_inflight").node(follower).arm().unwrap();
+    let held = cluster.breakpoint("follower_fetch_response_inflight").node(follower).arm().unwrap();
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     let results: Vec<_> = (0..20).map(|_| client.produce("t", 0, &["x"], 1).is_ok()).collect();
     assert!(results.contains(&true) && results.contains(&false), "{results:?}");

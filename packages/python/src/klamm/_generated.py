@@ -2609,8 +2609,8 @@ class Steps(ABC, Generic[T]):
     ) -> T:
         """Suspends a node at a named point in its processing until `heal`. The points are:
         after_append_before_ack, after_hw_advance_before_purgatory, alterpartition_inflight,
-        alterpartition_answer_inflight, between_truncate_and_fetch,
-        follower_fetch_answer_inflight, coordinator_loading,
+        alterpartition_response_inflight, between_truncate_and_fetch,
+        follower_fetch_response_inflight, coordinator_loading,
         after_metadata_append_before_replication.
 
         node: trigger only on this node

@@ -48,7 +48,7 @@ impl Planner<'_> {
             None | Some("all") => MessageFilter::All,
             Some("requests") => MessageFilter::Requests,
             // `answers` is the old name.
-            Some("responses" | "answers") => MessageFilter::Answers,
+            Some("responses" | "answers") => MessageFilter::Responses,
             Some(other) => {
                 let span = line.get("messages")?.span;
                 let diagnostic =

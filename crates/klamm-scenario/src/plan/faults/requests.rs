@@ -117,9 +117,9 @@ impl Planner<'_> {
         if let Some(what) = line.prop_text("do") {
             actions.push(match what.as_str() {
                 "drop" => RequestAction::Drop,
-                "drop-response" | "drop-answer" => RequestAction::DropAnswer,
+                "drop-response" | "drop-answer" => RequestAction::DropResponse,
                 "hold" => RequestAction::Hold,
-                "hold-response" | "hold-answer" => RequestAction::HoldAnswer,
+                "hold-response" | "hold-answer" => RequestAction::HoldResponse,
                 "close-before" => RequestAction::CloseBefore,
                 "close-after" => RequestAction::CloseAfter,
                 _ => {

@@ -117,7 +117,7 @@ impl NetworkFaults {
     /// Returns the fault that blocks requests from `from` to `to`, or their responses.
     pub(crate) fn blocking_fault(&self, from: NodeId, to: NodeId) -> Option<FaultId> {
         let stopped = self.rules.stopped(from, to, MessageFilter::Requests);
-        stopped.or_else(|| self.rules.stopped(to, from, MessageFilter::Answers)).map(|(fault, _)| fault)
+        stopped.or_else(|| self.rules.stopped(to, from, MessageFilter::Responses)).map(|(fault, _)| fault)
     }
 
     /// Holds a message until its fault is healed.

@@ -18,11 +18,11 @@ impl World {
             BreakpointKind::AfterAppendBeforeAck => {
                 RequestMatch { to: node, ..RequestMatch::api(ApiKey::Produce) }
             }
-            BreakpointKind::AlterPartitionInFlight | BreakpointKind::AlterPartitionAnswerInFlight => {
+            BreakpointKind::AlterPartitionInFlight | BreakpointKind::AlterPartitionResponseInFlight => {
                 let from = node.map(RequestOrigin::Node);
                 RequestMatch { from, ..RequestMatch::api(ApiKey::AlterPartition) }
             }
-            BreakpointKind::FollowerFetchAnswerInFlight => {
+            BreakpointKind::FollowerFetchResponseInFlight => {
                 let from = node.map(RequestOrigin::Node);
                 RequestMatch { from, ..RequestMatch::api(ApiKey::Fetch) }
             }
@@ -46,13 +46,13 @@ impl World {
         on.skip = nth.saturating_sub(1);
         let (only, action) = match at {
             BreakpointKind::AlterPartitionInFlight => (ExtraFilter::All, RequestAction::Hold),
-            BreakpointKind::FollowerFetchAnswerInFlight => {
-                (ExtraFilter::ReplicaFetchResponses, RequestAction::HoldAnswer)
+            BreakpointKind::FollowerFetchResponseInFlight => {
+                (ExtraFilter::ReplicaFetchResponses, RequestAction::HoldResponse)
             }
             BreakpointKind::AfterMetadataAppendBeforeReplication => {
-                (ExtraFilter::QuorumFetchResponses, RequestAction::HoldAnswer)
+                (ExtraFilter::QuorumFetchResponses, RequestAction::HoldResponse)
             }
-            _ => (ExtraFilter::All, RequestAction::HoldAnswer),
+            _ => (ExtraFilter::All, RequestAction::HoldResponse),
         };
         self.arm_request(id, on, only, action);
     }

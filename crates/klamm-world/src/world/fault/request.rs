@@ -138,7 +138,7 @@ impl World {
         let Some(slot) = self.slot(node) else { return Some(incoming) };
         let incarnation = self.slots[slot].incarnation;
         let to = incoming.reply_to;
-        if action.is_of_answer() {
+        if action.applies_to_response() {
             self.faults.responses.insert(to, pending);
             return Some(incoming);
         }
@@ -186,7 +186,7 @@ impl World {
                 let at = self.now() + by;
                 self.schedule.push(self.now(), at, Event::Reply { node, to, response });
             }
-            RequestAction::HoldAnswer => {
+            RequestAction::HoldResponse => {
                 self.hold(id, Held::Response { node, to, response });
             }
             RequestAction::CloseAfter => self.disconnect_caller(node, to, out),
@@ -223,7 +223,7 @@ impl World {
                 }
                 self.reply(node, to, response, None, out);
             }
-            RequestAction::DropAnswer
+            RequestAction::DropResponse
             | RequestAction::Error(_)
             | RequestAction::Delay(_)
             | RequestAction::Drop

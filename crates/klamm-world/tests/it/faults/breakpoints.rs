@@ -71,7 +71,7 @@ fn isr_shrink_after_high_watermark_advance_fails_produce() {
 #[test]
 fn breakpoints_hold_alter_partition_request_and_response() {
     for (at, seen) in
-        [(BreakpointKind::AlterPartitionInFlight, 3), (BreakpointKind::AlterPartitionAnswerInFlight, 2)]
+        [(BreakpointKind::AlterPartitionInFlight, 3), (BreakpointKind::AlterPartitionResponseInFlight, 2)]
     {
         let mut harness = Harness::with_topic(3, MIN_ISR_2);
         harness.warm_producer(without_retries());
@@ -86,7 +86,7 @@ fn breakpoints_hold_alter_partition_request_and_response() {
         let ended = harness.world.client_op(producer, op).unwrap().ended.is_some();
         assert_eq!(
             ended,
-            at == BreakpointKind::AlterPartitionAnswerInFlight,
+            at == BreakpointKind::AlterPartitionResponseInFlight,
             "the leader waits for the maximal ISR"
         );
         harness.heal(id);
@@ -139,7 +139,7 @@ fn breakpoint_holds_follower_fetch_response() {
     let producer = harness.warm_producer(without_retries());
     harness.run(SECOND);
     let point =
-        Breakpoint::at(BreakpointKind::FollowerFetchAnswerInFlight).node(NodeId(2)).partition(partition());
+        Breakpoint::at(BreakpointKind::FollowerFetchResponseInFlight).node(NodeId(2)).partition(partition());
     let id = harness.inject(point);
     let op = harness.send(producer, "a");
     wait_for(&mut harness, id);

@@ -47,7 +47,7 @@ fn one_way_cut_drops_requests_or_responses() {
     let end = harness.partition().log_end().unwrap();
     let link = Link::between(leader, Peer::Clients);
     let lost =
-        harness.inject(NetworkFault::Cut { link, messages: MessageFilter::Answers, fate: CutMode::Lost });
+        harness.inject(NetworkFault::Cut { link, messages: MessageFilter::Responses, fate: CutMode::Lost });
     let op = harness.send(producer, "c");
     harness.run(SECOND);
     assert_eq!(harness.partition().log_end(), Some(end + 1), "the request was delivered");

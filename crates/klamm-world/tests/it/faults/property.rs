@@ -40,7 +40,7 @@ fn random_fault(rng: &mut Rng) -> Fault {
                 1 => RequestAction::Delay(millis(rng, 3_000)),
                 2 => RequestAction::DelayAnswer(millis(rng, 3_000)),
                 3 => RequestAction::Drop,
-                4 => RequestAction::DropAnswer,
+                4 => RequestAction::DropResponse,
                 5 => RequestAction::Hold,
                 6 => RequestAction::CloseBefore,
                 7 => RequestAction::CloseAfter,

@@ -49,7 +49,7 @@ fn lost_ack_causes_duplicate_unless_producer_is_idempotent() {
     for (idempotent, copies) in [(false, 2), (true, 1)] {
         let mut harness = Harness::with_topic(3, &[]);
         let producer = harness.warm_producer(with_retries(idempotent));
-        let fault = harness.inject(produces().nth(1).then(RequestAction::DropAnswer));
+        let fault = harness.inject(produces().nth(1).then(RequestAction::DropResponse));
         let produced = harness.sent(producer, "a");
         assert_eq!((produced.attempts, harness.fired(fault)), (2, 1));
         assert_eq!(harness.partition().log_end(), Some(1 + copies), "idempotent: {idempotent}");
@@ -86,7 +86,7 @@ fn close_before_and_close_after_differ_in_handling() {
 
 #[test]
 fn held_request_and_response_are_released_on_heal() {
-    for (action, end) in [(RequestAction::Hold, 1), (RequestAction::HoldAnswer, 2)] {
+    for (action, end) in [(RequestAction::Hold, 1), (RequestAction::HoldResponse, 2)] {
         let mut harness = Harness::with_topic(6, &[]);
         let producer = harness.warm_producer(without_retries());
         let fault = harness.inject(produces().then(action));

@@ -1388,8 +1388,8 @@ public final class Steps {
 
   /**
    * Suspends a node at a named point in its processing until {@code heal}. The points are: after_append_before_ack,
-   * after_hw_advance_before_purgatory, alterpartition_inflight, alterpartition_answer_inflight,
-   * between_truncate_and_fetch, follower_fetch_answer_inflight, coordinator_loading,
+   * after_hw_advance_before_purgatory, alterpartition_inflight, alterpartition_response_inflight,
+   * between_truncate_and_fetch, follower_fetch_response_inflight, coordinator_loading,
    * after_metadata_append_before_replication.
    *
    * @param name a name

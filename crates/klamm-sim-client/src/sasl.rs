@@ -1,8 +1,8 @@
 //! Client-side SASL authentication, with the same requests as Kafka's clients
 //! (`SaslClientAuthenticator`).
 //!
-//! A [`Login`] does no I/O. The caller sends the requests that [`Login::begin`] and [`Login::take`]
-//! return, and passes in the responses.
+//! An [`Authenticator`] does no I/O. The caller sends the requests that [`Authenticator::begin`]
+//! and [`Authenticator::take`] return, and passes in the responses.
 
 use std::fmt;
 use std::time::Duration;
@@ -14,6 +14,10 @@ use klamm_wire::messages::{
     ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+
+// Old names, which keep working.
+#[doc(hidden)]
+pub use self::{Authenticator as Login, VersionedRequest as Asked};
 
 /// A client's SASL credentials.
 #[derive(Clone, PartialEq, Eq)]
@@ -42,14 +46,14 @@ impl fmt::Debug for Credentials {
 }
 
 /// A request with its API key and version.
-pub type Asked = (ApiKey, i16, Request);
+pub type VersionedRequest = (ApiKey, i16, Request);
 
 /// The next step of the authentication after a response.
 #[derive(Debug)]
 #[expect(clippy::large_enum_variant, reason = "the value is destructured immediately")]
 pub enum Progress {
     /// The client must send this request.
-    Ask(Asked),
+    Ask(VersionedRequest),
     /// Authentication succeeded. Contains the session lifetime, or `None` if the session does not
     /// expire.
     Done(Option<Duration>),
@@ -66,16 +70,16 @@ pub fn renew_after(lifetime: Duration, random: u64) -> Duration {
 
 /// The SASL authentication state of one connection.
 #[derive(Debug, Clone)]
-pub struct Login {
+pub struct Authenticator {
     credentials: Credentials,
     nonce: String,
     /// `None` until the broker has accepted the mechanism.
     exchange: Option<SaslClientExchange>,
 }
 
-impl Login {
+impl Authenticator {
     /// Starts authentication and returns the SaslHandshake request.
-    pub fn begin(credentials: Credentials, rng: &mut Rng) -> (Self, Asked) {
+    pub fn begin(credentials: Credentials, rng: &mut Rng) -> (Self, VersionedRequest) {
         let mechanism = StrBytes::from_static_str(credentials.mechanism.name());
         let request = SaslHandshakeRequest::default().with_mechanism(mechanism);
         let authenticator = Self { credentials, nonce: nonce(rng), exchange: None };

@@ -82,7 +82,9 @@ pub(crate) fn handle_pending_io() {
         for runtime in WORKERS.iter().filter_map(OnceLock::get) {
             let (done, finished) = mpsc::channel();
             runtime.spawn(async move {
-                // tokio polls for I/O before it resumes a task that has yielded.
+                // tokio polls for I/O before it resumes the tasks that have yielded, in any order.
+                // The second yield lets a connection that yielded earlier run before this task.
+                tokio::task::yield_now().await;
                 tokio::task::yield_now().await;
                 done.send(())
             });

@@ -13,6 +13,8 @@ use crate::client::{Client, socket};
 const CLIENTS: usize = 100;
 /// The number of repetitions, because the broker's thread races with the test's.
 const ROUNDS: usize = 20;
+/// A request size at which three requests make a connection count as bulk traffic.
+const BULK_SIZE: usize = 32_000;
 
 /// Starts a broker, and returns as soon as its clients have closed their sockets. Each client first
 /// sends requests of about `request_size` bytes.
@@ -63,7 +65,21 @@ fn snapshot_has_the_disconnects_that_precede_it() {
 #[test]
 fn snapshot_has_the_disconnects_of_bulk_connections() {
     for round in 0..ROUNDS {
-        let server = after_clients_exit(in_memory(), 32_000);
+        let server = after_clients_exit(in_memory(), BULK_SIZE);
         assert_eq!(disconnects(&server.recording().unwrap()), CLIENTS, "round {round}");
+    }
+}
+
+#[test]
+fn snapshot_has_the_disconnect_of_a_connection_that_is_moving_to_the_bulk_runtime() {
+    let request = ApiVersionsRequest::default().with_client_software_name("a".repeat(BULK_SIZE).into());
+    for round in 0..ROUNDS * 25 {
+        let server = Server::start(ServerSettings { brokers: 1, ..in_memory() }).unwrap();
+        let mut client = Client(socket(server.brokers()[0].port));
+        for _ in 0..3 {
+            client.send(ApiKey::ApiVersions, 3, request.clone()).unwrap();
+        }
+        drop(client);
+        assert_eq!(disconnects(&server.recording().unwrap()), 1, "round {round}");
     }
 }

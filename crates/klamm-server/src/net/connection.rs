@@ -17,7 +17,7 @@ use klamm_wire::{ApiKey, KafkaVersion, StrBytes, frame};
 use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;
 use tokio::sync::Semaphore;
-use tokio::time::{Sleep, sleep_until};
+use tokio::time::{Sleep, sleep, sleep_until};
 
 use crate::driver::Driver;
 use crate::net::advertised_addresses::AdvertisedAddresses;
@@ -51,6 +51,11 @@ const MAX_SPECULATIVE_RESERVE: usize = 1 << 20;
 static BLOCKING_PERMITS: Semaphore = Semaphore::const_new(16);
 /// Maximum number of slices in one vectored write.
 const MAX_SLICES: usize = 64;
+/// Pause between FindCoordinator responses that are ready at the same time. Kafka's arrive one by
+/// one, and librdkafka depends on that: after a coordinator has moved, it sends two lookups and
+/// drops the coordinator once. If it has read both responses by then, it starts over, possibly
+/// until its session expires.
+const FIND_COORDINATOR_GAP: Duration = Duration::from_millis(1);
 
 /// Connection limits from the node's properties.
 #[derive(Debug, Clone, Copy)]
@@ -246,6 +251,12 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     Ok(tokio::task::spawn_blocking(work).await?)
 }
 
+/// Returns the position of the second FindCoordinator response.
+fn second_find_coordinator(replies: &[Reply]) -> Option<usize> {
+    let is_lookup = |reply: &Reply| matches!(reply, Reply::Response { api_key: ApiKey::FindCoordinator, .. });
+    replies.iter().enumerate().filter(|(_, reply)| is_lookup(reply)).nth(1).map(|(position, _)| position)
+}
+
 impl Connection {
     /// Continues on the current runtime. The socket and the timer are re-registered, because they
     /// belong to the previous one.
@@ -294,7 +305,14 @@ impl Connection {
             }
             let closed = self.outbox.take(&mut self.responses);
             progress |= !self.responses.is_empty();
-            self.encode();
+            while closed.is_none()
+                && let Some(second) = second_find_coordinator(&self.responses)
+            {
+                self.encode(second);
+                self.write()?;
+                sleep(FIND_COORDINATOR_GAP).await;
+            }
+            self.encode(self.responses.len());
             if let Some(reason) = closed {
                 if self.outbox.ending() == Ending::Reset {
                     return Ok(Some(reason));
@@ -503,8 +521,9 @@ impl Connection {
         self.local_response = None;
     }
 
-    fn encode(&mut self) {
-        for reply in self.responses.drain(..) {
+    /// Encodes the first `count` responses.
+    fn encode(&mut self, count: usize) {
+        for reply in self.responses.drain(..count) {
             if self.closing.is_some() {
                 break;
             }

@@ -11,6 +11,7 @@ mod early_clients;
 mod generated_ca;
 mod keystore_reload;
 mod node_lifecycle;
+mod pipelining;
 mod recording;
 mod tls;
 mod tls_errors;

@@ -31,12 +31,14 @@ const WORKLOADS: [Workload; 4] = [
         steps: |cycle| format!("crash {}\nadvance 12s", cycle % 3 + 1),
     },
     Workload {
-        name: "a topic is created, written and deleted",
+        name: "five topics are created, written and deleted",
         steps: |cycle| {
-            let topic = format!("topic{cycle}");
-            format!(
-                "create-topic {topic} partitions=6\nproducer p\nproduce p a to={topic}-0\ndelete-topic {topic}"
-            )
+            five_times(cycle, |topic| {
+                format!(
+                    "create-topic {topic} partitions=6\nproducer {topic}\n\
+                     produce {topic} a to={topic}-0\ndelete-topic {topic}"
+                )
+            })
         },
     },
     Workload {
@@ -49,15 +51,28 @@ const WORKLOADS: [Workload; 4] = [
         },
     },
     Workload {
-        name: "a new producer commits a transaction",
+        name: "five new producers commit a transaction",
         steps: |cycle| {
-            format!(
-                "producer p transactional-id=producer{cycle}\ntransaction p init\ntransaction p begin\n\
-                 produce p a to=orders-0\ntransaction p commit"
-            )
+            five_times(cycle, |producer| {
+                format!(
+                    "producer {producer} transactional-id={producer}\ntransaction {producer} init\n\
+                     transaction {producer} begin\nproduce {producer} a to=orders-0\n\
+                     transaction {producer} commit"
+                )
+            })
         },
     },
 ];
+
+/// Repeats steps with five new names. Workloads with few trace events need this to fill the bounded
+/// trace within the first half of a run, so that any later growth is a leak.
+fn five_times(cycle: u32, steps: fn(&str) -> String) -> String {
+    let mut all = Vec::new();
+    for repetition in 0..5 {
+        all.push(steps(&format!("name{cycle}x{repetition}")));
+    }
+    all.join("\n")
+}
 
 /// Runs each workload on a new cluster, and returns a Markdown table of its private memory.
 ///

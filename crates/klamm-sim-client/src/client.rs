@@ -383,6 +383,11 @@ impl Client {
         if let Role::Scripted(client) = &self.role { Some(client) } else { None }
     }
 
+    /// Returns `true` unless this is a load client.
+    pub const fn is_scripted(&self) -> bool {
+        self.scripted().is_some()
+    }
+
     /// Returns an operation, or `None` if it was never submitted or has been evicted.
     pub fn op(&self, id: OpId) -> Option<&OpRecord> {
         self.ops.get(id)

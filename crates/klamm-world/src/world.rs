@@ -1,5 +1,6 @@
 //! The `World` type and its event loop.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
@@ -7,7 +8,7 @@ use klamm_log::checkpoint::encode_uuid;
 use klamm_log::disk::FlushJob;
 use klamm_log::{Disk, MemoryDisk};
 use klamm_sim_client::scripted::History;
-use klamm_sim_client::{Actions, Client, ClientEvent};
+use klamm_sim_client::{Actions, Client, ClientEvent, ClientId};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
@@ -51,7 +52,11 @@ pub struct World {
     pub(crate) network: Network,
     pub(crate) schedule: Schedule<Event>,
     pub(crate) connections: Connections,
+    /// The simulated clients, ordered by id.
     pub(crate) clients: Vec<Client>,
+    next_client: ClientId,
+    /// The scripted clients in `clients` that have stopped, oldest first.
+    stopped_clients: VecDeque<ClientId>,
     pub(crate) client_history: History,
     pub(crate) trace: Trace,
     pub(crate) faults: Faults,
@@ -114,6 +119,8 @@ impl World {
             schedule: Schedule::default(),
             connections: Connections::default(),
             clients: Vec::new(),
+            next_client: ClientId(0),
+            stopped_clients: VecDeque::new(),
             client_history: History::new(settings.client_history),
             trace: Trace::new(settings.trace_capacity),
             faults: Faults::default(),
@@ -367,7 +374,8 @@ impl World {
                 self.handle_result(slot, call, Err(SendError::TimedOut), out);
             }
         } else if let Some(client) = self.clients.iter().position(|client| client.deadline() <= self.now) {
-            if self.count_step(out, || format!("timer of client {client}")) {
+            let id = self.clients[client].id();
+            if self.count_step(out, || format!("timer of client {}", id.0)) {
                 self.trace.begin(self.clients[client].timer_cause());
                 self.client_step(client, ClientEvent::Time);
             }
@@ -458,7 +466,7 @@ impl World {
             }
             Event::ClosedByClient(connection) => self.close_connection(connection, out),
             Event::ToClient(client, event) => {
-                if let Some(index) = self.clients.iter().position(|other| other.id() == client)
+                if let Some(index) = self.client_index(client)
                     && self.count_step(out, || format!("a response to client {}", client.0))
                 {
                     self.client_step(index, event);

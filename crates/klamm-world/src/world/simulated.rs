@@ -17,10 +17,15 @@ use crate::event::Event;
 use crate::fault::MessageFilter;
 use crate::input::ClientRequest;
 
+/// The number of stopped scripted clients whose state and results a world keeps. A long-lived
+/// cluster gets a new one for every consumer of a step.
+const STOPPED_CLIENTS_KEPT: usize = 32;
+
 impl World {
     /// Adds a client. Ids are assigned in order, starting at 0.
     pub(super) fn add_client(&mut self, spec: ClientSpec) {
-        let id = ClientId(u32::try_from(self.clients.len()).unwrap_or(u32::MAX));
+        let id = self.next_client;
+        self.next_client = ClientId(id.0.saturating_add(1));
         let mut client = Client::new(id, self.settings.seed, spec);
         if self.keeps_observations {
             client.keep_observations();
@@ -30,17 +35,24 @@ impl World {
 
     /// Starts an operation on a client.
     pub(super) fn start_client_op(&mut self, client: ClientId, op: Box<ClientOp>) {
-        let Some(index) = self.clients.iter().position(|other| other.id() == client) else { return };
+        let Some(index) = self.client_index(client) else { return };
         let id = self.clients[index].begin_op(self.now, self.settings.client_history);
         self.client_step(index, ClientEvent::Op(id, op));
     }
 
     /// Stops a client and closes its connections.
     pub(super) fn stop_client(&mut self, id: ClientId) {
-        let now = self.now;
-        let Some(client) = self.clients.get_mut(id.0 as usize) else { return };
-        for connection in client.stop(now) {
+        let Some(index) = self.client_index(id) else { return };
+        for connection in self.clients[index].stop(self.now) {
             self.close_from_client(id, connection);
+        }
+        // The checker reads the reports of all load clients at the end of a run.
+        if self.clients[index].is_scripted() && !self.stopped_clients.contains(&id) {
+            self.stopped_clients.push_back(id);
+        }
+        if self.stopped_clients.len() > STOPPED_CLIENTS_KEPT {
+            let oldest = self.stopped_clients.pop_front();
+            self.clients.retain(|client| Some(client.id()) != oldest);
         }
     }
 
@@ -138,12 +150,17 @@ impl World {
         self.trace.record(self.now, None, kind.into());
     }
 
-    pub(crate) fn client(&self, id: ClientId) -> Option<&Client> {
-        self.clients.get(id.0 as usize)
+    pub(super) fn client_index(&self, id: ClientId) -> Option<usize> {
+        self.clients.binary_search_by_key(&id.0, |client| client.id().0).ok()
     }
 
-    pub(crate) fn has_client(&self, id: ClientId) -> bool {
-        self.client(id).is_some()
+    pub(crate) fn client(&self, id: ClientId) -> Option<&Client> {
+        Some(&self.clients[self.client_index(id)?])
+    }
+
+    /// Returns `true` if a client was ever added.
+    pub(crate) const fn has_client(&self, id: ClientId) -> bool {
+        id.0 < self.next_client.0
     }
 }
 
@@ -174,7 +191,7 @@ impl World {
     }
 
     /// Returns an operation of a scripted client, or `None` if it was never started or is too old
-    /// to be kept.
+    /// to be kept. A world keeps the 32 scripted clients that were stopped last.
     pub fn client_op(&self, client: ClientId, op: OpId) -> Option<&OpRecord> {
         self.client(client)?.op(op)
     }
@@ -210,6 +227,6 @@ impl World {
     /// Returns the node id that represents a client in the network, for use with links. These ids
     /// are negative.
     pub fn client_node(&self, client: ClientId) -> Option<NodeId> {
-        self.client(client).map(Client::node)
+        self.has_client(client).then(|| klamm_sim_client::node_of(client))
     }
 }

@@ -260,6 +260,23 @@ fn invalid_configuration_and_unsupported_operations_are_rejected() {
 }
 
 #[test]
+fn only_recently_stopped_clients_are_kept() {
+    let mut harness = Harness::with_topic(14, &[]);
+    let running = harness.producer(ScriptedProducerSpec::default());
+    let mut sends = Vec::new();
+    for _ in 0..33 {
+        let producer = harness.producer(ScriptedProducerSpec::default());
+        let op = harness.send(producer, "a");
+        harness.result(producer, op).unwrap();
+        harness.command(Command::StopClient(producer));
+        sends.push((producer, op));
+    }
+    assert!(harness.world.client_op(sends[0].0, sends[0].1).is_none());
+    assert!(harness.world.client_op(sends[1].0, sends[1].1).is_some());
+    assert_eq!(harness.sent(running, "b").base_offset, Some(33));
+}
+
+#[test]
 fn produce_succeeds_while_controller_is_down() {
     let mut harness = Harness::with_topic(15, &[]);
     let producer = harness.producer(ScriptedProducerSpec::default());

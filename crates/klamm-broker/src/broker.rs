@@ -585,7 +585,7 @@ fn open_logs(
     Ok((dirs, found, futures, metadata))
 }
 
-/// Returns the configuration of the metadata log, which has unlimited retention.
+/// Returns the configuration of the metadata log. Only a snapshot can replace its records.
 fn metadata_config() -> Arc<LogConfig> {
     Arc::new(LogConfig {
         retention_ms: -1,

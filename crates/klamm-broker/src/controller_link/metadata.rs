@@ -8,11 +8,12 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use klamm_common::config::broker;
 use klamm_common::{Ctx, NodeId, SendError, Sensor, TopicPartition, TraceKind};
 use klamm_log::{Disk, FetchIsolation, Log, LogError, ReadError};
 use klamm_metadata::{
     METADATA_TOPIC, METADATA_TOPIC_ID, MetadataDelta, MetadataImage, MetadataPublisher,
-    PartitionRegistration, SnapshotId,
+    PartitionRegistration, SnapshotId, snapshot,
 };
 use klamm_wire::messages::fetch_request::{FetchPartition as Requested, FetchTopic, ReplicaState};
 use klamm_wire::messages::{BrokerId, FetchRequest, ResponseKind, TopicName};
@@ -274,6 +275,7 @@ impl Metadata {
     /// error in applying the metadata.
     pub(super) fn on_fetch_response(
         &mut self,
+        config: &BrokerConfig,
         disk: &mut dyn Disk,
         channel: &mut ControllerChannel,
         ctx: &mut Ctx<'_>,
@@ -301,7 +303,12 @@ impl Metadata {
             }
             return ControllerEvent::None;
         }
-        match self.apply_fetched(disk, ctx.wall.millis(), &partition_response) {
+        let (now_ms, loaded) = (ctx.wall.millis(), self.offset());
+        let mut result = self.apply_fetched(disk, now_ms, &partition_response);
+        if result.is_ok() && self.offset() > loaded {
+            result = self.apply_retention(config, disk, now_ms);
+        }
+        match result {
             Ok(()) => ControllerEvent::Metadata,
             Err(error) => ControllerEvent::MetadataApplyFailed(from, error),
         }
@@ -366,6 +373,47 @@ impl Metadata {
         Ok(())
     }
 
+    /// Replaces the local log with a snapshot of the image, if its first segment is older than
+    /// `metadata.max.retention.ms` and all of it is loaded.
+    fn apply_retention(
+        &mut self,
+        config: &BrokerConfig,
+        disk: &mut dyn Disk,
+        now_ms: i64,
+    ) -> Result<(), MetadataApplyError> {
+        self.log.remove_deleted_segments(disk, now_ms)?;
+        let segments = self.log.segments();
+        let [oldest, .., newest] = &segments[..] else { return Ok(()) };
+        let retention_ms = config.get(broker::METADATA_MAX_RETENTION_MS);
+        let has_expired = retention_ms >= 0 && now_ms - oldest.largest_timestamp > retention_ms;
+        let is_loaded = self.offset() == self.log.log_end_offset() && !self.publisher.has_open_transaction();
+        if !has_expired || !is_loaded {
+            return Ok(());
+        }
+        let id = SnapshotId { end_offset: self.offset(), epoch: self.last_epoch() };
+        let contents =
+            snapshot::write(self.image(), newest.largest_timestamp).map_err(MetadataApplyError::other)?;
+        Ok(self.replace_log(disk, id, &contents, now_ms)?)
+    }
+
+    /// Stores a snapshot, and empties the local log at its end offset.
+    fn replace_log(
+        &mut self,
+        disk: &mut dyn Disk,
+        id: SnapshotId,
+        contents: &Bytes,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
+        let dir = self.log.dir().to_owned();
+        disk.write_file(&format!("{dir}/{}", id.file_name()), contents)?;
+        self.log.truncate_fully_and_start_at(disk, id.end_offset, None, now_ms)?;
+        if let Some(old) = self.snapshot.replace(id).filter(|old| *old != id) {
+            // A leftover snapshot is harmless, since only the newest one is used.
+            let _ = disk.delete(&format!("{dir}/{}", old.file_name()));
+        }
+        Ok(())
+    }
+
     /// Handles a FetchSnapshot response or failure. The caller must then call [`Metadata::fetch`],
     /// after installing the snapshot if it is complete.
     pub(super) fn on_snapshot_response(
@@ -420,13 +468,7 @@ impl Metadata {
         id: SnapshotId,
         contents: &Bytes,
     ) -> Result<(), MetadataApplyError> {
-        let dir = self.log.dir().to_owned();
-        disk.write_file(&format!("{dir}/{}", id.file_name()), contents).map_err(LogError::from)?;
-        self.log.truncate_fully_and_start_at(disk, id.end_offset, None, ctx.wall.millis())?;
-        if let Some(old) = self.snapshot.replace(id).filter(|old| *old != id) {
-            // A leftover snapshot is harmless, since only the newest one is used.
-            let _ = disk.delete(&format!("{dir}/{}", old.file_name()));
-        }
+        self.replace_log(disk, id, contents, ctx.wall.millis())?;
         self.high_watermark = self.high_watermark.max(id.end_offset);
         self.publisher.load_snapshot(contents, id).map_err(MetadataApplyError::other)?;
         ctx.trace(TraceKind::SnapshotLoaded { end_offset: id.end_offset, epoch: id.epoch });

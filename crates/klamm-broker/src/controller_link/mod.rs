@@ -106,8 +106,13 @@ impl ControllerLink {
                 });
             }
             Call::MetadataFetch => {
-                let event =
-                    self.metadata.on_fetch_response(&mut *storage.disk, &mut self.channel, ctx, result);
+                let event = self.metadata.on_fetch_response(
+                    config,
+                    &mut *storage.disk,
+                    &mut self.channel,
+                    ctx,
+                    result,
+                );
                 if !matches!(event, ControllerEvent::MetadataApplyFailed(..)) {
                     self.fetch_metadata(config, &storage.dirs, ctx);
                 }

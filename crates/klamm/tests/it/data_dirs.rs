@@ -204,3 +204,24 @@ fn feature_level_persists_across_restarts_until_changed() {
     assert_eq!(share_version(&start("4.3").unwrap()), 1);
     assert_eq!(share_version(&start("4.4").unwrap()), 1);
 }
+
+#[test]
+fn broker_replaces_its_expired_metadata_log_with_a_snapshot() {
+    let dir = tempfile::tempdir().unwrap();
+    let build = || Cluster::builder().brokers(1).data_dir(dir.path()).start_blocking().unwrap();
+    let cluster = build();
+    for topic in ["a", "b", "c"] {
+        cluster.clock().advance(Duration::from_hours(8 * 24));
+        cluster.create_topic(topic, 1, 1).unwrap();
+    }
+    drop(cluster);
+    let log = std::fs::read_dir(dir.path().join("node-1/logs/__cluster_metadata-0")).unwrap();
+    let names = Vec::from_iter(log.map(|entry| entry.unwrap().file_name().into_string().unwrap()));
+    assert!(!names.contains(&"00000000000000000000.log".to_owned()), "{names:?}");
+    assert_eq!(names.iter().filter(|name| name.starts_with('0') && name.ends_with(".checkpoint")).count(), 1);
+
+    let cluster = build();
+    for topic in ["a", "b", "c"] {
+        Client::connect(&leader(&cluster, topic, 0)).produce(topic, 0, &["tea"], -1).unwrap();
+    }
+}

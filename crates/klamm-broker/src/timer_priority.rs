@@ -48,7 +48,7 @@ impl TimerPriority for log_maintenance::Timer {
         match self {
             Self::CheckpointHighWatermarks => 5,
             Self::CheckpointLogs => 6,
-            Self::Retention => 7,
+            Self::Retention | Self::InitialRetention => 7,
             Self::Clean => 8,
             Self::RemoveDeletedSegments => 9,
             Self::Flush => 11,

@@ -152,7 +152,9 @@ impl Broker {
                 period: cleaner_backoff(&services.config),
                 next_work: from(next_cleaning_ms(replicas, &self.log_maintenance, clock.wall.millis())),
             },
-            log_maintenance::Timer::RemoveDeletedSegments | log_maintenance::Timer::Flush => return None,
+            log_maintenance::Timer::RemoveDeletedSegments
+            | log_maintenance::Timer::Flush
+            | log_maintenance::Timer::InitialRetention => return None,
         })
     }
 

@@ -23,6 +23,13 @@ impl LogMaintenance {
     pub(crate) fn start(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
         self.timers.set(Timer::CheckpointLogs, ctx.now + config.hot.flush_checkpoint_interval);
         self.timers.set(Timer::Retention, ctx.now + config.hot.retention_check_interval);
+        // The periodic checks keep their schedule, so that advancing the clock by one interval from
+        // the start includes a check at its end.
+        let initial_delay =
+            Duration::from_millis(config.get(broker::LOG_INITIAL_TASK_DELAY_MS).unsigned_abs());
+        if initial_delay < config.hot.retention_check_interval {
+            self.timers.set(Timer::InitialRetention, ctx.now + initial_delay);
+        }
         self.timers
             .set(Timer::CheckpointHighWatermarks, ctx.now + config.hot.high_watermark_checkpoint_interval);
         self.schedule_cleaning(config, ctx);
@@ -86,7 +93,6 @@ impl LogMaintenance {
                 self.delete_old_segments(replica_manager, services, ctx, slot);
             }
         }
-        self.timers.set(Timer::Retention, ctx.now + services.config.hot.retention_check_interval);
     }
 
     /// Schedules the removal of deleted segments' files.

@@ -29,6 +29,8 @@ pub(crate) enum Timer {
     RemoveDeletedSegments,
     /// Flush logs to disk.
     Flush,
+    /// Like `Retention`, once after the start (`LogManager.initialTaskDelayMs`).
+    InitialRetention,
 }
 
 /// The state of the periodic log tasks.
@@ -55,7 +57,11 @@ impl LogMaintenance {
                 self.checkpoint_high_watermarks(replica_manager, services, ctx)
             }
             Timer::CheckpointLogs => self.checkpoint_logs(replica_manager, services, ctx),
-            Timer::Retention => self.apply_retention(replica_manager, services, ctx),
+            Timer::Retention => {
+                self.apply_retention(replica_manager, services, ctx);
+                self.timers.set(Timer::Retention, ctx.now + services.config.hot.retention_check_interval);
+            }
+            Timer::InitialRetention => self.apply_retention(replica_manager, services, ctx),
             Timer::Clean => self.clean_logs(replica_manager, services, ctx),
             Timer::RemoveDeletedSegments => self.remove_deleted_segments(replica_manager, services, ctx),
             Timer::Flush => self.flush_logs(replica_manager, services, ctx),

@@ -188,6 +188,9 @@ config_keys! {
         LOG_INDEX_INTERVAL_BYTES: i32 = "log.index.interval.bytes", default "4096", Valid::AtLeast(0), Medium, ClusterWide;
         /// The default for the topic configuration `segment.index.bytes`.
         LOG_INDEX_SIZE_MAX_BYTES: i32 = "log.index.size.max.bytes", default "10485760", Valid::AtLeast(4), Medium, ClusterWide;
+        /// The time from the start of the broker to its first check for segments to delete by
+        /// retention, in milliseconds, unless `log.retention.check.interval.ms` is shorter.
+        LOG_INITIAL_TASK_DELAY_MS: i64 = "log.initial.task.delay.ms", default "30000", Valid::AtLeast(0), Low, ReadOnly, internal true;
         /// The default for the topic configuration `message.timestamp.after.max.ms`.
         LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS: i64 = "log.message.timestamp.after.max.ms", default "3600000", Valid::AtLeast(0), Medium, ClusterWide;
         /// The default for the topic configuration `message.timestamp.before.max.ms`.

@@ -66,7 +66,6 @@ unused_keys! {
         "kafka.metrics.polling.interval.secs": Int = "10", AtLeast(1), Low, ReadOnly;
         "kafka.metrics.reporters": List = "", ListOf(&[]), Low, ReadOnly;
         "log.flush.start.offset.checkpoint.interval.ms": Int = "60000", AtLeast(0), High, ReadOnly;
-        "log.initial.task.delay.ms": Long = "30000", AtLeast(0), Low, ReadOnly, internal;
         "log.local.retention.bytes": Long = "-2", AtLeast(-2), Medium, ClusterWide;
         "log.local.retention.ms": Long = "-2", AtLeast(-2), Medium, ClusterWide;
         "log.remote.copy.lag.bytes": Long = "-1", AtLeast(-1), Medium, ClusterWide;

@@ -133,9 +133,22 @@ impl InheritedFiles {
         fs::metadata(descriptor_path(thread, descriptor)).is_ok_and(|file| self.contains(&file))
     }
 
+    /// Returns whether a thread has any of these files open for reading.
+    fn is_readable_by(&self, thread: Pid) -> bool {
+        let Ok(descriptors) = fs::read_dir(format!("/proc/{thread}/fd")) else { return true };
+        descriptors.flatten().any(|entry| {
+            // The mode of the link is that in which the file was opened.
+            let is_readable = entry.metadata().is_ok_and(|link| link.mode() & libc::S_IRUSR != 0);
+            is_readable && fs::metadata(entry.path()).is_ok_and(|file| self.contains(&file))
+        })
+    }
+
     /// Returns whether a call of [`POLLS`] waits for the tree's standard input.
-    fn is_polled_by(&self, thread: Pid, call: &SystemCall) -> bool {
-        if !self.has_standard_input {
+    fn is_polled_by(&self, thread: Pid, state: &mut Thread, call: &SystemCall) -> bool {
+        // Reading an epoll instance takes time for each of its files, and a server has hundreds.
+        if !self.has_standard_input
+            || !*state.has_inherited_input.get_or_insert_with(|| self.is_readable_by(thread))
+        {
             return false;
         }
         let ([first, second, ..], memory) = (call.arguments, Memory(thread));
@@ -213,7 +226,7 @@ pub(super) fn check_thread(
         return Ok(());
     }
     if POLLS.contains(&call.number) {
-        return if inherited.is_polled_by(id, &call) { awaits_input() } else { Ok(()) };
+        return if inherited.is_polled_by(id, thread, &call) { awaits_input() } else { Ok(()) };
     }
     let direction = match call.number {
         number if RECEIVES.contains(&number) => Direction::Receive,

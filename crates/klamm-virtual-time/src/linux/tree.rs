@@ -24,6 +24,8 @@ pub(super) struct Thread {
     pub(super) interrupted_wait: Option<Wait>,
     /// Whether job control has stopped the thread.
     pub(super) is_suspended: bool,
+    /// Whether it can read a file that the tree has inherited, once that has been looked up.
+    pub(super) has_inherited_input: Option<bool>,
     pub(super) stat_file: ProcFile,
     pub(super) syscall_file: ProcFile,
 }
@@ -79,6 +81,7 @@ impl Tree {
             call: None,
             interrupted_wait: None,
             is_suspended: false,
+            has_inherited_input: None,
             stat_file: ProcFile::new(process, id, "stat"),
             syscall_file: ProcFile::new(process, id, "syscall"),
         };

@@ -6,7 +6,7 @@
 
 mod diag;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::fd::RawFd;
 use std::os::unix::fs::MetadataExt as _;
 use std::time::{Duration, Instant};
@@ -201,6 +201,10 @@ impl Sockets {
             return Err(hold.clone().into());
         }
         if target >= self.next_delay_check {
+            // A server that has hung can keep hundreds of connections whose client is gone.
+            let open =
+                BTreeSet::from_iter(self.connections.iter().map(|socket| (socket.local, socket.remote)));
+            self.connections.retain(|socket| open.contains(&(socket.remote, socket.local)));
             self.connections =
                 self.connections.iter().filter_map(|socket| self.diag.refresh(socket)).collect();
             if has_delayed_data(&self.connections) {

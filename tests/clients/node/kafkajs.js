@@ -148,9 +148,14 @@ async function seekAndLookUp (kafka, admin, topic, records, checker, ends) {
   for (const [partition, end] of ends) {
     for (const start of [Math.floor(end / 2), Math.floor(end / 3)]) {
       wanted = { partition, start, done: false }
+      let nextSeek = 0
       await waitFor(`records after seek ${partition}-${start}`, async () => {
         if (failed) throw failed
-        if (!wanted.done) consumer.seek({ topic, partition, offset: String(start) })
+        // A seek makes the pending fetch stale, so a slow machine needs time between two.
+        if (!wanted.done && Date.now() >= nextSeek) {
+          consumer.seek({ topic, partition, offset: String(start) })
+          nextSeek = Date.now() + 2000
+        }
         await new Promise(resolve => setTimeout(resolve, 50))
         return wanted.done
       })

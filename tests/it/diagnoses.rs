@@ -1,15 +1,20 @@
-//! Everyday failures with a real client. `klamm run` must name the cause of each, and its healthy
-//! control must have no warning.
+//! Everyday failures with real clients. `klamm run` must name the cause of each, and the fix that
+//! it prints must make the case pass. The cases are in `tests/clients/python/everyday`.
 
 use std::process::Command;
 use std::time::Duration;
 
 use klamm_tests::{clients, process, serve, toolchain, workspace};
+use serde_json::Value;
 
-const DEADLINE: Duration = Duration::from_secs(120);
+const DEADLINE: Duration = Duration::from_secs(240);
+/// The number of cases that run at the same time. Most of them wait for a timeout.
+const PARALLEL_CASES: usize = 4;
 
-fn program(argument: &str) -> Command {
-    clients::extra_command("confluent-kafka", "everyday.py", argument).unwrap()
+fn everyday(argument: &str) -> Command {
+    let mut command = clients::extra_command("confluent-kafka", "everyday", argument).unwrap();
+    command.env("KLAMM", serve::binary().unwrap());
+    command
 }
 
 fn finish(name: &str, command: Command) -> process::Finished {
@@ -18,45 +23,68 @@ fn finish(name: &str, command: Command) -> process::Finished {
     running.unwrap().finish(DEADLINE).unwrap()
 }
 
-/// Runs a case, and returns the result and whether its recording has a warning.
-fn run(name: &str, options: &str, is_fixed: bool) -> (process::Finished, bool) {
-    let (dir, case) = (tempfile::tempdir().unwrap(), program(name));
-    let [mut run, mut findings] = [(); 2].map(|()| Command::new(serve::binary().unwrap()));
-    run.arg("run").args(options.split(' ')).args(["--record", "run.rec", "--"]).current_dir(&dir);
-    run.arg(case.get_program())
-        .args(case.get_args())
-        .args(is_fixed.then_some("--fixed"))
-        .env("KLAMM_REPORT", "1");
-    findings.args(["findings", "run.rec"]).current_dir(&dir);
-    (finish(name, run), !finish(name, findings).status.success())
+fn cases() -> Vec<Value> {
+    let list = finish(&format!("list-{}", std::process::id()), everyday("--list")).stdout;
+    list.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-fn check(line: &str) {
-    let [name, options, keywords, fixed_options @ ..] = &Vec::from_iter(line.split('\t'))[..] else {
-        panic!("{line}")
+/// Returns the command of a client's part of the cases as JSON, without its arguments.
+fn other_program(client: &str) -> String {
+    let program = match client {
+        "java" => "Relay",
+        "franz-go" => "franz-relay",
+        _ => "everyday.js",
     };
-    let (failed, _) = run(name, options, false);
-    let mut lines = failed.stderr.lines().skip_while(|line| !line.starts_with("klamm: note["));
-    let first = lines.next().into_iter().chain(lines.take_while(|line| line.starts_with("klamm:   ")));
-    let first = String::from_iter(first).to_lowercase();
-    let has = |keyword: &str| keyword.split('|').any(|word| first.contains(&word.to_lowercase()));
-    assert!(failed.status.code() == Some(1) && keywords.split(',').all(has), "{name}: {failed:?}");
+    let command = clients::extra_command(client, program, "").unwrap();
+    let words = [command.get_program()].into_iter().chain(command.get_args());
+    let mut words: Vec<_> = words.map(|word| word.to_str().unwrap()).collect();
+    words.pop();
+    serde_json::to_string(&words).unwrap()
+}
 
-    let (control, has_warning) = run(name, fixed_options.first().unwrap_or(options), true);
-    assert!(control.status.success() && !has_warning, "{name} --fixed: {control:?}");
+fn check(case: &Value) {
+    let name = case["name"].as_str().unwrap();
+    let mut command = everyday("--check");
+    command.arg(name).envs(case["needs"].as_str().map(|client| ("EVERYDAY_PROGRAM", other_program(client))));
+    let checked = finish(name, command);
+    assert!(checked.status.success(), "{}", checked.stderr);
+}
+
+fn check_all(programs: &[&str], is_wanted: fn(&Value) -> bool) {
+    if toolchain::skip("everyday failures", programs) {
+        return;
+    }
+    let cases: Vec<_> = cases().into_iter().filter(is_wanted).collect();
+    assert!(!cases.is_empty());
+    std::thread::scope(|scope| {
+        for part in cases.chunks(cases.len().div_ceil(PARALLEL_CASES)) {
+            scope.spawn(|| part.iter().for_each(check));
+        }
+    });
 }
 
 #[test]
-fn everyday_failures_name_their_cause() {
+fn every_fix_has_a_case_that_applies_it() {
     if toolchain::skip("everyday failures", &["python3"]) {
         return;
     }
-    let list = finish("list", program("--list")).stdout;
-    let cases = Vec::from_iter(list.lines());
-    assert!(cases.len() > 20, "{list}");
-    std::thread::scope(|scope| {
-        for part in cases.chunks(8) {
-            scope.spawn(|| part.iter().copied().for_each(check));
-        }
-    });
+    let cases = cases();
+    for alternative in klamm_findings::FIXES.iter().flat_map(|fix| fix.split(", or ")) {
+        assert!(cases.iter().any(|case| case["fix"] == alternative), "no case applies: {alternative}");
+    }
+}
+
+#[test]
+fn quick_failures_name_their_cause_and_its_fix() {
+    check_all(&["python3"], |case| case["is_quick"] == true);
+}
+
+#[test]
+fn everyday_failures_name_their_cause_and_its_fix() {
+    check_all(&["python3"], |case| case["is_quick"] == false && case["needs"].is_null());
+}
+
+#[test]
+fn everyday_failures_in_other_languages_name_their_fix() {
+    check_all(&["python3", "go", "javac", "mvn", "node", "npm"], |case| !case["needs"].is_null());
 }

@@ -292,6 +292,7 @@ fn go() -> Result<()> {
     let mut build = Command::new("go");
     build.args(["build", "-o"]).arg(&home).args([
         "./franz",
+        "./franz-relay",
         "./franz-serializers",
         "./franz-token",
         "./franz-transactions",

@@ -62,20 +62,31 @@ impl Analysis {
     }
 
     /// Like [`Analysis::summary`], with the diagnoses and the facts. A failed test prints this.
+    ///
+    /// Without a likely cause, the facts come first. What healthy runs have too is then stated as
+    /// one more fact, without a cause or a fix.
     pub fn explanation(&self) -> String {
         self.summarize(&self.diagnoses, &self.facts, "see the HTML report")
     }
 
     fn summarize(&self, findings: &[Finding], facts: &[String], more: &str) -> String {
-        let findings: Vec<_> = findings.iter().filter(|finding| !finding.kind.is_configuration()).collect();
-        let mut lines = Vec::new();
+        let mut findings: Vec<_> =
+            findings.iter().filter(|finding| !finding.kind.is_configuration()).collect();
+        let mut lines = facts.to_vec();
+        if !facts.is_empty() {
+            let mut weak: Vec<_> = findings.extract_if(.., |finding| finding.is_weak).collect();
+            weak.dedup_by_key(|finding| finding.kind);
+            lines.extend(
+                weak.iter().take(SUMMARY_FINDINGS).map(|finding| format!("also: {}", finding.message)),
+            );
+        }
         for (index, finding) in findings.iter().take(SUMMARY_FINDINGS).enumerate() {
             lines.push(if index == 0 { finding.to_string() } else { finding.headline() });
         }
         if findings.len() > SUMMARY_FINDINGS {
             lines.push(format!("and {} more; {more}", findings.len() - SUMMARY_FINDINGS));
         }
-        lines.extend(facts.iter().cloned().chain(self.incomplete_line()));
+        lines.extend(self.incomplete_line());
         // The fault that caused the first finding is listed even if many others fired before it.
         let cause = findings.first().and_then(|finding| finding.fault.as_ref());
         let mut faults: Vec<_> = self.faults.iter().collect();

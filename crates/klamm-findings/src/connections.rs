@@ -8,6 +8,7 @@ use klamm_wire::{Request, StrBytes};
 use klamm_world::fault::FiredRequest;
 
 use crate::faults::FaultRef;
+use crate::library::Library;
 use crate::observer::Moment;
 
 /// The `client.id` of klamm's own requests.
@@ -40,6 +41,8 @@ struct Connection {
     client: Option<StrBytes>,
     closed: Option<(ClosedBy, Moment)>,
     pending: VecDeque<Sent>,
+    /// The time at which the latest Fetch request ended.
+    fetch_ended: Moment,
 }
 
 impl Connection {
@@ -56,37 +59,41 @@ impl Connection {
 
 /// All connections, including closed ones.
 #[derive(Debug, Default)]
-pub(crate) struct Connections(BTreeMap<ConnectionId, Connection>);
+pub(crate) struct Connections {
+    all: BTreeMap<ConnectionId, Connection>,
+    libraries: BTreeMap<StrBytes, Library>,
+}
 
 impl Connections {
     pub(crate) fn open(&mut self, id: ConnectionId, broker: NodeId, host: StrBytes) {
-        self.0.insert(id, Connection { broker, host, client: None, closed: None, pending: VecDeque::new() });
+        let (pending, fetch_ended) = Default::default();
+        self.all.insert(id, Connection { broker, host, client: None, closed: None, pending, fetch_ended });
     }
 
     /// Marks a connection as closed, and returns the requests that will get no response.
     pub(crate) fn close(&mut self, id: ConnectionId, by: ClosedBy, at: Moment) -> VecDeque<Sent> {
-        let Some(connection) = self.0.get_mut(&id) else { return VecDeque::new() };
+        let Some(connection) = self.all.get_mut(&id) else { return VecDeque::new() };
         connection.closed.get_or_insert((by, at));
         std::mem::take(&mut connection.pending)
     }
 
     pub(crate) fn broker(&self, id: ConnectionId) -> Option<NodeId> {
-        self.0.get(&id).map(|connection| connection.broker)
+        self.all.get(&id).map(|connection| connection.broker)
     }
 
     /// Returns the client's host, unless the connection is from klamm's own process.
     pub(crate) fn external_host(&self, id: ConnectionId) -> Option<&StrBytes> {
-        Some(&self.0.get(&id)?.host).filter(|host| ***host != *IN_PROCESS_HOST)
+        Some(&self.all.get(&id)?.host).filter(|host| ***host != *IN_PROCESS_HOST)
     }
 
     /// Returns the time at which the client closed a connection.
     pub(crate) fn closed_by_client(&self, id: ConnectionId) -> Option<Moment> {
-        self.0.get(&id)?.closed.filter(|(by, _)| *by == ClosedBy::Client).map(|(_, at)| at)
+        self.all.get(&id)?.closed.filter(|(by, _)| *by == ClosedBy::Client).map(|(_, at)| at)
     }
 
     /// Returns the side that closed a connection, or `None` if it is open.
     pub(crate) fn closed_by(&self, id: ConnectionId) -> Option<ClosedBy> {
-        Some(self.0.get(&id)?.closed?.0)
+        Some(self.all.get(&id)?.closed?.0)
     }
 
     /// Returns `true` if no connection with this `client.id` is open, and the client closed the
@@ -95,15 +102,42 @@ impl Connections {
     /// Ignores the connections of waiting consumers, which often share the default `client.id` with
     /// a producer. A broker notices their disconnects only after it has responded.
     pub(crate) fn has_exited(&self, client: &StrBytes) -> bool {
-        let own = self.0.values().filter(|connection| connection.client.as_ref() == Some(client));
+        let own = self.all.values().filter(|connection| connection.client.as_ref() == Some(client));
         let observable = own.filter(|connection| !connection.has_waiting_consumer());
         let closes: Option<Vec<_>> = observable.map(|connection| connection.closed).collect();
         let last = closes.and_then(|closes| closes.into_iter().max_by_key(|(_, at)| *at));
         matches!(last, Some((ClosedBy::Client, _)))
     }
 
+    /// Returns the library of the clients with this `client.id`.
+    pub(crate) fn library(&self, client: &StrBytes) -> Library {
+        self.libraries.get(client).copied().unwrap_or_default()
+    }
+
+    /// Returns `true` if a connection has a request without a response.
+    pub(crate) fn is_waiting(&self, id: ConnectionId) -> bool {
+        self.all.get(&id).is_some_and(|connection| !connection.pending.is_empty())
+    }
+
+    /// Returns the last time at which a connection had a Fetch request in flight.
+    pub(crate) fn last_fetching(&self, id: ConnectionId, now: Moment) -> Moment {
+        let Some(connection) = self.all.get(&id) else { return Moment::default() };
+        let is_fetching = connection.pending.iter().any(|sent| matches!(sent.request, Request::Fetch(_)));
+        if is_fetching { now } else { connection.fetch_ended }
+    }
+
+    /// Observes the end of a request, with or without a response.
+    pub(crate) fn on_outcome(&mut self, sent: &Sent, now: Moment) {
+        if let (Request::Fetch(_), Some(connection)) = (&sent.request, self.all.get_mut(&sent.connection)) {
+            connection.fetch_ended = now;
+        }
+    }
+
     pub(crate) fn push(&mut self, sent: Sent) {
-        if let Some(connection) = self.0.get_mut(&sent.connection) {
+        if let Some(library) = Library::of(&sent) {
+            self.libraries.insert(sent.client.clone(), library);
+        }
+        if let Some(connection) = self.all.get_mut(&sent.connection) {
             connection.client = Some(sent.client.clone());
             connection.pending.push_back(sent);
         }
@@ -111,14 +145,15 @@ impl Connections {
 
     /// Removes and returns the request that a response belongs to.
     pub(crate) fn complete(&mut self, id: ConnectionId, correlation_id: i32) -> Option<Sent> {
-        let pending = &mut self.0.get_mut(&id)?.pending;
+        let pending = &mut self.all.get_mut(&id)?.pending;
         pending.remove(pending.iter().position(|sent| sent.correlation_id == correlation_id)?)
     }
 
     /// Attributes a request fault to its request. `text` is that of the `FaultFired` event.
     pub(crate) fn attribute(&mut self, text: &str, fault: FaultRef) -> Option<&Sent> {
         let FiredRequest { api, connection: id, .. } = FiredRequest::parse(text)?;
-        let sent = self.0.get_mut(&id)?.pending.iter_mut().find(|sent| api_of(&sent.request).name == api)?;
+        let sent =
+            self.all.get_mut(&id)?.pending.iter_mut().find(|sent| api_of(&sent.request).name == api)?;
         sent.fault = Some(fault);
         Some(sent)
     }

@@ -9,6 +9,7 @@ use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
 use klamm_world::fault::{NetworkFault, NodeFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 
+use crate::observer::Moment;
 use crate::text::printable;
 
 /// An injected fault that fired, or a crash, power loss or shutdown of a node.
@@ -34,6 +35,14 @@ impl FiredFault {
     pub(crate) fn label(&self) -> String {
         self.id.map_or_else(|| self.description.clone(), |id| format!("fault {}", FaultId(id)))
     }
+
+    /// Returns a phrase for the fault that can follow "after".
+    pub(crate) fn occasion(&self) -> String {
+        match self.id {
+            Some(_) => format!("{} ({})", self.label(), self.description),
+            None => self.label(),
+        }
+    }
 }
 
 impl fmt::Display for FiredFault {
@@ -54,6 +63,8 @@ pub(crate) struct FaultRef(usize);
 pub(crate) struct Faults {
     all: Vec<FiredFault>,
     injected: BTreeMap<u32, FaultRef>,
+    /// The time at which each fault last fired.
+    last_fired: BTreeMap<FaultRef, Timestamp>,
     /// The nearest fault in the causal chain of each event that has one.
     roots: BTreeMap<EventId, FaultRef>,
     /// The controller's latest step that fenced a running broker, and the fault that stopped the
@@ -125,12 +136,28 @@ impl Faults {
             (entry.at_ms, entry.event) = (event.at.as_millis(), event.id.0);
         }
         entry.fired += 1;
+        self.last_fired.insert(fault, event.at);
         fault
     }
 
     /// Returns a fault if it has fired.
     pub(crate) fn get(&self, fault: Option<FaultRef>) -> Option<FiredFault> {
         Some(&self.all[fault?.0]).filter(|fault| fault.fired > 0).cloned()
+    }
+
+    /// Returns the latest fault that first fired between two moments, and when it last fired.
+    pub(crate) fn latest_between(&self, from: Moment, to: Moment) -> Option<(FiredFault, Timestamp)> {
+        let fired = self.last_fired.iter().map(|(fault, last)| (&self.all[fault.0], *last));
+        let between = fired.filter(|(fault, _)| from.event < fault.event && fault.event <= to.event);
+        // An injected fault describes the crashes that it causes.
+        between
+            .max_by_key(|(fault, _)| (fault.at_ms, fault.id.is_some()))
+            .map(|(fault, last)| (fault.clone(), last))
+    }
+
+    /// Returns `true` if a fault has fired since a moment, and so may explain what a client did.
+    pub(crate) fn has_fired_since(&self, since: Moment) -> bool {
+        self.last_fired.values().any(|last| *last >= since.time)
     }
 
     /// Returns the faults that have fired, in order.

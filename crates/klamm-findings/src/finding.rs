@@ -7,6 +7,7 @@ use klamm_common::TopicPartition;
 use klamm_wire::ErrorCode;
 
 use crate::faults::FiredFault;
+use crate::fix::Fix;
 use crate::logs::Entry;
 use crate::observer::Moment;
 use crate::schemas::Schemas;
@@ -100,7 +101,7 @@ named_enum! {
         RecordDuplicated "record-duplicated",
         /// A retry wrote a record after one that was sent later.
         RecordsReordered "records-reordered",
-        /// A record was not written, and the producer did not send it again.
+        /// Every attempt to write a record failed.
         RecordNotRetried "record-not-retried",
         /// A group fetched records that it had fetched before.
         RecordsRedelivered "records-redelivered",
@@ -126,7 +127,7 @@ named_enum! {
         NoIdempotence "no-idempotence",
         /// A member does not fetch the records of a partition that is assigned to it.
         PartitionNotFetched "partition-not-fetched",
-        /// No client connected. This and the following kinds are only diagnoses.
+        /// No client sent a request. This and the following kinds are only diagnoses.
         NoClient "no-client",
         /// A TLS handshake failed, or only one side uses TLS.
         HandshakeFailed "handshake-failed",
@@ -172,6 +173,24 @@ named_enum! {
         ConnectionPerRecord "connection-per-record",
         /// A client repeated a rejected request without a pause.
         NoBackoff "no-backoff",
+        /// A group committed records whose output was never acknowledged.
+        CommittedBeforeAck "committed-before-ack",
+        /// A group committed the offset of its last record instead of the next one.
+        CommitTooLow "commit-too-low",
+        /// A consumer stopped fetching after a fault.
+        ConsumerStopped "consumer-stopped",
+        /// A producer stopped sending after a fault.
+        ProducerStopped "producer-stopped",
+        /// The members of a group subscribe to different topics, and one was assigned to none.
+        SubscriptionsDiffer "subscriptions-differ",
+        /// The records of one key are in several partitions.
+        KeySplit "key-split",
+        /// A client used a partition that its topic does not have.
+        PartitionMissing "partition-missing",
+        /// A share group released records, or their locks expired.
+        RecordsReleased "records-released",
+        /// A share group archived records that it had not accepted.
+        RecordsArchived "records-archived",
     }
 }
 
@@ -232,10 +251,13 @@ pub struct Finding {
     pub cause: Option<String>,
     /// The fault that caused it, if one is known.
     pub fault: Option<FiredFault>,
-    /// The usual fix.
+    /// The usual fix. It is empty if the evidence does not show that one applies.
     pub fix: String,
     #[cfg_attr(feature = "serialize", serde(skip))]
     pub(crate) failed_send: Option<FailedSend>,
+    /// Whether most runs with this evidence are healthy.
+    #[cfg_attr(feature = "serialize", serde(skip))]
+    pub(crate) is_weak: bool,
 }
 
 /// The last attempt to send records that were never written.
@@ -249,7 +271,13 @@ pub struct FailedSend {
 }
 
 impl Finding {
-    pub(crate) fn new(kind: FindingKind, severity: Severity, at: Moment, message: &str, fix: &str) -> Self {
+    pub(crate) fn new(
+        kind: FindingKind,
+        severity: Severity,
+        at: Moment,
+        message: &str,
+        fix: Option<Fix>,
+    ) -> Self {
         Self {
             kind,
             severity,
@@ -267,8 +295,9 @@ impl Finding {
             message: printable(message),
             cause: None,
             fault: None,
-            fix: printable(fix),
+            fix: fix.map(Fix::text).unwrap_or_default().to_owned(),
             failed_send: None,
+            is_weak: false,
         }
     }
 
@@ -315,6 +344,13 @@ impl Finding {
         self.failed_send
     }
 
+    /// Returns `true` for a diagnosis whose evidence most healthy runs have too. This is for
+    /// explorations and reports, and is not serialized.
+    #[doc(hidden)]
+    pub const fn is_weak(&self) -> bool {
+        self.is_weak
+    }
+
     /// Returns the first line of the finding's text.
     pub(crate) fn headline(&self) -> String {
         format!("{}[{}]: {}", self.severity, self.kind, self.message)
@@ -330,10 +366,10 @@ impl fmt::Display for Finding {
         }
         if let Some(cause) = &self.cause {
             write!(f, "\n  cause: {cause}")?;
-            if let Some(fault) = &self.fault {
+            if let Some(fault) = self.fault.as_ref().filter(|fault| !self.message.contains(&fault.label())) {
                 write!(f, " ({})", fault.label())?;
             }
         }
-        write!(f, "\n  fix: {}", self.fix)
+        if self.fix.is_empty() { Ok(()) } else { write!(f, "\n  fix: {}", self.fix) }
     }
 }

@@ -8,6 +8,7 @@
 //! - `connections.rs`, `faults.rs` and `logs.rs` model the cluster.
 //! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
 //! - `diagnoses/` adds the possible causes of a failed test, and ranks them with the findings.
+//! - `fix.rs` has all advice.
 
 mod analysis;
 mod analyzer;
@@ -16,6 +17,8 @@ mod consumers;
 mod diagnoses;
 mod faults;
 mod finding;
+mod fix;
+mod library;
 mod logs;
 mod observer;
 mod producers;
@@ -34,6 +37,7 @@ pub use analysis::Analysis;
 pub use analyzer::Analyzer;
 pub use faults::FiredFault;
 pub use finding::{FailedSend, Finding, FindingKind, Guarantee, Severity, UnknownName};
+pub use fix::FIXES;
 
 /// Replays a recording and returns its findings.
 ///

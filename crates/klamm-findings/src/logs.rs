@@ -9,6 +9,7 @@ use klamm_wire::StrBytes;
 use klamm_world::World;
 
 use crate::faults::FaultRef;
+use crate::fix::Fix;
 use crate::observer::Moment;
 use crate::schemas::{Encoded, Schemas, VALUE_ID_HEADER, has_schema_id};
 use crate::text::excerpt;
@@ -31,11 +32,23 @@ const PER_SEND_HEADERS: [&str; 11] = [
     "trace",
 ];
 
-/// The key and value of a record. Timestamps are ignored, because some clients change them when
+/// Returns the hash of a key or value, unless it is null or empty.
+fn hash_of(bytes: Option<&[u8]>) -> Option<u64> {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(bytes.filter(|bytes| !bytes.is_empty())?);
+    Some(hasher.finish())
+}
+
+/// The key and value of a record. `hash` ignores the timestamp, because some clients change it when
 /// they retry.
 #[derive(Debug, Clone)]
 pub(crate) struct Content {
     pub(crate) hash: u64,
+    /// The hashes of the key and of the value, unless they are null or empty.
+    pub(crate) key: Option<u64>,
+    pub(crate) value: Option<u64>,
+    /// The timestamp. Only the records of a Produce request have one.
+    pub(crate) timestamp: Option<i64>,
     /// The hash of the headers. Only the records of a Produce request have one.
     pub(crate) headers: Option<u64>,
     /// The same without the [`PER_SEND_HEADERS`].
@@ -55,9 +68,13 @@ impl Content {
         header: impl Fn(&str) -> Option<&'a [u8]>,
     ) -> Self {
         let mut hasher = DefaultHasher::new();
-        (key, value).hash(&mut hasher);
+        let (key_hash, value_hash) = (hash_of(key), hash_of(value));
+        (key.is_some(), key_hash, value.is_some(), value_hash).hash(&mut hasher);
         Self {
             hash: hasher.finish(),
+            key: key_hash,
+            value: value_hash,
+            timestamp: None,
             headers: None,
             lasting_headers: None,
             excerpt: excerpt(key, value),
@@ -128,6 +145,38 @@ pub(crate) struct Election {
     pub(crate) leader: NodeId,
     pub(crate) epoch: i32,
     pub(crate) fault: Option<FaultRef>,
+    /// The setting that would have kept the committed records that this leader does not have.
+    pub(crate) remedy: Option<Fix>,
+}
+
+impl Election {
+    pub(crate) fn new(
+        world: &World,
+        partition: &TopicPartition,
+        (leader, epoch): (NodeId, i32),
+        at: Moment,
+        fault: Option<FaultRef>,
+    ) -> Self {
+        let status = (epoch > 0).then(|| world.partition(&partition.topic, partition.partition)).flatten();
+        let remedy = match status {
+            Some(status) if status.replicas.len() == 1 => Some(Fix::Replicate),
+            Some(_) if allows_unclean_elections(world, &partition.topic) => Some(Fix::CleanElections),
+            _ => None,
+        };
+        Self { at, leader, epoch, fault, remedy }
+    }
+}
+
+/// Returns `true` if a topic, or else the cluster's static configuration, enables unclean
+/// elections.
+fn allows_unclean_elections(world: &World, topic: &StrBytes) -> bool {
+    const KEY: &str = "unclean.leader.election.enable";
+    let configs = world.metadata().into_iter().flat_map(|metadata| metadata.configs.iter());
+    let mut own = configs.filter(|(resource, _)| resource.name == *topic);
+    match own.find_map(|(_, values)| values.get(KEY.as_bytes())) {
+        Some(value) => value.eq_ignore_ascii_case("true"),
+        None => world.settings().config.get(KEY).is_some_and(|value| value.eq_ignore_ascii_case("true")),
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,13 +3,14 @@
 use std::cmp::Reverse;
 use std::io::Read;
 use std::sync::Arc;
+use std::time::Duration;
 
 use klamm_common::{
     ConnectionId, EventId, Timestamp, TopicPartition, TraceEvent, TraceKind, TransactionEvent,
 };
 use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
-use klamm_world::{Command, FaultId, FaultSpec, Input, Output, World};
+use klamm_world::{Command, FaultId, FaultSpec, Input, Output, World, WorldSettings};
 
 use crate::analysis::Analysis;
 use crate::connections::{ClosedBy, Connections, Sent};
@@ -39,10 +40,28 @@ pub(crate) struct Model {
     /// The start of the test that is analyzed, if earlier ones have used the cluster.
     pub(crate) test_start: Moment,
     pub(crate) has_several_listeners: bool,
+    /// The wall-clock time at which the cluster started, in milliseconds since the Unix epoch.
+    pub(crate) wall_epoch_ms: i64,
+    /// `group.initial.rebalance.delay.ms`.
+    pub(crate) initial_rebalance_delay: Duration,
     pub(crate) connections: Connections,
     pub(crate) faults: Faults,
     pub(crate) logs: Logs,
     pub(crate) schemas: Schemas,
+}
+
+impl Model {
+    fn read_settings(&mut self, settings: &WorldSettings) {
+        self.has_several_listeners = settings.listeners.values().any(|listener| listener.contains(','));
+        self.wall_epoch_ms = settings.wall_epoch.millis();
+        let delay_ms = settings.config.get("group.initial.rebalance.delay.ms").and_then(|ms| ms.parse().ok());
+        self.initial_rebalance_delay = Duration::from_millis(delay_ms.unwrap_or(0));
+    }
+
+    /// Returns `true` if a fault has fired in this test.
+    pub(crate) fn has_faults(&self) -> bool {
+        self.faults.has_fired_since(self.test_start)
+    }
 }
 
 /// Returns the partition that a message identifies by topic name or by topic id.
@@ -96,8 +115,7 @@ impl Observer {
         if self.earlier.is_none() && self.model.now.event >= self.since {
             self.earlier = Some((self.findings(&self.case()), self.model.faults.fired()));
             self.model.test_start = self.model.now;
-            self.model.has_several_listeners =
-                world.settings().listeners.values().any(|listener| listener.contains(','));
+            self.model.read_settings(world.settings());
         }
         self.model.schemas.update(world);
         self.evidence.on_instant(&self.model, world);
@@ -152,7 +170,7 @@ impl Observer {
                 self.producers.on_request(world, &sent);
                 self.consumers.on_request(&self.model, world, &sent);
                 self.transactions.on_request(&sent);
-                self.evidence.on_request(&self.model, &sent);
+                self.evidence.on_request(&self.model, world, &sent);
                 self.model.connections.push(sent);
                 // The request raced with a close by the broker, and is dropped.
                 if let Some(by) = self.model.connections.closed_by(request.connection) {
@@ -180,7 +198,7 @@ impl Observer {
             }
             (TraceKind::TopicDeleted { topic }, ..) => model.logs.on_topic_deleted(topic, model.now),
             (TraceKind::BecameLeader { partition, epoch, start_offset }, Some(leader), _) => {
-                let election = Election { at: model.now, leader, epoch: *epoch, fault };
+                let election = Election::new(world, partition, (leader, *epoch), model.now, fault);
                 if let Some((log, offset)) = model.logs.on_leader(world, partition, election, *start_offset) {
                     self.consumers.on_truncation(log, offset, fault);
                 }
@@ -242,20 +260,19 @@ impl Observer {
 
     /// Observes the end of a request, with the response that the client received, if any.
     fn on_outcome(&mut self, world: &World, sent: &Sent, response: Option<&Response>) {
+        self.model.connections.on_outcome(sent, self.model.now);
         self.producers.on_outcome(&self.model, world, sent, response);
         self.consumers.on_outcome(&self.model, world, sent, response);
         self.transactions.on_outcome(&self.model, sent, response);
-        if let Some(response) = response {
-            self.evidence.on_response(&self.model, world, sent, response);
-        }
+        self.evidence.on_outcome(&self.model, world, sent, response);
     }
 
     fn case(&self) -> Case<'_> {
-        self.evidence.examine(&self.model, self.consumers.reads(&self.model))
+        self.evidence.examine(&self.model, &self.producers, &self.consumers)
     }
 
     fn findings(&self, case: &Case<'_>) -> Vec<Finding> {
-        let mut findings = self.producers.findings(&self.model);
+        let mut findings = self.producers.findings(&self.model, case.reads());
         findings.extend(self.consumers.findings(&self.model));
         findings.extend(self.transactions.findings(&self.model));
         findings.extend(case.unfetched_partitions());

@@ -9,6 +9,7 @@ use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use crate::connections::{ClosedBy, Sent};
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
+use crate::fix::Fix;
 use crate::observer::{Model, Moment, error_of};
 
 /// The state of one transactional id.
@@ -89,9 +90,14 @@ impl Transactions {
 
 impl Transactional {
     fn timed_out(&self, model: &Model, id: &str) -> Option<Finding> {
-        let ((client, _), (at, fault)) = (self.producer.as_ref()?, self.timeouts.first()?);
-        let message = format!("{client} left a transaction of {id} open until the coordinator aborted it");
-        let fix = "commit or abort every transaction within transaction.timeout.ms";
+        let ((client, connection), (at, fault)) = (self.producer.as_ref()?, self.timeouts.first()?);
+        let message =
+            format!("the coordinator aborted an open transaction of {id}, which belonged to {client}");
+        let fix = match model.connections.closed_by_client(*connection) {
+            _ if fault.is_some() || model.has_faults() => None,
+            Some(closed) if closed < *at => Some(Fix::EndTransaction),
+            _ => Some(Fix::TransactionTimeout),
+        };
         let finding = Finding::new(FindingKind::TransactionLeftOpen, Severity::Warning, *at, &message, fix);
         let finding = finding.with_cause("the transaction timed out", model.faults.get(*fault));
         Some(finding.with_client(client).with_count(self.timeouts.len()))
@@ -99,22 +105,24 @@ impl Transactional {
 
     fn still_open(&self, model: &Model, id: &str) -> Option<Finding> {
         let ((client, connection), since) = (self.producer.as_ref()?, self.open_since?);
-        let (severity, cause) = match model.connections.closed_by(*connection) {
-            Some(ClosedBy::Client) => {
-                (Severity::Warning, "the producer disconnected without committing or aborting")
-            }
-            _ => (Severity::Note, "the producer has not committed or aborted yet"),
+        let (severity, cause, fix) = match model.connections.closed_by(*connection) {
+            Some(ClosedBy::Client) => (
+                Severity::Warning,
+                "the producer disconnected without committing or aborting",
+                // After a fault, the producer may have been blocked or killed.
+                (!model.faults.has_fired_since(since)).then_some(Fix::EndTransaction),
+            ),
+            _ => (Severity::Note, "the producer has not committed or aborted yet", None),
         };
         let message =
             format!("{client} has an open transaction of {id}, which blocks read_committed consumers");
-        let fix = "commit or abort the transaction on every path, including errors and shutdown";
         let finding = Finding::new(FindingKind::TransactionLeftOpen, severity, since, &message, fix);
         Some(finding.with_client(client).with_cause(cause, None))
     }
 
     fn fenced(&self, model: &Model, id: &str) -> Option<Finding> {
         let Fenced { client, at, error, fault } = self.fenced.as_ref()?;
-        let recreate = "abort the transaction; if that fails, close the producer and initialize a new one";
+        let recreate = Fix::ReplaceProducer;
         let (severity, cause, fault, fix) = match self.timeouts.last() {
             _ if fault.is_some() => (Severity::Warning, "the error was injected", *fault, recreate),
             Some((_, fault)) if self.has_timed_out => {
@@ -123,18 +131,18 @@ impl Transactional {
             // Fencing a predecessor is the purpose of a transactional id.
             _ => (
                 Severity::Note,
-                "another producer initialized the same transactional id",
+                "another client initialized the same transactional id",
                 None,
-                "give each producer that runs at the same time its own transactional.id",
+                Fix::OwnTransactionalId,
             ),
         };
         let message = format!("{client} received {} for {id}, and has not recovered", error.name());
-        let finding = Finding::new(FindingKind::ProducerFenced, severity, *at, &message, fix);
+        let finding = Finding::new(FindingKind::ProducerFenced, severity, *at, &message, Some(fix));
         Some(finding.with_client(client).with_cause(cause, model.faults.get(fault)))
     }
 }
 
-fn transactional_id(request: &Request) -> Option<&StrBytes> {
+pub(crate) fn transactional_id(request: &Request) -> Option<&StrBytes> {
     let id = match request {
         Request::InitProducerId(request) => request.transactional_id.as_ref()?,
         Request::Produce(request) => request.transactional_id.as_ref()?,

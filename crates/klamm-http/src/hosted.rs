@@ -150,16 +150,10 @@ impl HostedCluster {
         }
     }
 
-    /// Ends the shared session, which starts the next one.
-    pub(crate) fn end_session<T>(
-        &self,
-        request: &ApiRequest,
-        end: impl FnOnce(&mut Session<AttachedBackend>) -> T,
-    ) -> Result<T, ApiError> {
-        let result = self.run_steps(request, end)?;
+    /// Starts the next test's findings and report here.
+    pub(crate) fn start_session(&self) {
         let instance = self.instance.read().clone();
         instance.session_start.store(instance.server.end_test().0, Ordering::Relaxed);
-        Ok(result)
     }
 
     /// Returns the last trace event before the current session.

@@ -171,8 +171,13 @@ impl ClusterHandle {
         let find_fault = |what: &str| faults.iter().find(|fault| what.contains(&fault.fault));
         let describe =
             |what: String| find_fault(&what).map_or_else(|| what.clone(), |fault| self.describe(fault));
-        let unfired: String =
-            failures.iter().map(|failure| format!("\n  {}", describe(what(failure)))).collect();
+        let mut unfired = String::new();
+        for failure in failures {
+            unfired += &format!("\n  {}", describe(what(failure)));
+            if let Some((_, matches)) = failure.at("actual").string_or_empty().split_once(": ") {
+                unfired += &format!("; {matches}");
+            }
+        }
         let count =
             if failures.len() == 1 { "1 fault".to_owned() } else { format!("{} faults", failures.len()) };
         let hint = match self.api.last_error() {

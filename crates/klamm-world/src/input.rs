@@ -87,7 +87,7 @@ pub enum DriverInput {
     },
     /// An event of the Schema Registry, which the driver serves.
     SchemaRegistry(SchemaRegistryInput),
-    /// A client's connection failed before its first request, for this reason.
+    /// A client's connection failed before a request could be decoded, for this reason.
     HandshakeFailed(StrBytes),
     /// A group member has closed its connections, and its session ends early.
     MemberDisconnected {

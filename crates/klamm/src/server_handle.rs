@@ -179,10 +179,14 @@ impl ServerHandle {
         let mut lines = Vec::new();
         for fault in self.server.inspect(World::fault_infos) {
             if self.is_unfired(fault.id, fault.fired) && is_checked(fault.id) {
-                lines.push(match self.injected_at.lock().get(&fault.id) {
+                let mut line = match self.injected_at.lock().get(&fault.id) {
                     Some(location) => format!("{fault}, injected at {location}"),
                     None => fault.to_string(),
-                });
+                };
+                if let Some(reason) = self.server.inspect(|world| world.unfired_reason(fault.id)) {
+                    line += &format!("; {reason}");
+                }
+                lines.push(line);
             }
         }
         lines.extend(self.server.end_fault_replay().0.iter().map(ToString::to_string));

@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::commits::{Commit, is_rebalance_error};
-use super::progress::{GapCause, Progress, RedeliveryCause};
-use super::{Consumers, Owner};
+use super::members::Eviction;
+use super::progress::{Gap, GapCause, Progress, RedeliveryCause};
+use super::{Consumers, Owner, failing_record};
 use crate::connections::KLAMM_CLIENT;
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
+use crate::fix::Fix;
 use crate::logs::{Entry, EntryId, LogId};
 use crate::observer::{Model, Moment};
 use crate::text::{count, offsets};
 
 /// The number of times that a record must be fetched again for its consumer to count as stuck.
 const STUCK_REPETITIONS: usize = 4;
-const KEEP_RECORDS: &str =
-    "keep the records until they are read; the consumer already starts at the earliest offset";
 
 /// The progress of one owner in one partition, with its context.
 struct Subject<'a> {
@@ -35,7 +35,7 @@ struct Explanation<'a> {
     severity: Severity,
     cause: String,
     fault: Option<FaultRef>,
-    fix: &'static str,
+    fix: Option<Fix>,
 }
 
 impl Consumers {
@@ -91,7 +91,7 @@ impl<'a> Subject<'a> {
         explanation: &Explanation<'_>,
     ) -> Finding {
         let Explanation { client, severity, cause, fault, fix } = explanation;
-        Finding::new(kind, *severity, at, message, fix)
+        Finding::new(kind, *severity, at, message, *fix)
             .with_client(client)
             .with_group(self.owner.group().map(|group| &**group))
             .with_partition(&self.model.logs[self.log].partition)
@@ -129,17 +129,25 @@ impl<'a> Subject<'a> {
         }
         let finding = |((client, error, is_covered), same): ((&StrBytes, ErrorCode, bool), Vec<&Commit>)| {
             let Commit { offset, at, fault, by_member, .. } = same[0];
-            let (reason, fix) = if is_rebalance_error(error) && *by_member {
-                (
-                    "the group was rebalancing",
-                    "commit when partitions are revoked, and continue to poll after a failed commit",
-                )
-            } else {
-                (
-                    "the coordinator rejected it",
-                    "check the result of every commit, and retry it or continue to poll",
-                )
+            let keep_polling =
+                (self.progress.resumed < *at && self.has_stopped(group)).then_some(Fix::KeepPolling);
+            let (reason, fix) = match error {
+                ErrorCode::RebalanceInProgress if *by_member => ("the group was rebalancing", keep_polling),
+                _ if is_rebalance_error(error) && *by_member => {
+                    ("the consumer's membership or assignment had changed", keep_polling)
+                }
+                ErrorCode::UnknownMemberId if fault.is_none() => {
+                    ("the client is not a member of the group", None)
+                }
+                _ => {
+                    let is_temporary = error.is_retriable() || fault.is_some();
+                    (
+                        "the coordinator rejected it",
+                        (is_temporary && same.len() == 1).then_some(Fix::RetryCommit),
+                    )
+                }
             };
+            let fix = fix.filter(|_| !is_covered);
             let effect = if is_covered { "another commit covers it" } else { "no later commit covers it" };
             let severity = severity_if(!is_covered && (*by_member || fault.is_some()), Severity::Warning);
             let explanation = Explanation {
@@ -191,7 +199,7 @@ impl<'a> Subject<'a> {
                     (true, format!("{client} was evicted between its fetch and its commit"), *fault, i64::MAX)
                 }
                 RedeliveryCause::Uncommitted(fault) => {
-                    let cause = "the previous fetch was not committed; it may have been only a prefetch";
+                    let cause = "no commit covered the previous fetch, so the records were either processed twice or only prefetched";
                     (false, cause.to_owned(), *fault, i64::MAX)
                 }
                 RedeliveryCause::Seek(committed) => (
@@ -207,7 +215,8 @@ impl<'a> Subject<'a> {
                 severity: severity_if(is_conclusive && !is_transactional, Severity::Warning),
                 cause,
                 fault,
-                fix: "make processing idempotent, or commit offsets in the transaction that writes the results",
+                fix: (!is_transactional && !matches!(redelivery.cause, RedeliveryCause::Seek(_)))
+                    .then_some(Fix::IdempotentProcessing),
             };
             let logs = &self.model.logs;
             let entries =
@@ -229,13 +238,23 @@ impl<'a> Subject<'a> {
         own.filter_map(|(_, progress)| progress.started).min()
     }
 
+    /// Returns the fix for a consumer that had no valid position, and started after some records.
+    fn reset_fix(&self, gap: &Gap) -> Option<Fix> {
+        if gap.log_start == Some(gap.offsets.end) {
+            return self.model.logs[self.log].expiry.map(|_| Fix::Retention);
+        }
+        // Otherwise, the application chose the offset.
+        let is_latest = self.consumers.is_latest_offset(&gap.client, self.log, gap.offsets.end);
+        is_latest.then(|| self.model.connections.library(&gap.client).start_at_earliest())
+    }
+
     fn skipped(&self, group: &StrBytes) -> Vec<Finding> {
         let mut records = Vec::new();
         for gap in &self.progress.gaps {
             // The group of a fetch can be unknown, for example after a seek on assignment.
             let unattributed = self.consumers.progress.get(&(Owner::Client(gap.client.clone()), self.log));
             let was_fetched = |id: &EntryId| {
-                [Some(self.progress), unattributed].iter().flatten().any(|it| it.delivered.contains(id))
+                [Some(self.progress), unattributed].iter().flatten().any(|it| it.delivered.contains_key(id))
             };
             let mut entries: Vec<_> = self
                 .model
@@ -254,13 +273,12 @@ impl<'a> Subject<'a> {
                 fix,
             };
             let end = gap.offsets.end;
-            let is_earliest = gap.ends_at_start == Some(true);
             let explanation = match gap.cause {
                 GapCause::NoCommit => {
                     let cause = format!(
                         "the group had no committed offset, and the consumer started at offset {end}"
                     );
-                    let fix = if is_earliest { KEEP_RECORDS } else { "set auto.offset.reset=earliest" };
+                    let fix = self.reset_fix(gap);
                     // A new group is not expected to read the records from before its time.
                     let subscribed = self.subscribed();
                     let older = entries
@@ -273,7 +291,7 @@ impl<'a> Subject<'a> {
                     severity_if(by_consumer, Severity::Error),
                     &format!("offset {end} was committed before the records were fetched"),
                     None,
-                    "commit the offset of the last processed record plus one",
+                    by_consumer.then_some(Fix::CommitNextOffset),
                 ),
                 GapCause::Deleted => explain(
                     // Without a position in the log, the group started after the deletion.
@@ -285,23 +303,19 @@ impl<'a> Subject<'a> {
                         "the position was deleted from the log, and the consumer reset it to offset {end}"
                     ),
                     None,
-                    if is_earliest {
-                        KEEP_RECORDS
-                    } else {
-                        "keep the retention time above the consumer's lag, and set auto.offset.reset=earliest"
-                    },
+                    self.reset_fix(gap),
                 ),
                 GapCause::Truncated(fault) => explain(
                     Severity::Error,
                     "the log was truncated below the consumer's position, and new records reused the offsets",
                     fault,
-                    "set unclean.leader.election.enable=false, and use a client that detects truncation (KIP-320)",
+                    self.model.logs[self.log].election.remedy,
                 ),
                 GapCause::Seek => explain(
                     Severity::Note,
                     &format!("the consumer moved its position to offset {end}"),
                     None,
-                    "check the offset that is passed to seek",
+                    None,
                 ),
             };
             records.push((explanation, gap.at, entries));
@@ -329,40 +343,42 @@ impl<'a> Subject<'a> {
                 owner == self.owner && it.committed.as_ref().is_some_and(|commit| commit.by_member)
             })
         };
-        let first = self.progress.delivered.first().filter(|_| failed.is_some() || commits());
+        let first = self.progress.delivered.keys().next().filter(|_| failed.is_some() || commits());
         let start = self.committed().or_else(|| Some(logs[*first?].offset))?;
         // A fetch can still get a response after its consumer has left.
         let emptied = members.and_then(|members| members.emptied).unwrap_or(self.model.now);
         let records = logs.sorted(logs.surviving(self.log, start..i64::MAX).filter(|id| {
             logs[*id].appended <= emptied
-                && (logs[*id].appended < *stopped || self.progress.delivered.contains(id))
+                && (logs[*id].appended < *stopped || self.progress.delivered.contains_key(id))
         }));
         let was_reset =
             self.progress.is_rewound && self.progress.committed.as_ref().is_some_and(|it| !it.by_member);
         if !self.has_stopped(group) || records.is_empty() || (was_reset && failed.is_none()) {
             return None;
         }
-        let keep_polling = "continue to poll after an error, or restart the consumer";
         let (severity, cause, fault, fix) = match (failed, self.progress.eviction(members)) {
-            (Some(commit), _) => (Severity::Warning, failed_commit(commit), commit.fault, keep_polling),
-            (None, _) if self.committed().is_none() => (
-                Severity::Note,
-                "it committed other partitions, but never this one".to_owned(),
-                None,
-                "commit the offset of every partition that a batch has records from",
-            ),
+            (Some(commit), _) => {
+                let is_last = records.last().is_some_and(|record| record.offset < commit.offset);
+                let fix = match commit.error {
+                    // A consumer that started on the partition again did continue to poll.
+                    _ if self.progress.resumed > commit.at => None,
+                    Some(error) if is_rebalance_error(error) => Some(Fix::KeepPolling),
+                    Some(error) if !error.is_retriable() && commit.fault.is_none() => None,
+                    _ if is_last => Some(Fix::RetryCommit),
+                    _ => Some(Fix::KeepPolling),
+                };
+                (Severity::Warning, failed_commit(commit), commit.fault, fix)
+            }
+            (None, _) if self.committed().is_none() => {
+                (Severity::Note, "it committed other partitions, but never this one".to_owned(), None, None)
+            }
             (None, Some(eviction)) => (
                 Severity::Warning,
-                format!("{client} was evicted and has not rejoined"),
+                format!("{client} was evicted, and has not fetched the partition since"),
                 eviction.fault,
-                keep_polling,
+                eviction.was_running().then_some(Fix::KeepPolling),
             ),
-            (None, None) => (
-                Severity::Note,
-                format!("its last commit was offset {start}"),
-                None,
-                "before closing, commit the offset of the last processed record plus one",
-            ),
+            (None, None) => (Severity::Note, format!("its last commit was offset {start}"), None, None),
         };
         let message = format!("group {group} stopped without committing {}", self.describe(&records));
         let explanation = Explanation { client, severity, cause, fault, fix };
@@ -384,12 +400,17 @@ impl<'a> Subject<'a> {
             let was_evicted = self.consumers.members.group(group).is_some_and(|it| !it.evictions.is_empty());
             self.committed().is_some() || was_evicted || !self.has_stopped(group)
         });
+        let (codec, fix) = failing_record(self.progress.doubtful_codec());
+        let members = self.owner.group().and_then(|group| self.consumers.members.group(group));
+        let has_lost_partition = !self.progress.rejected.is_empty()
+            || members.is_some_and(|members| members.evictions.iter().any(Eviction::was_running));
         let explanation = Explanation {
             client,
             severity: severity_if(is_conclusive, Severity::Warning),
-            cause: "the consumer keeps returning to this record, and no commit moves past it".to_owned(),
+            cause: format!("the consumer keeps returning to this record, and no commit moves past it{codec}"),
             fault: None,
-            fix: "limit the retries of a record, and then skip it or send it to a dead-letter topic",
+            // A consumer whose commits fail may handle the record each time.
+            fix: (!has_lost_partition).then_some(fix),
         };
         let times = repetition.count + 1;
         let message = format!(
@@ -413,7 +434,7 @@ impl<'a> Subject<'a> {
                 ),
                 cause: "the consumer uses isolation.level=read_uncommitted".to_owned(),
                 fault: None,
-                fix: "set isolation.level=read_committed",
+                fix: Some(Fix::ReadCommitted),
             };
             (explanation, *at, vec![*id])
         });

@@ -9,6 +9,7 @@ use klamm_wire::{Request, StrBytes};
 use crate::connections::{ClosedBy, Sent};
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
+use crate::fix::Fix;
 use crate::observer::{Model, Moment};
 
 #[derive(Debug)]
@@ -44,6 +45,13 @@ pub(super) struct Eviction {
     /// Whether the eviction is part of the member's normal shutdown.
     pub(super) is_expected: bool,
     timeout: Timeout,
+}
+
+impl Eviction {
+    /// Returns `true` if the member had not disconnected.
+    pub(super) fn was_running(&self) -> bool {
+        self.timeout != Timeout::Disconnected
+    }
 }
 
 /// The membership of one group.
@@ -185,39 +193,42 @@ impl Members {
                 merged.entry((id, &eviction.client, eviction.timeout)).or_default().push(eviction);
             }
         }
-        let finding = |((group, client, timeout), same): (
-            (&StrBytes, &StrBytes, Timeout),
-            Vec<&Eviction>,
-        )| {
-            let poll_sooner = "process fewer records per poll, or increase max.poll.interval.ms";
-            let (severity, cause, fix) = match timeout {
-                Timeout::Session => (
-                    Severity::Warning,
-                    "its session expired while it was still running",
-                    "handle lost partitions, and find out why it sent no heartbeat for session.timeout.ms",
-                ),
-                Timeout::Injected => (
-                    Severity::Warning,
-                    "a fault ended its session, as a long pause or a network problem does",
-                    "handle lost partitions, and expect the records since the last commit again",
-                ),
-                Timeout::Rebalance => {
-                    (Severity::Warning, "it did not complete a rebalance in time", poll_sooner)
-                }
-                Timeout::Poll => (Severity::Warning, "it exceeded max.poll.interval.ms", poll_sooner),
-                Timeout::Disconnected => (
-                    Severity::Note,
-                    "it disconnected without leaving the group",
-                    "close the consumer on shutdown, so that its partitions are reassigned immediately",
-                ),
+        let finding =
+            |((group, client, timeout), same): ((&StrBytes, &StrBytes, Timeout), Vec<&Eviction>)| {
+                let (severity, cause, fix) = match timeout {
+                    Timeout::Session => (
+                        Severity::Warning,
+                        "the coordinator received no heartbeat from it for session.timeout.ms",
+                        Some(Fix::SessionTimeout),
+                    ),
+                    Timeout::Injected => (
+                        Severity::Warning,
+                        "a fault ended its session, as a long pause or a network problem does",
+                        None,
+                    ),
+                    Timeout::Rebalance => (
+                        Severity::Warning,
+                        "it did not complete a rebalance in time",
+                        Some(Fix::PollInterval),
+                    ),
+                    Timeout::Poll => {
+                        (Severity::Warning, "it exceeded max.poll.interval.ms", Some(Fix::PollInterval))
+                    }
+                    Timeout::Disconnected => (
+                        Severity::Note,
+                        "it disconnected without leaving the group",
+                        Some(Fix::CloseConsumer),
+                    ),
+                };
+                // A fault can keep any request from the coordinator, but it cannot delay a poll.
+                let fix = fix.filter(|_| timeout == Timeout::Poll || !model.has_faults());
+                let message = format!("{client} was evicted from group {group}");
+                Finding::new(FindingKind::MemberEvicted, severity, same[0].at, &message, fix)
+                    .with_client(client)
+                    .with_group(Some(group))
+                    .with_count(same.len())
+                    .with_cause(cause, model.faults.get(same[0].fault))
             };
-            let message = format!("{client} was evicted from group {group}");
-            Finding::new(FindingKind::MemberEvicted, severity, same[0].at, &message, fix)
-                .with_client(client)
-                .with_group(Some(group))
-                .with_count(same.len())
-                .with_cause(cause, model.faults.get(same[0].fault))
-        };
         merged.into_iter().map(finding).collect()
     }
 }

@@ -11,16 +11,18 @@ mod readers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_common::GroupEvent;
+use klamm_common::{ConnectionId, GroupEvent};
 use klamm_wire::messages::ResponseKind;
-use klamm_wire::{Request, Response, StrBytes};
+use klamm_wire::{Compression, Request, Response, StrBytes};
 use klamm_world::World;
 
 use self::members::Members;
+pub(crate) use self::progress::{AcceptedCommit, Received};
 use self::progress::{GapCause, Progress};
 use self::readers::Readers;
 use crate::connections::Sent;
 use crate::faults::FaultRef;
+use crate::fix::Fix;
 use crate::logs::{EntryId, LogId};
 use crate::observer::{Model, Moment};
 
@@ -61,7 +63,13 @@ pub(crate) struct Read<'a> {
     pub(crate) uncommitted_start: Option<(i64, Moment)>,
     /// The highest offset that was reached.
     pub(crate) position: i64,
-    pub(crate) delivered: &'a BTreeSet<EntryId>,
+    pub(crate) delivered: &'a BTreeMap<EntryId, Received>,
+    /// The codec of the latest delivery, if the consumer may lack it.
+    pub(crate) doubtful_codec: Option<Compression>,
+    /// The connections on which the records were fetched.
+    pub(crate) connections: Vec<ConnectionId>,
+    /// The accepted commits of the consumers, in order.
+    pub(crate) commits: &'a [AcceptedCommit],
     pub(crate) first_delivery: Option<Moment>,
     pub(crate) last_delivery: Option<Moment>,
     /// The offset and the time of the latest accepted commit.
@@ -71,6 +79,20 @@ pub(crate) struct Read<'a> {
 impl Read<'_> {
     pub(crate) fn committed_offset(&self) -> i64 {
         self.committed.map_or(0, |(offset, _)| offset)
+    }
+}
+
+/// Returns the end of a cause and the fix for a consumer that does not get past a record.
+pub(crate) fn failing_record(doubtful_codec: Option<Compression>) -> (String, Fix) {
+    match doubtful_codec {
+        Some(codec) => (
+            format!(
+                "; its batch is compressed with {}, which the consumer possibly cannot decompress",
+                codec.name()
+            ),
+            Fix::CodecOrSkipFailingRecord,
+        ),
+        None => (String::new(), Fix::SkipFailingRecord),
     }
 }
 
@@ -108,12 +130,20 @@ impl Consumers {
                 uncommitted_start: start.map(|gap| (gap.offsets.end, gap.at)),
                 position: progress.frontier.unwrap_or(0),
                 delivered: &progress.delivered,
+                doubtful_codec: progress.doubtful_codec(),
+                connections: self.readers.connections(owner, *log).collect(),
+                commits: &progress.commits,
                 first_delivery: progress.deliveries.map(|(first, _)| first),
                 last_delivery: progress.deliveries.map(|(_, last)| last),
                 committed: committed.map(|commit| (commit.offset, commit.at)),
             });
         }
         reads
+    }
+
+    /// Returns `true` if a client had looked up this offset as the end of a partition.
+    pub(crate) fn is_latest_offset(&self, client: &StrBytes, log: LogId, offset: i64) -> bool {
+        self.readers.is_latest_offset(client, log, offset)
     }
 
     pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
@@ -146,6 +176,9 @@ impl Consumers {
             }
             (Request::OffsetFetch(request), Some(ResponseKind::OffsetFetch(response))) => {
                 self.readers.on_offset_fetch(model, world, sent, (request, response));
+            }
+            (Request::ListOffsets(request), Some(ResponseKind::ListOffsets(response))) => {
+                self.readers.on_list_offsets(model, sent, (request, response));
             }
             (_, Some(response)) => self.members.on_response(sent, response),
             _ => {}

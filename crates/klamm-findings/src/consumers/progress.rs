@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use klamm_wire::StrBytes;
+use klamm_wire::{Compression, StrBytes};
 
 use super::commits::Commit;
 use super::members::{Eviction, Group};
@@ -33,6 +33,8 @@ pub(super) struct Delivery<'a> {
     pub(super) client: &'a StrBytes,
     pub(super) entries: Vec<EntryId>,
     pub(super) log_start: i64,
+    /// The codec of the first batch that has one.
+    pub(super) codec: Option<Compression>,
     /// Whether the group has rebalanced since the request. A consumer then discards the response.
     pub(super) is_stale: bool,
     /// The offset after the last batch.
@@ -48,9 +50,8 @@ pub(super) struct Gap {
     pub(super) at: Moment,
     pub(super) offsets: Range<i64>,
     pub(super) cause: GapCause,
-    /// Whether it ends at the log start offset, as with `auto.offset.reset=earliest`. The next
-    /// response shows that.
-    pub(super) ends_at_start: Option<bool>,
+    /// The log start offset in the next response.
+    pub(super) log_start: Option<i64>,
 }
 
 #[derive(Debug)]
@@ -95,6 +96,20 @@ pub(super) enum RedeliveryCause {
     Seek(i64),
 }
 
+/// The times at which a record was first and last returned to a group or a standalone consumer.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Received {
+    pub(crate) first: Moment,
+    pub(crate) last: Moment,
+}
+
+/// A commit of a consumer that the coordinator has accepted.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct AcceptedCommit {
+    pub(crate) offset: i64,
+    pub(crate) at: Moment,
+}
+
 /// A record at which several fetches restarted.
 #[derive(Debug)]
 pub(super) struct Repetition {
@@ -115,7 +130,10 @@ pub(super) struct Progress {
     pub(super) frontier: Option<i64>,
     /// Set if a truncation lowered `frontier`, with the fault that caused it.
     truncation: Option<Option<FaultRef>>,
-    pub(super) delivered: BTreeSet<EntryId>,
+    pub(super) delivered: BTreeMap<EntryId, Received>,
+    /// The codec of the latest delivery, and those that a consumer has continued after.
+    codec: Option<Compression>,
+    known_codecs: Vec<Compression>,
     /// The records that were returned only in stale responses.
     discarded: BTreeSet<EntryId>,
     /// The times of the first and the latest response with records.
@@ -124,6 +142,7 @@ pub(super) struct Progress {
     pub(super) read_uncommitted: BTreeMap<EntryId, Moment>,
     /// The latest accepted commit.
     pub(super) committed: Option<Commit>,
+    pub(super) commits: Vec<AcceptedCommit>,
     /// Whether `committed` is lower than the commit before it.
     pub(super) is_rewound: bool,
     /// The fault that has rewound the group since a consumer last started on the partition.
@@ -141,14 +160,28 @@ pub(super) struct Progress {
 }
 
 impl Progress {
+    /// Returns the codec of the latest delivery, unless the consumer is known to support it. Every
+    /// client supports gzip.
+    pub(super) fn doubtful_codec(&self) -> Option<Compression> {
+        self.codec.filter(|codec| *codec != Compression::Gzip && !self.known_codecs.contains(codec))
+    }
+
+    /// Returns `false` for an admin client's commit, which does not show that records were
+    /// processed.
+    fn is_by_consumer(&self, commit: &Commit) -> bool {
+        commit.by_member || self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client)
+    }
+
     pub(super) fn on_commit_sent(&mut self, commit: Commit) {
-        // An admin client's commit does not show that records were processed.
-        if commit.by_member || self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client) {
+        if self.is_by_consumer(&commit) {
             self.unconfirmed = Some(commit);
         }
     }
 
     pub(super) fn on_commit_accepted(&mut self, commit: Commit) {
+        if self.is_by_consumer(&commit) {
+            self.commits.push(AcceptedCommit { offset: commit.offset, at: commit.at });
+        }
         self.unconfirmed.take_if(|unconfirmed| unconfirmed.at <= commit.at);
         self.is_rewound = self.committed.as_ref().is_some_and(|previous| commit.offset < previous.offset);
         self.committed = Some(commit);
@@ -203,7 +236,8 @@ impl Progress {
                     self.is_redelivering = true;
                 }
             }
-            Move::Continue | Move::Reset => {}
+            Move::Continue => self.known_codecs.extend(self.doubtful_codec()),
+            Move::Reset => {}
         }
         if is_in_log {
             let from = self.frontier.unwrap_or(0);
@@ -214,7 +248,7 @@ impl Progress {
                     at: sent.at,
                     offsets: from..offset,
                     cause,
-                    ends_at_start: None,
+                    log_start: None,
                 });
             }
             (self.frontier, self.truncation) = (Some(from.max(offset)), None);
@@ -259,19 +293,23 @@ impl Progress {
 
     pub(super) fn on_delivery(&mut self, model: &Model, delivery: Delivery<'_>) {
         if let Some(gap) = self.gaps.last_mut().filter(|_| delivery.log_start >= 0) {
-            gap.ends_at_start.get_or_insert(gap.offsets.end == delivery.log_start);
+            gap.log_start.get_or_insert(delivery.log_start);
         }
         let Some(first) = delivery.entries.first() else { return };
         self.deliveries = Some((self.deliveries.map_or(model.now, |(first, _)| first), model.now));
         self.frontier = self.frontier.max(Some(delivery.next));
-        if std::mem::take(&mut self.may_repeat) && self.delivered.contains(first) {
+        self.codec = delivery.codec;
+        if std::mem::take(&mut self.may_repeat) && self.delivered.contains_key(first) {
             let repetition = Repetition { client: delivery.client.clone(), since: model.now, count: 0 };
             self.repetitions.entry(*first).or_insert(repetition).count += 1;
         }
         let mut redelivery = self.redeliveries.last_mut().filter(|_| self.is_redelivering);
         for id in delivery.entries {
             let was_discarded = self.discarded.remove(&id);
-            if self.delivered.insert(id) {
+            let is_new = !self.delivered.contains_key(&id);
+            self.delivered.entry(id).or_insert(Received { first: model.now, last: model.now }).last =
+                model.now;
+            if is_new {
                 self.discarded.extend(delivery.is_stale.then_some(id));
             } else if let Some(redelivery) = &mut redelivery
                 && !(was_discarded && matches!(redelivery.cause, RedeliveryCause::Uncommitted(_)))

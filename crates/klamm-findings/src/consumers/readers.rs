@@ -5,11 +5,13 @@
 //! belongs to a group if the same client id looked up the partition for that group, and the fetch
 //! starts at the committed offset, or at any offset if there is none.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_common::{ConnectionId, TopicPartition};
-use klamm_wire::messages::{FetchRequest, OffsetFetchRequest, OffsetFetchResponse};
-use klamm_wire::{BatchIter, ErrorCode, FetchResponse, Request, StrBytes, Uuid};
+use klamm_wire::messages::{
+    FetchRequest, ListOffsetsRequest, ListOffsetsResponse, OffsetFetchRequest, OffsetFetchResponse,
+};
+use klamm_wire::{BatchIter, Compression, ErrorCode, FetchResponse, Request, StrBytes, Uuid};
 use klamm_world::World;
 
 use super::progress::{Delivery, Move};
@@ -17,6 +19,9 @@ use super::{Consumers, Owner};
 use crate::connections::{ClosedBy, Sent};
 use crate::logs::LogId;
 use crate::observer::{Model, Moment, partition_of};
+
+/// The timestamp with which ListOffsets requests the end of a log.
+const LATEST_TIMESTAMP: i64 = -1;
 
 /// An OffsetFetch result that no fetch has followed yet.
 #[derive(Debug)]
@@ -52,6 +57,8 @@ impl Reader {
 pub(super) struct Readers {
     readers: BTreeMap<LogId, BTreeMap<ConnectionId, Reader>>,
     lookups: BTreeMap<LogId, Vec<Lookup>>,
+    /// The offsets that each client has received as the end of a log.
+    latest_offsets: BTreeSet<(StrBytes, LogId, i64)>,
 }
 
 impl Readers {
@@ -93,14 +100,42 @@ impl Readers {
         self.lookups.entry(log).or_default().retain(|lookup| lookup.group != *group);
     }
 
+    pub(super) fn on_list_offsets(
+        &mut self,
+        model: &Model,
+        sent: &Sent,
+        (request, response): (&ListOffsetsRequest, &ListOffsetsResponse),
+    ) {
+        for topic in &response.topics {
+            let requested = request.topics.iter().filter(|requested| requested.name == topic.name);
+            let requested = requested.flat_map(|requested| &requested.partitions);
+            let latest = requested.filter(|data| data.timestamp == LATEST_TIMESTAMP);
+            let latest: BTreeSet<_> = latest.map(|data| data.partition_index).collect();
+            for data in topic.partitions.iter().filter(|data| latest.contains(&data.partition_index)) {
+                if let Some(log) =
+                    model.logs.find(&TopicPartition::new(topic.name.0.clone(), data.partition_index))
+                {
+                    self.latest_offsets.insert((sent.client.clone(), log, data.offset));
+                }
+            }
+        }
+    }
+
+    pub(super) fn is_latest_offset(&self, client: &StrBytes, log: LogId, offset: i64) -> bool {
+        self.latest_offsets.contains(&(client.clone(), log, offset))
+    }
+
+    /// Iterates over the connections on which `owner` has read a partition.
+    pub(super) fn connections(&self, owner: &Owner, log: LogId) -> impl Iterator<Item = ConnectionId> {
+        let readers = self.readers.get(&log).into_iter().flatten();
+        readers.filter(move |(_, reader)| reader.owner == *owner).map(|(id, _)| *id)
+    }
+
     /// Returns the time at which the clients closed the last connection on which `owner` read a
     /// partition, unless one is still open.
     pub(super) fn stopped(&self, model: &Model, owner: &Owner, log: LogId) -> Option<Moment> {
-        let mut own =
-            self.readers.get(&log).into_iter().flatten().filter(|(_, reader)| reader.owner == *owner);
-        own.try_fold(Moment::default(), |last, (id, _)| {
-            Some(last.max(model.connections.closed_by_client(*id)?))
-        })
+        self.connections(owner, log)
+            .try_fold(Moment::default(), |last, id| Some(last.max(model.connections.closed_by_client(id)?)))
     }
 
     /// Returns the offset at which a consumer has restarted, if that is where it last fetched. An
@@ -199,16 +234,23 @@ impl Consumers {
                 let Some(reader) = reader else { continue };
                 reader.is_below_start =
                     data.error_code == ErrorCode::OffsetOutOfRange && reader.position < model.logs[log].end;
-                let mut entries = Vec::new();
+                let (mut entries, mut codec) = (Vec::new(), None);
                 for batch in BatchIter::new(data.records.concat().into()).map_while(Result::ok) {
                     // The first batch can start before the fetch offset.
                     let offsets = batch.header.base_offset.max(reader.position)..batch.header.next_offset();
                     reader.next = reader.next.max(offsets.end);
+                    codec = codec
+                        .or_else(|| batch.header.compression().filter(|codec| *codec != Compression::None));
                     entries.extend(model.logs.in_epoch(log, offsets, batch.header.partition_leader_epoch));
                 }
                 let group = reader.owner.group().and_then(|group| self.members.group(group));
+                // A fetch can still get a response after its consumer has left.
+                if group.is_some_and(|group| group.emptied > Some(sent.at)) {
+                    continue;
+                }
                 let delivery = Delivery {
                     log_start: data.log_start_offset,
+                    codec,
                     is_stale: group.is_some_and(|group| group.rebalanced > sent.at),
                     client: &sent.client,
                     entries,

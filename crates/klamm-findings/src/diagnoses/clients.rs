@@ -11,6 +11,7 @@ use klamm_world::World;
 use super::{Case, Diagnosis, Rank, note};
 use crate::connections::Sent;
 use crate::finding::FindingKind;
+use crate::fix::Fix;
 use crate::observer::{Model, Moment, error_of};
 use crate::text::count;
 
@@ -26,8 +27,8 @@ pub(super) struct Client {
     /// Whether it sent a request that a client does not send to its bootstrap server.
     pub(super) is_past_bootstrap: bool,
     is_remote: bool,
-    /// The topics whose metadata it has requested by name.
-    pub(super) looked_up: BTreeSet<StrBytes>,
+    /// The number of times that it has requested each topic's metadata by name.
+    pub(super) looked_up: BTreeMap<StrBytes, usize>,
     /// The topics that did not exist when it requested them without creating them, as consumers do.
     pub(super) missed: BTreeSet<StrBytes>,
     needs_coordinator: bool,
@@ -47,6 +48,7 @@ struct Failures {
 pub(super) struct Clients {
     pub(super) by_id: BTreeMap<StrBytes, Client>,
     pub(super) has_simulated: bool,
+    has_earlier_clients: bool,
     test_start: Moment,
     /// The client and the connection of the latest request.
     latest: Option<(StrBytes, ConnectionId)>,
@@ -64,6 +66,7 @@ impl Clients {
     pub(super) fn on_instant(&mut self, model: &Model, world: &World) {
         if self.test_start != model.test_start {
             self.test_start = model.test_start;
+            self.has_earlier_clients |= !self.by_id.is_empty();
             (self.by_id, self.logins, self.handshakes) = Default::default();
         }
         for reason in world.failed_handshakes().iter().skip(self.known_handshakes) {
@@ -82,7 +85,9 @@ impl Clients {
         match &sent.request {
             Request::Metadata(request) => {
                 let names = request.topics.iter().flatten().filter_map(|topic| topic.name.as_ref());
-                client.looked_up.extend(names.map(|name| name.0.clone()));
+                for name in names {
+                    *client.looked_up.entry(name.0.clone()).or_default() += 1;
+                }
             }
             Request::FindCoordinator(_) => client.needs_coordinator = true,
             Request::ApiVersions(_)
@@ -135,34 +140,55 @@ impl Clients {
     }
 }
 
+/// Returns whether a connection has failed with `FrameError::UnsupportedVersion`.
+fn is_about_api_version(reason: &str) -> bool {
+    reason.starts_with("unsupported ") && reason.contains("(supported: ")
+}
+
 impl Case<'_> {
     pub(super) fn connection_diagnoses(&self) -> Vec<Diagnosis> {
         let Clients { logins, handshakes, by_id, has_simulated, .. } = &self.evidence.clients;
         let mut diagnoses = Vec::new();
+        // A fault can replace a certificate or expire a credential.
+        let is_misconfigured = !self.model.has_faults();
         for (reason, Failures { first, count: times }) in handshakes {
             let message = format!("{} failed: {reason}", count(*times, "connection"));
-            let cause = "the client's security settings do not match those of the listener";
-            let fix = "use the listener's security.protocol, and with TLS, its CA and the certificate that it requires";
+            let (cause, fix) = if is_about_api_version(reason) {
+                (
+                    "a broker closes the connection on a request version that it does not support",
+                    Some(Fix::ClientVersion),
+                )
+            } else {
+                let cause = "the security settings of the client and of the listener do not match";
+                (cause, is_misconfigured.then_some(Fix::SecurityProtocol))
+            };
             let finding = note(FindingKind::HandshakeFailed, *first, &message, cause, fix);
             diagnoses.push((Rank::Rejected, finding.with_count(*times)));
         }
         for ((client, reason), Failures { first, count: times }) in logins {
             let message = format!("{} of {client} to authenticate failed", count(*times, "attempt"));
-            let fix = "check the client's security.protocol, SASL mechanism and credentials";
+            let fix = is_misconfigured.then_some(Fix::Credentials);
             let finding = note(FindingKind::AuthenticationFailed, *first, &message, reason, fix);
             diagnoses.push((Rank::Rejected, finding.with_client(client).with_count(*times)));
         }
         if diagnoses.is_empty() && by_id.is_empty() && !has_simulated {
+            // A test that only uses klamm's own API has no client either, and a fault can keep one
+            // away.
+            let is_used = self.model.has_faults()
+                || self.model.logs.latest().any(|log| self.written(log).next().is_some());
+            let period = if self.evidence.clients.has_earlier_clients {
+                "since the previous test ended"
+            } else {
+                "to the cluster"
+            };
             let finding = note(
                 FindingKind::NoClient,
                 self.model.now,
-                "no client connected to the cluster during the test",
+                &format!("no client has sent a request {period}"),
                 "possibly the application has other bootstrap servers, or has not started",
-                "pass this cluster's bootstrap servers to the application before it creates its clients",
+                Some(Fix::BootstrapServers),
             );
-            // A test that only uses klamm's own API has no client either.
-            let is_used = self.model.logs.latest().any(|log| self.written(log).next().is_some());
-            diagnoses.push((if is_used { Rank::Weak } else { Rank::Possible }, finding));
+            diagnoses.push((if is_used { Rank::Weak } else { Rank::Likely }, finding));
         } else if diagnoses.is_empty() {
             diagnoses.extend(self.unreachable_address());
         }
@@ -191,7 +217,7 @@ impl Case<'_> {
             client.first_request,
             &format!("{id} reached the bootstrap server, but possibly cannot reach {addresses}"),
             "it requested metadata, and then sent nothing to the brokers that the response names",
-            "advertise an address that the client can reach, with --advertise or advertised.listeners",
+            Some(Fix::AdvertisedAddress),
         );
         Some((Rank::Rejected, finding.with_client(id)))
     }
@@ -208,7 +234,7 @@ impl Case<'_> {
                 client.first_request,
                 &format!("{id} opened {connections} connections for {requests} Produce requests"),
                 "possibly it creates a new producer for each record",
-                "create one producer, and share it",
+                None,
             );
             (Rank::Weak, finding.with_client(id).with_count(connections))
         };

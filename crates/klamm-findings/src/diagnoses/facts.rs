@@ -1,70 +1,100 @@
-//! The facts of a test for which there is no good explanation: its clients, topics and groups.
+//! The facts of a test for which there is no likely cause: its clients, topics and groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Case;
+use klamm_wire::StrBytes;
+
+use super::{Case, Reader};
+use crate::consumers::Read;
 use crate::text::{count, printable};
 
 /// The maximum number of items in a line.
 const MAX_ITEMS: usize = 5;
 
 /// Formats a line with the first items, unless there are none.
-fn line(label: &str, items: impl Iterator<Item = String>) -> Option<String> {
-    let mut items = Vec::from_iter(items);
+fn line(label: &str, separator: &str, mut items: Vec<String>) -> Option<String> {
     if items.len() > MAX_ITEMS {
         let more = format!("and {} more", items.len() - MAX_ITEMS);
         items.splice(MAX_ITEMS.., [more]);
     }
-    (!items.is_empty()).then(|| printable(&format!("{label}: {}", items.join(", "))))
+    (!items.is_empty()).then(|| printable(&format!("{label}: {}", items.join(separator))))
+}
+
+/// What happened to a topic in the test.
+#[derive(Debug, Default)]
+struct TopicFacts {
+    partitions: usize,
+    written: usize,
+    is_fetched: bool,
 }
 
 impl Case<'_> {
     pub(super) fn facts(&self) -> Vec<String> {
-        let logs = &self.model.logs;
-        let clients = self.evidence.clients.by_id.keys().map(ToString::to_string);
-        let mut topics: BTreeMap<_, (usize, bool)> = BTreeMap::new();
-        for log in logs.latest() {
-            let (written, is_fetched) = topics.entry(&logs[log].partition.topic).or_default();
-            *written += self.written(log).filter(|record| record.survives()).count();
-            *is_fetched |= self.reads.iter().any(|read| read.log == log && self.is_in_test(read.last_fetch));
+        let clients = self.evidence.clients.by_id.keys().map(ToString::to_string).collect();
+        let groups = [self.group_facts(), self.share_group_facts()].concat();
+        let lines = [
+            line("clients", ", ", clients),
+            line("topics", "; ", self.topic_facts()),
+            line("groups", "; ", groups),
+        ];
+        lines.into_iter().flatten().collect()
+    }
+
+    fn topic_facts(&self) -> Vec<String> {
+        let mut topics: BTreeMap<&StrBytes, TopicFacts> = BTreeMap::new();
+        for log in self.model.logs.latest() {
+            let topic = topics.entry(self.topic_of(log)).or_default();
+            topic.partitions += 1;
+            topic.written += self.written(log).filter(|record| record.survives()).count();
+            topic.is_fetched |=
+                self.reads.iter().any(|read| read.log == log && self.is_in_test(read.last_fetch))
+                    || self.evidence.shares.has_acquired(log);
         }
-        let mut topics = Vec::from_iter(
-            topics.into_iter().filter(|(_, (written, is_fetched))| *written > 0 || *is_fetched),
-        );
-        topics.sort_by_key(|(_, (written, _))| *written == 0);
-        let topics = topics.into_iter().map(|(topic, (written, is_fetched))| {
-            format!(
-                "{topic} got {}{}",
+        let clients = &self.evidence.clients;
+        let is_looked_up =
+            |name: &StrBytes| clients.by_id.values().any(|client| client.looked_up.contains_key(name));
+        let mut topics = Vec::from_iter(topics);
+        topics.retain(|(name, topic)| topic.written > 0 || topic.is_fetched || is_looked_up(name));
+        topics.sort_by_key(|(_, topic)| topic.written == 0);
+
+        let mut facts = Vec::new();
+        for (name, TopicFacts { partitions, written, is_fetched }) in topics {
+            // The fetches of simulated clients are not observed.
+            let is_unread = written > 0 && !is_fetched && !clients.has_simulated;
+            facts.push(format!(
+                "{name} ({}) got {}{}",
+                count(partitions, "partition"),
                 count(written, "record"),
-                if is_fetched { "" } else { " that no consumer fetched" }
-            )
-        });
-        let mut groups: BTreeMap<_, (BTreeSet<_>, i64, i64)> = BTreeMap::new();
-        for read in
-            self.reads.iter().filter(|read| self.is_in_test(read.last_fetch) && logs[read.log].end > 0)
-        {
-            let Some(group) = read.group else { continue };
-            let (known, fetched, committed) =
-                groups.entry((group, &logs[read.log].partition.topic)).or_default();
-            if known.insert(read.log) {
-                let same = || self.reads_of(super::Reader::Group(group), read.log);
-                let below = |offset: Option<i64>| {
-                    logs.surviving(read.log, 0..offset.unwrap_or(0)).map(|_| 1).sum::<i64>()
-                };
-                *fetched += below(same().map(|it| it.position).max());
-                *committed += below(same().map(|it| it.committed_offset()).max());
-            }
+                if is_unread { " that no consumer fetched" } else { "" }
+            ));
         }
-        let groups = groups.into_iter().map(|((group, topic), (_, fetched, committed))| {
-            let total = logs.of_topic(topic).map(|log| logs.surviving(log, 0..i64::MAX).count()).sum();
-            format!(
-                "{group} is past {fetched} of the {} in {topic} and has committed {committed}",
-                count(total, "record")
-            )
-        });
-        [line("clients", clients), line("topics", topics), line("groups", groups)]
-            .into_iter()
-            .flatten()
-            .collect()
+        facts
+    }
+
+    fn group_facts(&self) -> Vec<String> {
+        let logs = &self.model.logs;
+        let current =
+            self.reads.iter().filter(|read| self.is_in_test(read.last_fetch) && logs[read.log].end > 0);
+        let subjects: BTreeSet<_> =
+            current.filter_map(|read| Some((read.group?, self.topic_of(read.log)))).collect();
+
+        let mut facts = Vec::new();
+        for (group, topic) in subjects {
+            let (mut total, mut fetched, mut committed) = (0, 0, 0);
+            for log in logs.of_topic(topic) {
+                let reads: Vec<_> = self.reads_of(Reader::Group(group), log).collect();
+                let commit = reads.iter().copied().map(Read::committed_offset).max().unwrap_or(0);
+                for id in logs.surviving(log, 0..i64::MAX) {
+                    total += 1;
+                    fetched += usize::from(reads.iter().any(|read| read.delivered.contains_key(&id)));
+                    committed += usize::from(logs[id].offset < commit);
+                }
+            }
+            let total = count(total, "record");
+            facts.push(format!(
+                "{group} fetched {fetched} of the {total} in {topic}, and committed past {committed}"
+            ));
+        }
+        facts
     }
 }

@@ -5,12 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, GroupEvent, TopicPartition};
+use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
-use klamm_wire::{Request, Response, StrBytes};
+use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
 
 use crate::connections::Sent;
-use crate::observer::{Model, Moment};
+use crate::faults::FaultRef;
+use crate::observer::{Model, Moment, error_of};
 
 /// A consumer, from its first request to join until it leaves or is removed.
 #[derive(Debug)]
@@ -27,6 +29,18 @@ pub(super) struct Member {
     pub(super) assignments: Vec<(Moment, Vec<TopicPartition>)>,
     pub(super) left: Option<Moment>,
     pub(super) removed: Option<Moment>,
+    /// The failed requests to join since the last one that succeeded.
+    pub(super) failed_joins: Option<FailedJoins>,
+}
+
+/// The latest of a member's failed requests to join.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct FailedJoins {
+    pub(super) api: &'static str,
+    /// The error, or `None` if there was no response.
+    pub(super) error: Option<ErrorCode>,
+    pub(super) fault: Option<FaultRef>,
+    pub(super) count: usize,
 }
 
 impl Member {
@@ -42,6 +56,22 @@ impl Member {
     /// Returns the assignment at a time, and when it was received.
     pub(super) fn assignment_at(&self, time: Moment) -> Option<&(Moment, Vec<TopicPartition>)> {
         self.assignments.iter().rfind(|(at, _)| *at <= time)
+    }
+
+    fn on_failed_join(&mut self, sent: &Sent, error: Option<ErrorCode>) {
+        let earlier =
+            self.failed_joins.filter(|failed| failed.error == error).map_or(0, |failed| failed.count);
+        self.failed_joins = Some(FailedJoins {
+            api: api_of(&sent.request).name,
+            error,
+            fault: sent.fault,
+            count: earlier + 1,
+        });
+    }
+
+    /// Returns `true` if the member's latest assignment at a time has a partition.
+    pub(super) fn has_at(&self, partition: &TopicPartition, time: Moment) -> bool {
+        self.assignment_at(time).is_some_and(|(_, partitions)| partitions.contains(partition))
     }
 
     pub(super) fn was_assigned(&self, partition: &TopicPartition) -> bool {
@@ -92,6 +122,7 @@ impl Groups {
                 assignments: Vec::new(),
                 left: None,
                 removed: None,
+                failed_joins: None,
             });
         }
         self.find(group, id, Some(sent.connection))
@@ -138,26 +169,52 @@ impl Groups {
         }
     }
 
+    /// Returns the member that sent a request to join, or to receive its assignment.
+    fn joining(&mut self, sent: &Sent) -> Option<&mut Member> {
+        let (group, id) = match &sent.request {
+            Request::JoinGroup(request) => (&request.group_id, &request.member_id),
+            Request::SyncGroup(request) => (&request.group_id, &request.member_id),
+            Request::ConsumerGroupHeartbeat(request) => (&request.group_id, &request.member_id),
+            _ => return None,
+        };
+        self.find(group, id, Some(sent.connection))
+    }
+
+    pub(super) fn on_no_response(&mut self, sent: &Sent) {
+        // Otherwise, the consumer has stopped waiting.
+        if let Some(member) = self.joining(sent).filter(|_| sent.fault.is_some()) {
+            member.on_failed_join(sent, None);
+        }
+    }
+
     pub(super) fn on_response(&mut self, model: &Model, world: &World, sent: &Sent, response: &Response) {
         let Response::Other(response) = response else { return };
-        let (group, sent_id, new_id, is_assigned) = match (&sent.request, &**response) {
+        let (group, code, new_id, is_assigned) = match (&sent.request, &**response) {
             (Request::JoinGroup(request), ResponseKind::JoinGroup(response)) => {
-                (&request.group_id.0, &request.member_id, Some(&response.member_id), false)
+                (&request.group_id.0, response.error_code, Some(&response.member_id), false)
             }
             (Request::SyncGroup(request), ResponseKind::SyncGroup(response)) => {
-                (&request.group_id.0, &request.member_id, None, response.error_code == 0)
+                (&request.group_id.0, response.error_code, None, response.error_code == 0)
             }
             (Request::ConsumerGroupHeartbeat(request), ResponseKind::ConsumerGroupHeartbeat(response)) => (
                 &request.group_id.0,
-                &request.member_id,
+                response.error_code,
                 response.member_id.as_ref(),
                 response.assignment.is_some(),
             ),
             _ => return,
         };
-        let Some(member) = self.find(group, sent_id, Some(sent.connection)) else { return };
+        let Some(member) = self.joining(sent) else { return };
         if let Some(id) = new_id.filter(|id| !id.is_empty()) {
             member.id = id.clone();
+        }
+        match error_of(code) {
+            None => drop(
+                member.failed_joins.take_if(|failed| is_assigned || failed.api == api_of(&sent.request).name),
+            ),
+            // These are steps of a normal join.
+            Some(ErrorCode::MemberIdRequired | ErrorCode::RebalanceInProgress) if sent.fault.is_none() => {}
+            error => member.on_failed_join(sent, error),
         }
         if is_assigned {
             let assigned =

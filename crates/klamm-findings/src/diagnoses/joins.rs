@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
+use klamm_common::TopicPartition;
 use klamm_common::trace::phrases::{List, seconds};
 use klamm_wire::StrBytes;
 
-use super::groups::Member;
+use super::groups::{FailedJoins, Member};
 use super::{Case, Diagnosis, Rank, Reader, between, note};
+use crate::consumers::Read;
+use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind};
+use crate::fix::Fix;
 use crate::logs::LogId;
 use crate::text::count;
 
@@ -15,6 +19,36 @@ use crate::text::count;
 const REACTION_TIME: Duration = Duration::from_secs(1);
 /// The duration from which a join was held by the coordinator.
 const SLOW_JOIN: Duration = Duration::from_millis(500);
+
+/// The reason that a member never fetched a partition.
+struct Reason {
+    kind: FindingKind,
+    /// The end of the message, after the records.
+    clause: String,
+    cause: String,
+    fault: Option<FaultRef>,
+    fix: Option<Fix>,
+}
+
+impl Reason {
+    const fn new(kind: FindingKind, clause: String, cause: String, fix: Option<Fix>) -> Self {
+        Self { kind, clause, cause, fault: None, fix }
+    }
+}
+
+fn rejected_join(group: &StrBytes, failed: FailedJoins) -> Reason {
+    let FailedJoins { api, error, fault, count: times } = failed;
+    let outcome =
+        error.map_or_else(|| "got no response".to_owned(), |error| format!("failed with {}", error.name()));
+    let requests = if times == 1 { format!("{api} request") } else { format!("{times} {api} requests") };
+    let cause = format!("its last {requests} {outcome}");
+    let clause = format!("because it could not join group {group}");
+    Reason { fault, ..Reason::new(FindingKind::JoinPending, clause, cause, None) }
+}
+
+fn topics_of(member: &Member) -> String {
+    List(&Vec::from_iter(&member.topics)).to_string()
+}
 
 impl Case<'_> {
     pub(super) fn join_diagnoses(&self, findings: &[Finding]) -> Vec<Diagnosis> {
@@ -40,85 +74,150 @@ impl Case<'_> {
     fn without_records(&self, group: &StrBytes, member: &Member, members: &[Member]) -> Option<Diagnosis> {
         let (model, client, end) = (self.model, &member.client, member.end(self.model));
         let missed = self.evidence.clients.by_id.get(client).into_iter().flat_map(|it| &it.missed);
-        let is_fetched =
-            |log: LogId| self.reads_of(Reader::Group(group), log).any(|read| read.last_fetch > member.joined);
+        // A later rebalance can take a partition away.
+        let since = member.assignment_at(end).map_or(member.joined, |(at, _)| *at);
+        let is_fetched = |log: LogId| {
+            let is_unassigned = !members.iter().any(|other| other.has_at(&model.logs[log].partition, end));
+            let since = if is_unassigned { since } else { member.joined };
+            self.reads_of(Reader::Group(group), log).any(|read| read.last_fetch > since)
+        };
         let logs = member.topics.iter().chain(missed).flat_map(|topic| model.logs.of_topic(topic));
         let (log, records) = logs
             .filter(|log| !is_fetched(*log))
             .map(|log| (log, self.unreceived(Reader::Group(group), log, end)))
             .find(|(_, records)| !records.is_empty())?;
         let partition = &model.logs[log].partition;
-        let unfetched = format!("never fetched {} of {partition}", count(records.len(), "record"));
+        let reason = match self.unfinished_join(group, member, members) {
+            Some(reason) => reason,
+            None => self.unassigned(group, member, members, partition)?,
+        };
+        let Reason { kind, clause, cause, fault, fix } = reason;
+        let message =
+            format!("{client} never fetched {} of {partition}, {clause}", count(records.len(), "record"));
+        let finding =
+            note(kind, member.joined, &message, &cause, fix).with_client(client).with_partition(partition);
+        let finding =
+            Finding { fault: model.faults.get(fault), ..finding.with_records(&records, &model.schemas) };
+        Some((Rank::Likely, finding))
+    }
+
+    /// Explains why a member got its assignment too late to use it, or never.
+    fn unfinished_join(&self, group: &StrBytes, member: &Member, members: &[Member]) -> Option<Reason> {
+        let (model, end) = (self.model, member.end(self.model));
         let assigned = member.assignments.first().map(|(at, _)| *at);
-        let wait = between(member.joined, assigned.unwrap_or(end).min(end));
-        let is_cut_short = assigned.is_none_or(|at| between(at, end) < REACTION_TIME);
-        let mut others = members.iter().filter(|other| {
+        if let Some(failed) = member.failed_joins.filter(|_| assigned.is_none()) {
+            return Some(rejected_join(group, failed));
+        }
+        // The members that were in the group when this one joined, and until shortly before it
+        // stopped.
+        let is_present = |other: &&Member| {
+            let mut exits = [other.left, other.removed].into_iter().flatten();
             other.joined < member.joined
-                && [other.left, other.removed].into_iter().flatten().all(|at| at > member.joined)
-        });
-        let unclosed = others.clone().find(|other| other.disconnected(model).is_some_and(|at| at < end));
-        let (kind, message, cause, fix) = if let Some(Member { client: other, .. }) = unclosed {
-            (
+                && exits.all(|at| at > member.joined && between(at, end) < REACTION_TIME)
+        };
+        let others: Vec<_> = members.iter().filter(is_present).collect();
+        // The members of one process disconnect at about the same time when it exits.
+        let has_vanished = |other: &&&Member| {
+            let is_early = |at| at < member.joined || between(at, end) >= REACTION_TIME;
+            other.left.is_none() && other.disconnected(model).is_some_and(is_early)
+        };
+        if let Some(unclosed) = others.iter().find(has_vanished) {
+            let other = &unclosed.client;
+            return Some(Reason::new(
                 FindingKind::MemberNotClosed,
-                format!("{client} {unfetched}, because group {group} was waiting for {other}"),
+                format!("because group {group} was waiting for {other}"),
                 format!(
                     "{other} disconnected without leaving the group, and stays a member until its session expires"
                 ),
-                "close every consumer, or give each test its own group",
-            )
-        } else if is_cut_short {
-            let (cause, fix) = match others.next() {
-                _ if wait < SLOW_JOIN => (
-                    format!(
-                        "it stopped {} after its first request to join",
-                        seconds(between(member.joined, end))
-                    ),
-                    "poll in a loop until the records arrive",
-                ),
-                Some(other) => (
-                    format!(
-                        "it had waited {}, because a rebalance waits for {} to poll and rejoin",
-                        seconds(wait),
-                        other.client
-                    ),
-                    "close the consumers that you no longer poll, or give each its own group",
-                ),
-                None => (
-                    format!(
-                        "a group's first rebalance waits for group.initial.rebalance.delay.ms, and it had waited {}",
-                        seconds(wait)
-                    ),
-                    "wait longer for the records, or set group.initial.rebalance.delay.ms=0",
-                ),
-            };
-            (
-                FindingKind::JoinPending,
-                format!("{client} {unfetched}, because it was still joining group {group}"),
-                cause,
-                fix,
-            )
-        } else if members.iter().any(|other| other.was_assigned(partition)) {
+                (!model.has_faults()).then_some(Fix::CloseConsumer),
+            ));
+        }
+        let has_received =
+            |read: &Read<'_>| read.group == Some(group) && read.last_delivery > Some(member.joined);
+        if assigned.is_some_and(|at| between(at, end) >= REACTION_TIME || self.reads.iter().any(has_received))
+        {
             return None;
-        } else if model.logs[log].created > member.joined || !member.topics.contains(&partition.topic) {
-            (
+        }
+        let wait = between(member.joined, assigned.unwrap_or(end).min(end));
+        let (delay, waited) = (model.initial_rebalance_delay, seconds(wait));
+        let (cause, fix) = match others.first() {
+            _ if wait < SLOW_JOIN && delay.is_zero() => (
+                format!(
+                    "it had only {} after its first request to join",
+                    seconds(between(member.joined, end))
+                ),
+                Some(Fix::PollInLoop),
+            ),
+            _ if model.has_faults() => (format!("it had waited {waited} for its assignment"), None),
+            Some(other) => (
+                format!(
+                    "it had waited {waited}, because a rebalance waits for {} to poll and rejoin",
+                    other.client
+                ),
+                Some(Fix::CloseConsumer),
+            ),
+            None if !delay.is_zero() => (
+                format!(
+                    "it had waited {waited}, and a group's first rebalance waits for group.initial.rebalance.delay.ms, which is {}",
+                    seconds(delay)
+                ),
+                Some(Fix::InitialRebalanceDelay),
+            ),
+            None => (format!("it had waited {waited} for its assignment"), None),
+        };
+        let state =
+            if assigned.is_some_and(|at| at < end) { "had only just joined" } else { "was still joining" };
+        Some(Reason::new(FindingKind::JoinPending, format!("because it {state} group {group}"), cause, fix))
+    }
+
+    /// Explains why no member of a group was assigned a partition, if none was.
+    fn unassigned(
+        &self,
+        group: &StrBytes,
+        member: &Member,
+        members: &[Member],
+        partition: &TopicPartition,
+    ) -> Option<Reason> {
+        let model = self.model;
+        let is_current =
+            |other: &&Member| other.end(model) > member.joined && other.joined < member.end(model);
+        let current: Vec<_> = members.iter().filter(is_current).collect();
+        let log = model.logs.find_latest(partition)?;
+        let is_assigned_at_end = |other: &&Member| other.has_at(partition, member.end(model));
+        if member.assignments.is_empty() || current.iter().any(is_assigned_at_end) {
+            return None;
+        }
+        if model.logs[log].created > member.joined {
+            return Some(Reason::new(
                 FindingKind::TopicCreatedLate,
-                format!("{client} {unfetched}, which did not exist when it joined group {group}"),
+                format!("which did not exist when it joined group {group}"),
                 "the group assigns a new partition only after its consumers refresh their metadata"
                     .to_owned(),
-                "create the topic before the consumer starts, or reduce metadata.max.age.ms",
-            )
-        } else {
-            (
-                FindingKind::NoAssignment,
-                format!("{client} {unfetched}, because group {group} assigned it to no member"),
-                "possibly the group's leader did not know the partition when it computed the assignment"
-                    .to_owned(),
-                "create the topic before the consumer starts, and check the assignor",
-            )
-        };
-        let finding =
-            note(kind, member.joined, &message, &cause, fix).with_client(client).with_partition(partition);
-        Some((Rank::Likely, finding.with_records(&records, &model.schemas)))
+                Some(Fix::CreateBeforeConsumer),
+            ));
+        }
+        if !member.topics.contains(&partition.topic) {
+            return None;
+        }
+        let clause = format!("because group {group} assigned it to no member");
+        Some(match current.iter().find(|other| !other.topics.contains(&partition.topic)) {
+            Some(other) => Reason::new(
+                FindingKind::SubscriptionsDiffer,
+                format!("because the members of group {group} subscribe to different topics"),
+                format!(
+                    "one member subscribes to {}, and another to {}; the group's leader assigned {partition} to no \
+                     member, because some clients assign only their own topics",
+                    topics_of(member),
+                    topics_of(other)
+                ),
+                Some(Fix::GroupPerSubscription),
+            ),
+            None => {
+                let cause =
+                    "possibly the group's leader did not know the partition, or its assignor omitted it";
+                Reason::new(FindingKind::NoAssignment, clause, cause.to_owned(), None)
+            }
+        })
     }
 
     /// A consumer that exceeds its poll interval leaves, and only Java's sends the reason. Unlike
@@ -141,8 +240,8 @@ impl Case<'_> {
                     "{client} possibly exceeded max.poll.interval.ms, which is {}",
                     seconds(*poll_interval)
                 ),
-                &format!("it left group {group} that long after it had received records, and kept running"),
-                "process fewer records per poll, or increase max.poll.interval.ms",
+                &format!("it left group {group} at least that long after it had received records, and stayed connected"),
+                Some(Fix::PollInterval),
             );
             (Rank::Likely, finding.with_client(client))
         })
@@ -150,7 +249,6 @@ impl Case<'_> {
 
     /// Finds two members that divided a topic with records between them.
     fn shared(&self, group: &StrBytes, members: &[&Member]) -> Option<Diagnosis> {
-        let stem = |member: &Member| member.client.trim_end_matches(|c: char| !c.is_alphabetic()).to_owned();
         let diagnose = |(first, second): (&Member, &Member)| {
             let end = first.end(self.model).min(second.end(self.model));
             let is_written = |topic: &&StrBytes| {
@@ -172,16 +270,16 @@ impl Case<'_> {
                 FindingKind::GroupShared,
                 at,
                 &format!(
-                    "{one}{origin} shares group {group} with {two_name}, so each gets only some records of {topic}"
+                    "{one}{origin} shares group {group} with {two_name}, so each record of {topic} goes to only one of them"
                 ),
                 &format!(
                     "the group assigned {own} to {one}, and {other} to {}",
                     if one == two { "the other" } else { two }
                 ),
-                "give each consumer that must see every record its own group.id, and close it after its test",
+                Some(Fix::OwnGroup),
             );
-            // The instances of one application have similar ids, and are meant to share a group.
-            let rank = if is_earlier || stem(first) != stem(second) { Rank::Possible } else { Rank::Weak };
+            // The instances of one application are meant to share a group.
+            let rank = if is_earlier && self.is_in_test(second.joined) { Rank::Possible } else { Rank::Weak };
             Some((rank, Finding { topic: Some(topic.to_string()), ..finding.with_client(two) }))
         };
         let (first, others) = members.split_first()?;

@@ -4,11 +4,16 @@
 //! with a failure. The broker cannot know what a test expected, and therefore ranks them.
 
 mod clients;
+mod commits;
 mod facts;
 mod groups;
 mod joins;
+mod leftovers;
+mod partitions;
 mod reads;
 mod rejections;
+mod shares;
+mod stops;
 mod topics;
 
 use std::time::Duration;
@@ -19,13 +24,18 @@ use klamm_world::World;
 
 use self::clients::Clients;
 use self::groups::Groups;
+use self::partitions::MissingPartitions;
 use self::reads::Fetches;
 use self::rejections::Rejections;
+use self::shares::Shares;
+use self::stops::Senders;
 use crate::connections::Sent;
-use crate::consumers::Read;
+use crate::consumers::{Consumers, Read};
 use crate::finding::{Finding, FindingKind, Severity};
+use crate::fix::Fix;
 use crate::logs::{Entry, LogId};
 use crate::observer::{Model, Moment};
+use crate::producers::Producers;
 
 /// How well something explains a failure, from the best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,11 +48,11 @@ enum Rank {
     Rejected,
     /// A consumer did not get records that were there, for a known reason.
     Likely,
-    /// Tests often fail like this, but also pass.
+    /// Tests often fail like this, but also pass. From here on, the facts are printed first.
     Possible,
-    /// Most runs with this evidence are healthy.
+    /// Most runs with this evidence are healthy, so its message must be a plain fact.
     Weak,
-    /// Like `Weak`, and omitted if anything ranks higher.
+    /// Like `Weak`, and omitted if there is a better candidate than that.
     LastResort,
     Configuration,
 }
@@ -53,7 +63,7 @@ impl Rank {
             _ if finding.breaks.is_some() => Self::Broken,
             _ if finding.severity > Severity::Note => Self::Finding,
             FindingKind::ConsumerStuck | FindingKind::PartitionNotFetched => Self::Likely,
-            FindingKind::RecordNotRetried => Self::Possible,
+            FindingKind::RecordNotRetried | FindingKind::ProducerFenced => Self::Possible,
             kind if kind.is_configuration() => Self::Configuration,
             _ => Self::Weak,
         }
@@ -62,8 +72,46 @@ impl Rank {
 
 type Diagnosis = (Rank, Finding);
 
-fn note(kind: FindingKind, at: Moment, message: &str, cause: &str, fix: &str) -> Finding {
+fn note(kind: FindingKind, at: Moment, message: &str, cause: &str, fix: Option<Fix>) -> Finding {
     Finding::new(kind, Severity::Note, at, message, fix).with_cause(cause, None)
+}
+
+/// Returns `true` if `effect` is a consequence of `cause`.
+fn leads_to(cause: &Finding, effect: &Finding) -> bool {
+    use FindingKind as Kind;
+    let is_same_group = cause.group == effect.group;
+    let is_same_partition = cause.topic == effect.topic && cause.partition == effect.partition;
+    match (cause.kind, effect.kind) {
+        (Kind::CommittedBeforeAck, Kind::RecordNotRetried) => cause.client == effect.client,
+        (Kind::RequestRejected, Kind::RecordNotRetried) => cause.client == effect.client && is_same_partition,
+        (Kind::RecordsExpired, Kind::RecordsSkipped) => is_same_partition,
+        (Kind::CommitTooLow, Kind::RecordsRedelivered | Kind::LagLeft) => {
+            is_same_group && is_same_partition && !cause.fix.is_empty()
+        }
+        (Kind::ProducerStopped, Kind::TransactionLeftOpen) => cause.client == effect.client,
+        // The fault is the cause of an injected eviction, and the reaction to it matters.
+        (
+            Kind::PollIntervalExceeded | Kind::MemberEvicted,
+            Kind::CommitRejected | Kind::LagLeft | Kind::RecordsRedelivered | Kind::ConsumerStuck,
+        ) => {
+            is_same_group
+                && cause.fault.is_none()
+                && (cause.severity > Severity::Note || cause.kind != Kind::MemberEvicted)
+        }
+        _ => false,
+    }
+}
+
+/// Sorts diagnoses by their rank. A cause takes the place in front of its best consequence.
+fn sort(ranked: &mut Vec<Diagnosis>) {
+    ranked.sort_by_key(|(rank, _)| *rank);
+    for index in 1..ranked.len() {
+        let is_consequence = |(_, earlier): &Diagnosis| leads_to(&ranked[index].1, earlier);
+        if let Some(position) = ranked[..index].iter().position(is_consequence) {
+            let (_, cause) = ranked.remove(index);
+            ranked.insert(position, (ranked[position].0, cause));
+        }
+    }
 }
 
 fn between(from: Moment, to: Moment) -> Duration {
@@ -77,6 +125,9 @@ pub(crate) struct Evidence {
     rejections: Rejections,
     groups: Groups,
     fetches: Fetches,
+    missing_partitions: MissingPartitions,
+    senders: Senders,
+    shares: Shares,
 }
 
 impl Evidence {
@@ -88,13 +139,24 @@ impl Evidence {
         self.clients.has_simulated = true;
     }
 
-    pub(crate) fn on_request(&mut self, model: &Model, sent: &Sent) {
+    pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
         self.clients.on_request(model, sent);
         self.groups.on_request(sent);
         self.fetches.on_request(sent);
+        self.missing_partitions.on_request(model, world, sent);
+        self.senders.observe(sent, model.now);
     }
 
-    pub(crate) fn on_response(&mut self, model: &Model, world: &World, sent: &Sent, response: &Response) {
+    /// Observes the end of a request, with the response that the client received, if any.
+    pub(crate) fn on_outcome(
+        &mut self,
+        model: &Model,
+        world: &World,
+        sent: &Sent,
+        response: Option<&Response>,
+    ) {
+        self.senders.observe(sent, model.now);
+        let Some(response) = response else { return self.groups.on_no_response(sent) };
         self.clients.on_response(sent, response);
         self.rejections.on_response(model, world, sent, response);
         self.groups.on_response(model, world, sent, response);
@@ -104,6 +166,7 @@ impl Evidence {
     pub(crate) fn on_event(&mut self, model: &Model, event: &TraceEvent) {
         match &event.kind {
             TraceKind::Group(event) => self.groups.on_event(model, event),
+            TraceKind::Share(event) => self.shares.on_event(model, event),
             kind => {
                 self.clients.on_event(model, kind);
                 self.rejections.on_event(kind);
@@ -112,11 +175,17 @@ impl Evidence {
     }
 
     /// Combines the evidence with the consumers' progress, for the test that is running.
-    pub(crate) fn examine<'a>(&'a self, model: &'a Model, mut reads: Vec<Read<'a>>) -> Case<'a> {
+    pub(crate) fn examine<'a>(
+        &'a self,
+        model: &'a Model,
+        producers: &'a Producers,
+        consumers: &'a Consumers,
+    ) -> Case<'a> {
+        let mut reads = consumers.reads(model);
         for read in reads.iter_mut().filter(|read| read.group.is_none()) {
             read.group = self.groups.of_reader(read.client, &model.logs[read.log].partition);
         }
-        Case { model, evidence: self, reads }
+        Case { model, evidence: self, producers, consumers, reads }
     }
 }
 
@@ -124,6 +193,8 @@ impl Evidence {
 pub(crate) struct Case<'a> {
     model: &'a Model,
     evidence: &'a Evidence,
+    producers: &'a Producers,
+    consumers: &'a Consumers,
     reads: Vec<Read<'a>>,
 }
 
@@ -133,24 +204,48 @@ impl<'a> Case<'a> {
     pub(crate) fn explain(&self, findings: &[Finding]) -> (Vec<Finding>, Vec<String>) {
         let mut ranked = self.connection_diagnoses();
         ranked.extend(self.rejection_diagnoses());
+        let premature = self.producers.premature_commits(self.model, &self.reads);
+        ranked.extend(premature.into_iter().map(|finding| (Rank::Likely, finding)));
         ranked.extend(self.read_diagnoses());
+        ranked.extend(self.stopped_producers());
+        ranked.extend(self.share_diagnoses());
         ranked.extend(self.join_diagnoses(findings));
         ranked.extend(self.topic_diagnoses());
+        ranked.extend(self.partition_diagnoses());
         ranked.extend(self.waste_diagnoses());
         let is_repeated = |finding: &Finding| {
             ranked.iter().any(|(_, diagnosis)| {
-                finding.severity == Severity::Note
-                    && (finding.kind, &finding.topic, finding.partition)
-                        == (diagnosis.kind, &diagnosis.topic, diagnosis.partition)
+                let is_same_kind = finding.kind == diagnosis.kind
+                    || (finding.kind, diagnosis.kind)
+                        == (FindingKind::PartitionNotFetched, FindingKind::ConsumerStopped);
+                let is_same_place =
+                    finding.topic == diagnosis.topic && finding.partition == diagnosis.partition;
+                finding.severity == Severity::Note && is_same_kind && is_same_place
             })
         };
         let others = Vec::from_iter(findings.iter().filter(|finding| !is_repeated(finding)).cloned());
         ranked.extend(others.into_iter().map(|finding| (Rank::of(&finding), finding)));
-        ranked.sort_by_key(|(rank, _)| *rank);
+        sort(&mut ranked);
         let best = ranked.first().map_or(Rank::Configuration, |(rank, _)| *rank);
-        ranked.retain(|(rank, _)| *rank != Rank::LastResort || best == Rank::LastResort);
-        let facts = if best >= Rank::Weak { self.facts() } else { Vec::new() };
-        (ranked.into_iter().map(|(_, finding)| finding).collect(), facts)
+        ranked.retain(|(rank, _)| *rank != Rank::LastResort || best >= Rank::Weak);
+        let facts = if best >= Rank::Possible { self.facts() } else { Vec::new() };
+        let diagnoses =
+            ranked.into_iter().map(|(rank, finding)| Finding { is_weak: rank >= Rank::Weak, ..finding });
+        (diagnoses.collect(), facts)
+    }
+
+    pub(crate) fn reads(&self) -> &[Read<'a>] {
+        &self.reads
+    }
+
+    /// Returns `true` if any consumer has received a record in this test.
+    fn has_deliveries(&self) -> bool {
+        self.reads.iter().any(|read| read.last_delivery.is_some_and(|at| self.is_in_test(at)))
+            || self.evidence.shares.has_delivered_since(self.model.test_start)
+    }
+
+    fn topic_of(&self, log: LogId) -> &'a StrBytes {
+        &self.model.logs[log].partition.topic
     }
 
     fn is_in_test(&self, at: Moment) -> bool {

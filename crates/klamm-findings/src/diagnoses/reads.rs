@@ -1,29 +1,44 @@
 //! Diagnoses about a consumer that had a partition: why it got no records, or the wrong ones.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm_common::TopicPartition;
 use klamm_common::trace::phrases::seconds;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::World;
 
 use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
 use crate::connections::Sent;
-use crate::consumers::Read;
+use crate::consumers::{Read, failing_record};
 use crate::finding::{Finding, FindingKind};
-use crate::logs::{Entry, EntryId, LogId};
+use crate::fix::Fix;
+use crate::library::Library;
+use crate::logs::{Entry, LogId};
 use crate::observer::{Model, Moment, partition_of};
 use crate::text::{count, offsets};
 
-/// The timestamp with which ListOffsets requests the end of a log.
-const LATEST_TIMESTAMP: i64 = -1;
 /// The isolation level `read_committed`.
 const READ_COMMITTED: i8 = 1;
 /// The time within which a running consumer fetches the records that are available.
-const FETCH_TIME: Duration = Duration::from_secs(2);
-/// The time within which a running consumer commits. `auto.commit.interval.ms` is 5 s by default.
-const COMMIT_TIME: Duration = Duration::from_secs(6);
+pub(super) const FETCH_TIME: Duration = Duration::from_secs(2);
+
+/// What a diagnosis states about a consumer.
+pub(super) struct Statement {
+    pub(super) kind: FindingKind,
+    pub(super) at: Moment,
+    /// The message after the consumer's name.
+    pub(super) predicate: String,
+    pub(super) cause: String,
+    pub(super) fix: Option<Fix>,
+}
+
+/// The latest Fetch request of a client that waits for more than one byte.
+#[derive(Debug)]
+struct Minimum {
+    bytes: i32,
+    max_wait: Duration,
+    sent: Moment,
+}
 
 /// A `read_committed` fetch that an open transaction holds back.
 #[derive(Debug)]
@@ -33,13 +48,10 @@ struct Blocked {
     released: Option<Moment>,
 }
 
-/// The settings and results of each client's Fetch and ListOffsets requests.
+/// The settings and results of each client's Fetch requests.
 #[derive(Debug, Default)]
 pub(super) struct Fetches {
-    /// `fetch.min.bytes` and the maximum wait in milliseconds, if the client waits for more than
-    /// one byte.
-    minimums: BTreeMap<StrBytes, (i32, i32)>,
-    asked_for_latest: BTreeSet<(StrBytes, TopicPartition)>,
+    minimums: BTreeMap<StrBytes, Minimum>,
     blocked: BTreeMap<(StrBytes, LogId), Blocked>,
     transactional_ids: BTreeMap<i64, StrBytes>,
 }
@@ -48,16 +60,9 @@ impl Fetches {
     pub(super) fn on_request(&mut self, sent: &Sent) {
         match &sent.request {
             Request::Fetch(request) if request.min_bytes > 1 => {
-                self.minimums.insert(sent.client.clone(), (request.min_bytes, request.max_wait_ms));
-            }
-            Request::ListOffsets(request) => {
-                for topic in &request.topics {
-                    let latest = topic.partitions.iter().filter(|data| data.timestamp == LATEST_TIMESTAMP);
-                    let partitions =
-                        latest.map(|data| TopicPartition::new(topic.name.0.clone(), data.partition_index));
-                    self.asked_for_latest
-                        .extend(partitions.map(|partition| (sent.client.clone(), partition)));
-                }
+                let max_wait = Duration::from_millis(request.max_wait_ms.unsigned_abs().into());
+                let minimum = Minimum { bytes: request.min_bytes, max_wait, sent: sent.at };
+                self.minimums.insert(sent.client.clone(), minimum);
             }
             Request::Produce(request) => {
                 let mut records = request
@@ -105,9 +110,13 @@ impl<'a> Case<'a> {
             self.blocked(read)
                 .or_else(|| self.held(read))
                 .or_else(|| self.started_at_end(read))
+                .or_else(|| self.consumer_stopped(read))
                 .or_else(|| self.stopped_at_record(read))
+                .or_else(|| self.commit_too_low(read).filter(|(rank, _)| *rank == Rank::Likely))
                 .or_else(|| self.leftover_records(read))
                 .or_else(|| self.leftover_offset(read))
+                .or_else(|| self.commit_too_low(read))
+                .or_else(|| self.closed_early(read))
                 .or_else(|| self.not_committed(read))
         };
         current.filter_map(diagnose).collect()
@@ -138,6 +147,11 @@ impl<'a> Case<'a> {
                 if self.reads_of(Reader::Group(group), log).any(is_explained) {
                     continue;
                 }
+                let (alternatives, fix) = if model.has_faults() {
+                    ("the consumer has stopped polling, or it cannot reach the leader", None)
+                } else {
+                    ("or the consumer has stopped polling", Some(Fix::ResumeOrKeepPolling))
+                };
                 let finding = note(
                     FindingKind::PartitionNotFetched,
                     at,
@@ -146,8 +160,8 @@ impl<'a> Case<'a> {
                         consumer(&member.client, Some(group)),
                         self.describe(log, &records)
                     ),
-                    "the partition is assigned to it, but possibly it is paused, or the consumer has stopped polling",
-                    "resume paused partitions, and continue to poll after an error",
+                    &format!("the partition is assigned to it, but possibly it is paused, {alternatives}"),
+                    fix,
                 );
                 let finding =
                     finding.with_client(&member.client).with_group(Some(group)).with_partition(partition);
@@ -158,7 +172,7 @@ impl<'a> Case<'a> {
     }
 
     /// Returns the time at which a partition's consumer stopped, or the current time.
-    fn end_of(&self, read: &Read<'_>) -> Moment {
+    pub(super) fn end_of(&self, read: &Read<'_>) -> Moment {
         let members = read.group.and_then(|group| self.evidence.groups.0.get(group)).into_iter().flatten();
         let owners = members.filter(|member| member.was_assigned(&self.model.logs[read.log].partition));
         owners.map(|member| member.end(self.model)).max().or(read.disconnected).unwrap_or(self.model.now)
@@ -174,25 +188,15 @@ impl<'a> Case<'a> {
         )
     }
 
-    /// Creates a diagnosis about these records, unless there are none. `message` has the predicate.
-    fn about(
-        &self,
-        (read, records): (&Read<'_>, &[&Entry]),
-        (kind, at): (FindingKind, Moment),
-        message: impl FnOnce(String) -> String,
-        [cause, fix]: [&str; 2],
-    ) -> Option<Finding> {
-        records.first()?;
-        let message =
-            format!("{} {}", consumer(read.client, read.group), message(self.describe(read.log, records)));
-        let finding = note(kind, at, &message, cause, fix)
+    /// Creates a diagnosis about a consumer and some records of its partition.
+    pub(super) fn about(&self, read: &Read<'_>, records: &[&Entry], statement: Statement) -> Finding {
+        let Statement { kind, at, predicate, cause, fix } = statement;
+        let message = format!("{} {predicate}", consumer(read.client, read.group));
+        note(kind, at, &message, &cause, fix)
             .with_client(read.client)
-            .with_group(read.group.map(|it| &**it));
-        Some(
-            finding
-                .with_partition(&self.model.logs[read.log].partition)
-                .with_records(records, &self.model.schemas),
-        )
+            .with_group(read.group.map(|group| &**group))
+            .with_partition(&self.model.logs[read.log].partition)
+            .with_records(records, &self.model.schemas)
     }
 
     fn blocked(&self, read: &Read<'_>) -> Option<Diagnosis> {
@@ -206,155 +210,112 @@ impl<'a> Case<'a> {
         let records = Vec::from_iter(records.filter(|record| record.appended < end));
         let id = transactional_ids.get(&records.first()?.producer_id);
         let owner = id.map(|id| format!(" of {id}")).unwrap_or_default();
-        let finding = self.about(
-            (read, &records),
-            (FindingKind::BlockedByTransaction, blocked.since),
-            |records| format!("could not read {records}, because a transaction{owner} was open"),
-            [
-                &format!(
-                    "with read_committed, it waits at the last stable offset, {}",
-                    blocked.last_stable_offset
-                ),
-                "commit the transaction before you wait for its records",
-            ],
-        )?;
+        let statement = Statement {
+            kind: FindingKind::BlockedByTransaction,
+            at: blocked.since,
+            predicate: format!(
+                "could not read {}, because a transaction{owner} was open",
+                self.describe(read.log, &records)
+            ),
+            cause: format!(
+                "with read_committed, it waits at the last stable offset, {}",
+                blocked.last_stable_offset
+            ),
+            // After a fault, the producer may be trying to commit.
+            fix: (!self.model.has_faults()).then_some(Fix::CommitTransactionFirst),
+        };
+        let finding = self.about(read, &records, statement);
         Some((Rank::Likely, Finding { transactional_id: id.map(ToString::to_string), ..finding }))
     }
 
     fn held(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let (bytes, wait_ms) = self.evidence.fetches.minimums.get(read.client)?;
-        let records = self.unreceived(Reader::of(read), read.log, self.end_of(read));
-        let finding = self.about(
-            (read, &records),
-            (FindingKind::FetchHeld, records.first()?.readable?),
-            |records| format!("did not receive {records}, because its fetch.min.bytes is {bytes}"),
-            [
-                &format!("the broker holds a fetch until it has that many bytes, for up to {wait_ms} ms"),
-                "reduce fetch.min.bytes or the maximum wait of a fetch",
-            ],
-        )?;
-        Some((Rank::Likely, finding))
+        let Minimum { bytes, max_wait, sent } = self.evidence.fetches.minimums.get(read.client)?;
+        let (logs, end) = (&self.model.logs, self.end_of(read));
+        let mut records = self.unreceived(Reader::of(read), read.log, end);
+        let is_fetching = between(*sent, end) <= *max_wait + FETCH_TIME;
+        let mut predicate = format!("did not receive {}", self.describe(read.log, &records));
+        if records.is_empty() || !is_fetching {
+            // The application can give up while its consumer stays until the fetch returns.
+            let mut late = Vec::new();
+            let mut longest = Duration::ZERO;
+            for (&id, received) in read.delivered {
+                let wait = between(logs[id].readable?.max(read.started), received.first);
+                let was_held =
+                    FETCH_TIME <= wait && wait <= *max_wait + FETCH_TIME && *max_wait >= FETCH_TIME;
+                if was_held && logs[id].offset >= read.committed_offset() && self.is_in_test(received.first) {
+                    late.push(id);
+                    longest = longest.max(wait);
+                }
+            }
+            records = logs.sorted(late);
+            predicate = format!("waited {} for {}", seconds(longest), self.describe(read.log, &records));
+        }
+        let statement = Statement {
+            kind: FindingKind::FetchHeld,
+            at: records.first()?.readable?,
+            predicate: format!("{predicate}, because its fetch.min.bytes is {bytes}"),
+            cause: format!(
+                "the broker holds a fetch until it has that many bytes, for up to {}",
+                seconds(*max_wait)
+            ),
+            fix: Some(Fix::FetchMinBytes),
+        };
+        Some((Rank::Likely, self.about(read, &records, statement)))
     }
 
     /// Finds the records of this test that precede the offset at which a new consumer started.
     fn started_at_end(&self, read: &Read<'_>) -> Option<Diagnosis> {
         let (logs, (offset, at)) = (&self.model.logs, read.uncommitted_start?);
-        self.evidence
-            .fetches
-            .asked_for_latest
-            .get(&(read.client.clone(), logs[read.log].partition.clone()))?;
+        if !self.consumers.is_latest_offset(read.client, read.log, offset) {
+            return None;
+        }
         let skipped = logs.surviving(read.log, logs[read.log].start..offset).filter(|id| {
             self.is_in_test(logs[*id].appended)
-                && !self.reads_of(Reader::of(read), read.log).any(|it| it.delivered.contains(id))
+                && !self.reads_of(Reader::of(read), read.log).any(|it| it.delivered.contains_key(id))
         });
-        let finding = self.about(
-            (read, &logs.sorted(skipped)),
-            (FindingKind::RecordsSkipped, at),
-            |records| format!("skipped {records}, because it started at the latest offset"),
-            [
-                &format!("it had no committed offset, and the log ended at offset {offset} by then"),
-                "set auto.offset.reset=earliest, or write only after the consumer has a position",
-            ],
-        )?;
-        Some((Rank::Likely, finding))
-    }
-
-    /// Returns the records that a consumer has received, and its group has not committed.
-    fn uncommitted(&self, read: &Read<'_>) -> Vec<&'a Entry> {
-        let committed =
-            self.reads_of(Reader::of(read), read.log).map(Read::committed_offset).max().unwrap_or(0);
-        let logs = &self.model.logs;
-        logs.sorted(
-            read.delivered.iter().copied().filter(|id| logs[*id].offset >= committed && logs[*id].survives()),
-        )
+        let records = logs.sorted(skipped);
+        records.first()?;
+        let statement = Statement {
+            kind: FindingKind::RecordsSkipped,
+            at,
+            predicate: format!(
+                "skipped {}, because it started at the latest offset",
+                self.describe(read.log, &records)
+            ),
+            cause: format!(
+                "it used no committed offset, and the log ended at offset {offset} when it reset its position or sought to the end"
+            ),
+            fix: Some(self.model.connections.library(read.client).start_at_earliest()),
+        };
+        Some((Rank::Likely, self.about(read, &records, statement)))
     }
 
     /// A consumer sends its next fetch as soon as it has returned the records to the application.
     fn stopped_at_record(&self, read: &Read<'_>) -> Option<Diagnosis> {
         let received = read.last_delivery.filter(|at| *at > read.last_fetch && read.group.is_some())?;
         let wait = Some(between(received, self.end_of(read))).filter(|wait| *wait >= FETCH_TIME)?;
-        let finding = self.about(
-            (read, &self.uncommitted(read)),
-            (FindingKind::ConsumerStuck, received),
-            |records| format!("received {records}, and then stopped fetching, possibly because it cannot deserialize or handle a record"),
-            [
-                &format!("it stayed in the group for {} without fetching or committing", seconds(wait)),
-                "check the consumer's deserializers and its log, and skip or dead-letter the records that fail",
-            ],
-        )?;
-        Some((Rank::Likely, finding))
-    }
-
-    fn not_committed(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let (received, end) = (read.last_delivery.filter(|_| read.group.is_some())?, self.end_of(read));
-        // A consumer that has stopped has the finding `lag-left` instead.
-        let wait =
-            Some(between(received, end)).filter(|wait| *wait >= COMMIT_TIME && end == self.model.now)?;
-        let finding = self.about(
-            (read, &self.uncommitted(read)),
-            (FindingKind::NotCommitted, received),
-            |records| format!("received {records} {} ago, and has not committed", seconds(wait)),
-            [
-                "possibly its handler is blocked or keeps retrying, or it does not commit",
-                "check the handler's log, and commit each partition",
-            ],
-        )?;
-        let commits = self.reads.iter().any(|other| other.group == read.group && other.committed.is_some());
-        Some((if commits { Rank::Possible } else { Rank::Weak }, finding))
-    }
-
-    /// Finds the records that a consumer received although they were meant for an earlier test.
-    fn leftover_records(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let logs = &self.model.logs;
-        read.last_delivery.filter(|at| self.is_in_test(*at) && self.is_in_test(read.started))?;
-        // Fan-out to several groups looks the same, apart from a write after the first has stopped.
-        let is_predecessor = |other: &&Read<'a>| {
-            let end = self.end_of(other);
-            end < read.started && self.written(read.log).any(|record| record.appended > end)
+        let records = self.uncommitted(read);
+        records.first()?;
+        let (codec, fix) = failing_record(read.doubtful_codec);
+        let statement = Statement {
+            kind: FindingKind::ConsumerStuck,
+            at: received,
+            predicate: format!(
+                "received {}, and then neither fetched nor committed for {}",
+                self.describe(read.log, &records),
+                seconds(wait)
+            ),
+            cause: format!(
+                "possibly it cannot deserialize or handle a record, its handler is slow, or it has stopped polling{codec}"
+            ),
+            // Without a codec, the causes are too different for one fix.
+            fix: read.doubtful_codec.map(|_| fix),
         };
-        let others = self.reads.iter().filter(|other| other.log == read.log && other.group != read.group);
-        let previous = others.filter(|other| other.group.is_some()).rfind(is_predecessor);
-        let is_old = |id: &EntryId| {
-            !self.is_in_test(logs[*id].appended)
-                || previous.is_some_and(|it| it.committed_offset() > logs[*id].offset)
-        };
-        let records = logs.sorted(read.delivered.iter().copied().filter(is_old));
-        let cause = match previous.and_then(|it| it.group) {
-            Some(group) if self.is_in_test(records.first()?.appended) => {
-                format!("group {group} had already read them, and stopped")
-            }
-            _ => "they were written before this test started".to_owned(),
-        };
-        let finding = self.about(
-            (read, &records),
-            (FindingKind::LeftoverRecords, read.first_delivery?),
-            |records| format!("received {records}, possibly from an earlier test"),
-            [&cause, "give each test its own topics, or delete the records between tests"],
-        )?;
-        Some((Rank::Possible, finding))
-    }
-
-    /// Finds a consumer that resumed after all records, at an offset that an earlier one committed.
-    fn leftover_offset(&self, read: &Read<'_>) -> Option<Diagnosis> {
-        let (logs, (offset, committed)) = (&self.model.logs, read.committed?);
-        let newcomer =
-            self.evidence.groups.0.get(read.group?)?.last().filter(|member| member.joined > committed)?;
-        let has_received =
-            |other: &Read<'_>| other.group == read.group && other.last_delivery > Some(newcomer.joined);
-        if read.resumed < newcomer.joined || self.reads.iter().any(has_received) {
-            return None;
-        }
-        let finding = self.about(
-            (read, &logs.sorted(logs.surviving(read.log, 0..offset))),
-            (FindingKind::LeftoverOffsets, read.resumed),
-            |records| format!("received nothing, because it resumed after {records}"),
-            [
-                &format!(
-                    "an earlier consumer committed offset {offset}, so auto.offset.reset does not apply"
-                ),
-                "give each test its own group, or reset the group's offsets",
-            ],
-        )?;
-        Some((Rank::Possible, finding))
+        // The Python clients fetch only when the application wants more records, and it may have
+        // all.
+        let may_be_done = self.model.connections.library(read.client) == Library::Python
+            && read.doubtful_codec.is_none()
+            && self.unreceived(Reader::of(read), read.log, self.end_of(read)).is_empty();
+        Some((if may_be_done { Rank::Weak } else { Rank::Likely }, self.about(read, &records, statement)))
     }
 }

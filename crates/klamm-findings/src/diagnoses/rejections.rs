@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
-use klamm_common::{ConnectionId, TraceKind};
+use klamm_common::{ConnectionId, TopicPartition, TraceKind};
 use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes, Uuid};
@@ -13,7 +13,9 @@ use klamm_world::World;
 use super::{Case, Diagnosis, Rank, between, note};
 use crate::connections::Sent;
 use crate::finding::{Finding, FindingKind};
+use crate::fix::Fix;
 use crate::observer::{Model, Moment, error_of, partition_of};
+use crate::producers::Attempt;
 use crate::text::count;
 
 /// The number of rejections from which a retriable error is more than a step of a normal startup.
@@ -48,6 +50,10 @@ impl std::fmt::Display for Resource {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Topic(topic) => write!(f, "topic {topic}"),
+            // A request can name a topic by an id that the cluster no longer has.
+            Self::Partition(topic, index) if topic.is_empty() => {
+                write!(f, "partition {index} of an unknown topic")
+            }
             Self::Partition(topic, index) => write!(f, "{topic}-{index}"),
             Self::Group(group) => write!(f, "group {group}"),
             Self::TransactionalId(id) => write!(f, "transactional id {id}"),
@@ -240,10 +246,14 @@ impl Case<'_> {
                 "the {api} request of {client} for {resource} failed{times} with {}",
                 streak.error.name()
             );
-            let finding =
-                about(key, note(FindingKind::RequestRejected, streak.first, &message, &cause, &fix));
-            let is_same =
-                |(_, other): &Diagnosis| (&other.client, &other.cause) == (&finding.client, &finding.cause);
+            let mut finding =
+                about(key, note(FindingKind::RequestRejected, streak.first, &message, &cause, fix));
+            finding.cause.take_if(|cause| cause.is_empty());
+            let is_same = |(_, other): &Diagnosis| {
+                other.client == finding.client
+                    && other.cause == finding.cause
+                    && other.message.ends_with(streak.error.name())
+            };
             if !diagnoses.iter().any(is_same) {
                 diagnoses.push((rank, finding.with_count(streak.count)));
             }
@@ -254,24 +264,19 @@ impl Case<'_> {
                 (count(streak.count, &format!("{api} request")), between(streak.first, streak.last));
             let message = format!("{client} sent {requests} for {resource} in {}", seconds(time));
             let cause = format!("it retries immediately after {}", streak.error.name());
-            let finding = note(
-                FindingKind::NoBackoff,
-                streak.first,
-                &message,
-                &cause,
-                "wait between retries, as retry.backoff.ms does",
-            );
+            let finding = note(FindingKind::NoBackoff, streak.first, &message, &cause, None);
             diagnoses.push((Rank::Weak, about(key, finding).with_count(streak.count)));
         }
         diagnoses
     }
 
-    /// Returns the rank, the cause and the fix, or `None` if the rejection was harmless.
-    fn explain_rejection(&self, (_, resource, api): &Key, streak: &Streak) -> Option<(Rank, String, String)> {
+    /// Returns the rank, the cause and the fix, or `None` if the rejection was harmless. The cause
+    /// is empty if nothing is known beyond the error.
+    fn explain_rejection(&self, key: &Key, streak: &Streak) -> Option<(Rank, String, Option<Fix>)> {
+        let (client, resource, api) = key;
         let not_created = |topic: &str| self.evidence.rejections.not_created.get(topic.as_bytes());
         let detail = streak.message.as_deref().filter(|message| !message.is_empty());
-        let detail =
-            detail.or_else(|| streak.error.message()).unwrap_or("no later request succeeded").to_owned();
+        let detail = detail.or_else(|| streak.error.message()).unwrap_or_default().to_owned();
         let (cause, fix) = match (streak.error, resource) {
             (
                 ErrorCode::TopicAuthorizationFailed
@@ -281,26 +286,22 @@ impl Case<'_> {
                 _,
             ) => {
                 let principal =
-                    self.evidence.clients.principal(streak.connection).unwrap_or("User:ANONYMOUS");
+                    self.evidence.clients.principal(streak.connection).unwrap_or("the client's principal");
                 let (operation, resource) = needed_acl(api, resource);
-                (
-                    format!("no ACL authorizes {principal} for {resource}"),
-                    format!("allow {principal} {operation} on {resource}"),
-                )
+                (format!("the ACLs do not allow {principal} {operation} on {resource}"), Some(Fix::Acl))
             }
             (ErrorCode::CoordinatorNotAvailable, Resource::Group(_) | Resource::TransactionalId(_)) => {
-                let (topic, key) = match resource {
-                    Resource::Group(_) => ("__consumer_offsets", "offsets.topic.replication.factor"),
-                    _ => ("__transaction_state", "transaction.state.log.replication.factor"),
+                let (topic, fix) = match resource {
+                    Resource::Group(_) => ("__consumer_offsets", Fix::OffsetsReplicationFactor),
+                    _ => ("__transaction_state", Fix::TransactionsReplicationFactor),
                 };
                 match not_created(topic) {
+                    // After a fault, the cluster may have enough brokers, of which some are down.
                     Some(reason) => (
                         format!("{topic} cannot be created: {reason}"),
-                        format!("set {key} to at most the number of brokers"),
+                        (!self.model.has_faults()).then_some(fix),
                     ),
-                    None if streak.count >= PERSISTENT => {
-                        (detail, format!("keep a replica of {topic} running"))
-                    }
+                    None if streak.count >= PERSISTENT => (detail, None),
                     None => return None,
                 }
             }
@@ -310,46 +311,42 @@ impl Case<'_> {
                 {
                     return None;
                 }
-                let cause = not_created(topic).map_or_else(
-                    || format!("{topic} does not exist"),
-                    |it| format!("{topic} cannot be created: {it}"),
-                );
-                let fix = match self.similar_topic(topic) {
-                    Some(other) => format!("check whether {other} was meant, or create the topic"),
-                    None => "create the topic before the client uses it".to_owned(),
+                let (cause, fix) = match (not_created(topic), self.similar_topic(topic)) {
+                    (Some(reason), _) => (format!("{topic} cannot be created: {reason}"), None),
+                    (None, Some(other)) => {
+                        (format!("{topic} does not exist, but {other} does"), Some(Fix::CorrectOrCreateTopic))
+                    }
+                    (None, None) => (format!("{topic} does not exist"), Some(Fix::CreateTopic)),
                 };
                 // Applications also look for optional topics.
-                return Some((
-                    if streak.count >= PERSISTENT { Rank::Likely } else { Rank::Possible },
-                    cause,
-                    fix,
-                ));
+                let rank = match (self.has_deliveries(), streak.count >= PERSISTENT) {
+                    (false, _) => Rank::Rejected,
+                    (true, true) => Rank::Possible,
+                    (true, false) => Rank::Weak,
+                };
+                return Some((rank, cause, fix));
             }
             (ErrorCode::UnknownTopicOrPartition, Resource::Partition(topic, index)) => {
                 let partitions = self.model.logs.of_topic(topic).count();
                 if partitions == 0 || usize::try_from(*index).is_ok_and(|index| index < partitions) {
                     return None;
                 }
-                (
-                    format!("{topic} has {}", count(partitions, "partition")),
-                    "use a partition that exists, or create the topic with more".to_owned(),
-                )
+                (format!("{topic} has {}", count(partitions, "partition")), Some(Fix::ExistingPartition))
             }
-            (ErrorCode::TopicAlreadyExists, _) => {
-                let fix = "give each test its own topics, or accept this error when you create one";
-                return Some((Rank::Weak, detail, fix.to_owned()));
+            (ErrorCode::OutOfOrderSequenceNumber, Resource::Partition(topic, index)) => {
+                let gap = self.sequence_gap(client, &TopicPartition::new(topic.clone(), *index));
+                (gap.unwrap_or(detail), Some(Fix::ReplaceProducer))
             }
-            (ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge, _) => (
-                "the record batch is larger than the broker accepts".to_owned(),
-                "send smaller records, or increase the topic's max.message.bytes".to_owned(),
-            ),
+            (ErrorCode::TopicAlreadyExists, _) => return Some((Rank::Weak, detail, None)),
+            (ErrorCode::MessageTooLarge, _) => {
+                ("the record batch is larger than the broker accepts".to_owned(), Some(Fix::RecordSize))
+            }
             (ErrorCode::InvalidReplicationFactor, _) => {
-                (detail, "use at most as many replicas as there are brokers".to_owned())
+                (detail, (!self.model.has_faults()).then_some(Fix::ReplicationFactor))
             }
-            (ErrorCode::IllegalSaslState, _) => (
-                "the listener does not use SASL".to_owned(),
-                "set the client's security.protocol to PLAINTEXT or SSL".to_owned(),
-            ),
+            (ErrorCode::IllegalSaslState, _) => {
+                ("the listener does not use SASL".to_owned(), Some(Fix::SecurityProtocol))
+            }
             (error, _)
                 if (error.is_retriable() || error == ErrorCode::OffsetOutOfRange)
                     && streak.count < PERSISTENT =>
@@ -357,19 +354,36 @@ impl Case<'_> {
                 return None;
             }
             // A client that has moved to another request does not show that it recovered.
-            (error, _) if error.is_retriable() => {
-                return Some((
-                    Rank::Possible,
-                    detail,
-                    "find out why the error lasts, or wait longer".to_owned(),
-                ));
+            (error, _) if error.is_retriable() && *api != "Produce" => {
+                return Some((Rank::Possible, detail, None));
             }
-            _ => (
-                detail,
-                "correct the request or the configuration, and check the result of every call".to_owned(),
-            ),
+            _ => (detail, None),
         };
         Some((Rank::Rejected, cause, fix))
+    }
+
+    /// Describes the sequence number of a client's last batch for a partition, and the expected
+    /// one.
+    fn sequence_gap(&self, client: &StrBytes, partition: &TopicPartition) -> Option<String> {
+        let attempts = self.producers.attempts().iter();
+        let attempts =
+            attempts.filter(|attempt| attempt.client == *client && attempt.partition == *partition);
+        let is_rejected = |attempt: &&Attempt| attempt.error() == Some(ErrorCode::OutOfOrderSequenceNumber);
+        let rejected = attempts.clone().rfind(is_rejected)?.header.as_ref()?;
+        let mut written = attempts
+            .filter(|attempt| !attempt.appended.is_empty())
+            .filter_map(|attempt| attempt.header.as_ref());
+        let previous = written.rfind(|header| header.producer_id == rejected.producer_id)?;
+        let is_same_epoch = previous.producer_epoch == rejected.producer_epoch;
+        let expected =
+            if is_same_epoch { previous.base_sequence.checked_add(previous.records_count)? } else { 0 };
+        let received = rejected.base_sequence;
+        (received > expected).then(|| {
+            format!(
+                "the broker expected sequence number {expected}, but received {received}: the producer gave up a batch in \
+                 between, and its later batches fail too"
+            )
+        })
     }
 }
 

@@ -1,6 +1,7 @@
 //! Diagnoses about topics: records that went elsewhere, never arrived, expired or are malformed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::time::Duration;
 
 use klamm_common::config::edit_distance;
 use klamm_common::trace::phrases::seconds;
@@ -8,12 +9,18 @@ use klamm_wire::StrBytes;
 
 use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
 use crate::finding::{Finding, FindingKind};
-use crate::logs::{Entry, LogId};
+use crate::fix::Fix;
+use crate::logs::{Entry, EntryId, LogId};
 use crate::observer::Moment;
 use crate::text::count;
 
 /// The number of a partition's values that are checked against the Schema Registry.
 const MAX_DECODED: usize = 100;
+
+/// The age from which a new record's timestamp is not the current time.
+const OLD_TIMESTAMP: Duration = Duration::from_secs(3600);
+/// A timestamp that is in 1970 as milliseconds, and centuries ahead as seconds.
+const MAX_SECONDS: i64 = 10_000_000_000;
 
 /// A consumer, and the time since which it has waited for a topic.
 type Waiting<'a> = (&'a StrBytes, Option<&'a StrBytes>, Moment);
@@ -25,6 +32,14 @@ fn are_similar(one: &str, other: &str) -> bool {
     };
     let [one_letters, other_letters] = [one, other].map(|name| only(name, char::is_ascii_alphabetic));
     let tolerated = (one_letters.len().min(other_letters.len()) / 4).min(2);
+    let sorted = |letters: &str| {
+        let mut bytes = letters.as_bytes().to_vec();
+        bytes.sort_unstable();
+        bytes
+    };
+    // Two swapped letters count as two edits.
+    let tolerated =
+        if tolerated > 0 && sorted(&one_letters) == sorted(&other_letters) { 2 } else { tolerated };
     one != other
         && only(one, char::is_ascii_digit) == only(other, char::is_ascii_digit)
         && edit_distance(&one_letters, &other_letters) <= tolerated
@@ -33,7 +48,9 @@ fn are_similar(one: &str, other: &str) -> bool {
 /// Returns whether a topic is often written and never read.
 fn is_sink(topic: &str) -> bool {
     let name = topic.to_lowercase();
-    name.starts_with('_') || ["dlt", "dlq", "dead", "changelog"].iter().any(|part| name.contains(part))
+    let words: Vec<_> = name.split(['-', '_', '.']).collect();
+    let is_marked = words.iter().any(|word| ["dlt", "dlq", "dead", "changelog"].contains(word));
+    name.starts_with('_') || is_marked || words.concat().contains("deadletter")
 }
 
 impl<'a> Case<'a> {
@@ -43,7 +60,6 @@ impl<'a> Case<'a> {
         diagnoses.extend(logs().find_map(|log| self.undecodable(log)));
         let empty = self.awaited_empty_topics();
         diagnoses.extend(self.unread(&empty).or_else(|| self.unwritten(&empty)));
-        diagnoses.extend(self.spread());
         diagnoses
     }
 
@@ -56,10 +72,6 @@ impl<'a> Case<'a> {
     pub(super) fn similar_topic(&self, name: &str) -> Option<&'a StrBytes> {
         let logs = &self.model.logs;
         logs.latest().map(|log| &logs[log].partition.topic).find(|topic| are_similar(name, topic))
-    }
-
-    fn topic_of(&self, log: LogId) -> &'a StrBytes {
-        &self.model.logs[log].partition.topic
     }
 
     /// Returns the topics without new records whose consumer has received nothing else either.
@@ -86,7 +98,9 @@ impl<'a> Case<'a> {
     /// Finds a topic that no consumer reads, while a consumer waits for another.
     fn unread(&self, empty: &BTreeMap<&StrBytes, Waiting<'_>>) -> Option<Diagnosis> {
         let is_wanted = |topic: &StrBytes| {
-            self.reads.iter().any(|read| self.topic_of(read.log) == topic)
+            self.evidence.clients.has_simulated
+                || self.model.logs.of_topic(topic).any(|log| self.evidence.shares.reads(log))
+                || self.reads.iter().any(|read| self.topic_of(read.log) == topic)
                 || self.evidence.groups.members().any(|(_, member)| member.topics.contains(topic))
                 || self.evidence.clients.by_id.values().any(|client| client.missed.contains(topic))
         };
@@ -100,17 +114,16 @@ impl<'a> Case<'a> {
         let (log, awaited, (client, group, _)) =
             pairs.min_by_key(|(log, awaited, _)| !are_similar(self.topic_of(*log), awaited))?;
         let (topic, records) = (self.topic_of(log), Vec::from_iter(self.written(log)));
-        let (rank, cause, fix) = match are_similar(topic, awaited) {
-            true => (
-                Rank::Likely,
-                "the names are similar, so one of them is possibly misspelled",
-                "use the same topic name in both",
-            ),
-            false => (
-                Rank::Possible,
-                "possibly one of the names is wrong, or the application that links the topics is not running",
-                "check the topic names, and that the application has started with this cluster's bootstrap servers",
-            ),
+        let is_similar = are_similar(topic, awaited);
+        let name =
+            if is_similar { "one of the similar names is misspelled" } else { "one of the names is wrong" };
+        let cause = &format!("possibly {name}, or the application that links the topics is not running");
+        let fix = Some(Fix::CorrectNameOrStartApplication);
+        // An application can have an idle listener, and a topic that the test does not check.
+        let rank = match (self.has_deliveries(), is_similar) {
+            (false, _) => Rank::Likely,
+            (true, true) => Rank::Possible,
+            (true, false) => Rank::Weak,
         };
         let total = self.model.logs.of_topic(topic).map(|log| self.written(log).count()).sum();
         let message = format!(
@@ -132,50 +145,74 @@ impl<'a> Case<'a> {
         let silent = |topic: &StrBytes| {
             let mut clients = self.evidence.clients.by_id.iter();
             clients
-                .find(|(_, client)| !client.is_past_bootstrap && client.looked_up.contains(topic))
+                .find(|(_, client)| !client.is_past_bootstrap && client.looked_up.contains_key(topic))
                 .map(|(id, _)| id)
         };
         let (topic, (client, group, at)) = empty.iter().min_by_key(|(topic, _)| silent(topic).is_none())?;
         let message =
             format!("{} waited for {topic}, but nothing was written to it", consumer(client, *group));
-        let (message, cause) = match silent(topic) {
-            Some(producer) => (
-                format!("{message}, possibly because {producer} did not flush"),
-                format!("{producer} requested the topic's metadata, but sent no Produce request"),
+        let is_sent_to = self
+            .producers
+            .attempts()
+            .iter()
+            .any(|it| it.partition.topic == **topic && self.is_in_test(it.sent));
+        let partitions = count(self.model.logs.of_topic(topic).count(), "partition");
+        let (cause, fix) = match silent(topic) {
+            _ if is_sent_to => ("every send to it has failed".to_owned(), None),
+            Some(producer) if !self.model.has_faults() => (
+                format!(
+                    "{producer} requested the topic's metadata, but sent no Produce request; possibly it did not flush, \
+                     or the client rejected the record, as it does for a partition outside the topic's {partitions}"
+                ),
+                Some(Fix::FlushOrExistingPartition),
             ),
-            None => (
-                message,
-                "possibly the producer failed, was not flushed, or has other bootstrap servers".to_owned(),
-            ),
+            _ => ("possibly the producer has not run, has failed, was not flushed, or has other bootstrap servers".to_owned(), None),
         };
-        let fix = "flush the producer before it exits, and check the result of every send";
         let finding = note(FindingKind::TopicEmpty, *at, &message, &cause, fix)
             .with_client(silent(topic).unwrap_or(client));
         // An application can have idle listeners next to the one that the test is about.
-        let is_idle = self.reads.iter().all(|read| read.last_delivery.is_none_or(|at| !self.is_in_test(at)));
-        let rank = if is_idle || silent(topic).is_some() { Rank::Possible } else { Rank::Weak };
+        let rank = if self.has_deliveries() || is_sent_to { Rank::Weak } else { Rank::Likely };
         Some((rank, Finding { topic: Some(topic.to_string()), ..finding }))
+    }
+
+    /// Returns the timestamp that its producer gave a record, and its age when it was sent.
+    fn timestamp_of(&self, id: EntryId) -> Option<(i64, Duration)> {
+        let attempt = self.producers.attempts().iter().find(|attempt| attempt.appended.contains(&id))?;
+        let position = attempt.appended.iter().position(|other| *other == id)?;
+        let timestamp = attempt.records[position].timestamp?;
+        let now = self.model.wall_epoch_ms + attempt.sent.time.as_millis();
+        Some((timestamp, Duration::from_millis(now.saturating_sub(timestamp).try_into().ok()?)))
     }
 
     /// Finds the records that retention deleted before any consumer fetched them.
     fn expired(&self, log: LogId) -> Option<Diagnosis> {
         let logs = &self.model.logs;
         let (at, key) = logs[log].expiry?;
-        let unread = logs.surviving(log, 0..logs[log].start).filter(|id| {
-            self.is_in_test(logs[*id].appended) && !self.reads.iter().any(|read| read.delivered.contains(id))
-        });
-        let records = logs.sorted(unread);
-        let age = between(records.last()?.appended, at);
-        let finding = note(
-            FindingKind::RecordsExpired,
-            at,
-            &format!(
-                "retention deleted {} before any consumer had fetched from there",
-                self.describe(log, &records)
-            ),
-            &format!("{key} applied {} after the last of them was written", seconds(age)),
-            "increase the topic's retention; retention.ms counts from the timestamps that the producer sets",
+        let is_unread = |id: &EntryId| {
+            let is_delivered = self.reads.iter().any(|read| read.delivered.contains_key(id));
+            self.is_in_test(logs[*id].appended) && !is_delivered && !self.evidence.shares.has_delivered(*id)
+        };
+        let unread: Vec<_> = logs.surviving(log, 0..logs[log].start).filter(is_unread).collect();
+        let last = *unread.last().filter(|_| !self.evidence.clients.has_simulated)?;
+        let (records, stored) = (logs.sorted(unread), between(logs[last].appended, at));
+        let applied = format!("{key} applied {} after the last of them was written", seconds(stored));
+        let (cause, fix) = match self.timestamp_of(last) {
+            Some((timestamp, age)) if key == "retention.ms" && age > stored.max(OLD_TIMESTAMP) => {
+                let unit = if timestamp < MAX_SECONDS { ", so possibly it is in seconds" } else { "" };
+                let hours = age.as_secs() / 3600;
+                let age = if hours < 48 { format!("{hours} h") } else { format!("{} days", hours / 24) };
+                (
+                    format!("{applied}, because its timestamp {timestamp} was already {age} old{unit}"),
+                    Fix::CurrentTimestamps,
+                )
+            }
+            _ => (applied, Fix::Retention),
+        };
+        let message = format!(
+            "retention deleted {} before any consumer had fetched from there",
+            self.describe(log, &records)
         );
+        let finding = note(FindingKind::RecordsExpired, at, &message, &cause, Some(fix));
         Some((
             Rank::Likely,
             finding.with_partition(&logs[log].partition).with_records(&records, &self.model.schemas),
@@ -189,7 +226,7 @@ impl<'a> Case<'a> {
             .reads
             .iter()
             .find(|read| read.log == log && read.last_delivery.is_some_and(|at| self.is_in_test(at)))?;
-        let mut received = read.delivered.iter().take(MAX_DECODED).map(|id| &logs[*id]);
+        let mut received = read.delivered.keys().take(MAX_DECODED).map(|id| &logs[*id]);
         let (record, problem) =
             received.find_map(|it| Some((it, it.content.value_problem(&self.model.schemas, topic)?)))?;
         let finding = note(
@@ -197,44 +234,12 @@ impl<'a> Case<'a> {
             record.appended,
             &format!("a Schema Registry deserializer cannot decode {}", self.describe(log, &[record])),
             &problem,
-            "write the values with the serializer for the topic's schema, and with this cluster's registry",
+            Some(Fix::RegistrySerializer),
         );
         Some((
             Rank::Likely,
             finding.with_partition(&logs[log].partition).with_records(&[record], &self.model.schemas),
         ))
-    }
-
-    /// Finds a consumer that received the records of a topic from several partitions.
-    fn spread(&self) -> Option<Diagnosis> {
-        let mut partitions: BTreeMap<_, BTreeSet<LogId>> = BTreeMap::new();
-        let received = self
-            .reads
-            .iter()
-            .filter_map(|read| Some((read, read.last_delivery.filter(|at| self.is_in_test(*at))?)));
-        for (read, at) in received {
-            let (topic, logs) = (
-                self.topic_of(read.log),
-                partitions.entry((Reader::of(read), self.topic_of(read.log))).or_default(),
-            );
-            if logs.insert(read.log) && logs.len() > 1 {
-                let finding = note(
-                    FindingKind::OrderAcrossPartitions,
-                    at,
-                    &format!(
-                        "{} read {topic} from several partitions, possibly in another order than the test expects",
-                        consumer(read.client, read.group)
-                    ),
-                    "Kafka keeps the order within a partition, but there is no order across partitions",
-                    "give the records whose order matters the same key, or compare them without their order",
-                );
-                return Some((
-                    Rank::LastResort,
-                    Finding { topic: Some(topic.to_string()), ..finding.with_client(read.client) },
-                ));
-            }
-        }
-        None
     }
 }
 
@@ -243,10 +248,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn sink_is_recognized_by_whole_words() {
+        for name in ["orders.DLT", "orders-dlq", "dead_letters", "DeadLetterQueue", "app-store-changelog"] {
+            assert!(is_sink(name), "{name}");
+        }
+        assert!(!is_sink("deadlines") && !is_sink("headlines"));
+    }
+
+    #[test]
     fn typos_are_similar_but_numbered_and_short_names_are_not() {
         for (one, other, expected) in [
             ("order-events", "order_event", true),
             ("Orders", "order", true),
+            ("orders", "ordres", true),
             ("orders", "orders", false),
             ("orders-1", "orders-2", false),
             ("in", "on", false),

@@ -3,19 +3,20 @@
 use std::collections::BTreeMap;
 
 use klamm_common::TopicPartition;
-use klamm_wire::{BatchHeader, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
+use super::inputs::CommittedInput;
 use super::retries::{Try, link};
 use super::{Attempt, Outcome, Producers};
 use crate::connections::KLAMM_CLIENT;
+use crate::consumers::Read;
 use crate::faults::FaultRef;
 use crate::finding::{FailedSend, Finding, FindingKind, Severity};
+use crate::fix::Fix;
+use crate::library::is_managed_by_streams;
 use crate::logs::{Content, Election, EntryId};
 use crate::observer::{Model, Moment};
 use crate::text::{count, offsets};
-
-const USE_ACKS_ALL: &str = "set acks=all, with min.insync.replicas of at least 2";
-const USE_IDEMPOTENCE: &str = "set enable.idempotence=true";
 
 /// A problem with one record.
 struct Incident<'a> {
@@ -28,44 +29,86 @@ struct Incident<'a> {
     at: Moment,
     cause: String,
     fault: Option<FaultRef>,
-    fix: &'static str,
+    fix: Option<Fix>,
     failed_send: Option<FailedSend>,
+    /// For a record that was never written, the end of the message.
+    ending: String,
 }
 
 impl<'a> Incident<'a> {
     /// Creates a warning that is explained by the outcome of `tried`.
-    fn new(kind: FindingKind, tried: Try<'a>, cause: String, fix: &'static str) -> Self {
+    fn new(kind: FindingKind, tried: Try<'a>, cause: String, fix: Option<Fix>) -> Self {
         let Try { attempt, content, .. } = tried;
-        let (at, fault) = (attempt.ended, attempt.fault);
         Self {
             kind,
             severity: Severity::Warning,
             attempt,
             content,
             entries: Vec::new(),
-            at,
+            at: attempt.ended,
             cause,
-            fault,
+            fault: attempt.fault,
             fix,
             failed_send: None,
+            ending: String::new(),
         }
     }
 }
 
+/// A record whose last attempt failed, and that is not in the log.
+#[derive(Debug)]
+pub(super) struct Unwritten<'a> {
+    pub(super) last: Try<'a>,
+    pub(super) first_sent: Moment,
+    tries: usize,
+    /// Whether a producer with the same `client.id` has written a later record to the partition.
+    has_moved_on: bool,
+    /// Whether the client has closed all its connections.
+    has_exited: bool,
+    /// Whether the client closed the connection without writing a later record on it.
+    has_disconnected: bool,
+}
+
+impl Unwritten<'_> {
+    fn is_retriable(&self) -> bool {
+        self.last.attempt.error().is_none_or(ErrorCode::is_retriable)
+    }
+
+    /// Returns `true` unless the producer may be about to retry.
+    pub(super) fn is_abandoned(&self) -> bool {
+        !self.is_retriable() || self.has_moved_on || self.has_exited || self.has_disconnected
+    }
+
+    /// Returns what the producer did after its first attempt, as the end of a sentence.
+    pub(super) fn ending(&self) -> String {
+        let attempts = count(self.tries, "attempt");
+        match self.tries {
+            _ if self.has_disconnected && self.is_retriable() => format!(" in {attempts}, and disconnected"),
+            1 => ", and no retry arrived".to_owned(),
+            _ if self.has_moved_on => format!(" in {attempts}, and continued with later records"),
+            _ => format!(" in {attempts}"),
+        }
+    }
+
+    /// Returns the fix if the application may have ignored a temporary error. A producer that
+    /// disconnected during its retries may have been killed instead.
+    fn fix(&self) -> Option<Fix> {
+        let attempt = self.last.attempt;
+        let was_ignored = match attempt.error() {
+            _ if attempt.is_transactional() || is_managed_by_streams(&attempt.client) => false,
+            Some(ErrorCode::OutOfOrderSequenceNumber) => false,
+            Some(error) if !error.is_retriable() => attempt.fault.is_some(),
+            Some(_) if self.has_disconnected => self.tries == 1,
+            _ => self.has_moved_on && !self.has_disconnected,
+        };
+        was_ignored.then_some(Fix::CheckSends)
+    }
+}
+
 impl Producers {
-    pub(crate) fn findings(&self, model: &Model) -> Vec<Finding> {
+    pub(crate) fn findings(&self, model: &Model, reads: &[Read<'_>]) -> Vec<Finding> {
         let records = link(&self.attempts);
         let mut incidents = reordered(model, &records);
-        // The time at which each client last sent a new record that was acknowledged.
-        let mut latest = BTreeMap::new();
-        for tries in &records {
-            if let [first, ..] = tries[..]
-                && tries.iter().any(|tried| tried.attempt.outcome == Outcome::Acknowledged)
-            {
-                latest.insert((&first.attempt.client, &first.attempt.partition), first.attempt.sent);
-            }
-        }
-        let mut exited = BTreeMap::new();
         for tries in &records {
             let Some(&last) = tries.last() else { continue };
             let copies: Vec<_> = surviving(model, tries).collect();
@@ -73,14 +116,13 @@ impl Producers {
                 incidents.push(duplicated(model, &copies));
             } else if copies.is_empty() && last.attempt.has_succeeded() {
                 incidents.extend(lost(model, tries, last));
-            } else if copies.is_empty() && last.attempt.outcome != Outcome::Pending {
-                let Attempt { client, connection, partition, ended, .. } = last.attempt;
-                let has_moved_on = latest.get(&(client, partition)).is_some_and(|sent| sent > ended);
-                let has_exited = model.connections.closed_by(*connection).is_some()
-                    && *exited.entry(client).or_insert_with(|| model.connections.has_exited(client));
-                let incident = self.overtaken(last);
-                incidents.push(incident.unwrap_or_else(|| not_retried(last, has_moved_on, has_exited)));
             }
+        }
+        for record in self.unwritten(model, &records) {
+            incidents.push(match self.overtaken(record.last) {
+                Some(incident) => Incident { ending: record.ending(), ..incident },
+                None => not_retried(&record, self.committed_input(model, reads, &record)),
+            });
         }
         let mut merged: BTreeMap<_, Vec<&Incident<'_>>> = BTreeMap::new();
         for it in &incidents {
@@ -88,6 +130,43 @@ impl Producers {
             merged.entry(key).or_default().push(it);
         }
         merged.values().map(|same| finding(model, same)).chain(self.settings()).collect()
+    }
+
+    /// Returns the records whose last attempt failed, and that are not in the log.
+    pub(super) fn unwritten<'a>(&self, model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Unwritten<'a>> {
+        // The time at which a new record that was acknowledged was last sent.
+        let (mut by_client, mut by_connection) = (BTreeMap::new(), BTreeMap::new());
+        for tries in records {
+            if let [Try { attempt: first, .. }, ..] = tries[..]
+                && tries.iter().any(|tried| tried.attempt.outcome == Outcome::Acknowledged)
+            {
+                by_client.insert((&first.client, &first.partition), first.sent);
+                by_connection.insert(first.connection, first.sent);
+            }
+        }
+        let mut exited = BTreeMap::new();
+        let mut unwritten = Vec::new();
+        for tries in records {
+            let Some(&last) = tries.last() else { continue };
+            let Attempt { client, connection, partition, ended, outcome, .. } = last.attempt;
+            if last.attempt.has_succeeded()
+                || *outcome == Outcome::Pending
+                || surviving(model, tries).next().is_some()
+            {
+                continue;
+            }
+            unwritten.push(Unwritten {
+                last,
+                first_sent: tries[0].attempt.sent,
+                tries: tries.len(),
+                has_moved_on: by_client.get(&(client, partition)).is_some_and(|sent| sent > ended),
+                has_exited: model.connections.closed_by(*connection).is_some()
+                    && *exited.entry(client).or_insert_with(|| model.connections.has_exited(client)),
+                has_disconnected: model.connections.closed_by_client(*connection).is_some()
+                    && by_connection.get(connection).is_none_or(|sent| sent < ended),
+            });
+        }
+        unwritten
     }
 
     /// Returns the incident for a record of an idempotent producer's first batch, if that failed
@@ -109,11 +188,10 @@ impl Producers {
         (next.producer_epoch == header.producer_epoch && next.base_sequence > 0).then(|| {
             let cause = format!(
                 "{} to the producer's first batch, and then accepted a later one, because Kafka does not \
-                 check the first sequence number",
+                 check the first sequence number; librdkafka reports such a record as delivered",
                 failure(first)
             );
-            let fix = "set max.in.flight.requests.per.connection=1, or use transactions; librdkafka \
-                       reports such a record as delivered";
+            let fix = Some(Fix::OneRequestInFlight);
             let failed_send = Some(FailedSend { error: first.error(), is_final: true });
             Incident { failed_send, ..Incident::new(FindingKind::RecordNotRetried, last, cause, fix) }
         })
@@ -134,14 +212,14 @@ impl Producers {
             let (message, fix) = match kind {
                 FindingKind::WeakAcks => (
                     format!("{client} uses acks={acks}, so a leader failure can lose its records"),
-                    USE_ACKS_ALL,
+                    Fix::AcksAll,
                 ),
                 _ => (
                     format!("{client} is not idempotent, so a retry can duplicate or reorder its records"),
-                    USE_IDEMPOTENCE,
+                    Fix::Idempotence,
                 ),
             };
-            Finding::new(kind, Severity::Note, *sent, &message, fix)
+            Finding::new(kind, Severity::Note, *sent, &message, Some(fix))
                 .with_client(client)
                 .with_partition(partition)
         })
@@ -161,19 +239,30 @@ fn failure(attempt: &Attempt) -> String {
     }
 }
 
+/// Returns `true` if the application sent a record again, as opposed to its client library.
+fn is_resend(model: &Model, failed: Try<'_>, retry: Try<'_>) -> bool {
+    let has_new_timestamp = model.connections.library(&retry.attempt.client).keeps_timestamps()
+        && failed.content.timestamp != retry.content.timestamp;
+    has_new_timestamp || failed.attempt.error().is_some_and(|error| !error.is_retriable())
+}
+
 fn duplicated<'a>(model: &Model, copies: &[(Try<'a>, EntryId)]) -> Incident<'a> {
     let ((first, _), (retry, entry)) = (copies[0], copies[1]);
     let (how, fix) = match retry.attempt.producer_id() {
-        -1 => ("the retry was not idempotent", USE_IDEMPOTENCE),
+        _ if is_resend(model, first, retry) => (
+            "the application sent the record again, which an idempotent producer does not prevent",
+            Fix::IdempotentProcessing,
+        ),
+        -1 => ("the retry was not idempotent", Fix::Idempotence),
         _ => (
             "the record was sent again with a new producer id, epoch or sequence number",
-            "leave retries to the producer, use a transaction, or deduplicate in the consumer",
+            Fix::IdempotentProcessing,
         ),
     };
     let cause = format!("the first attempt was written, but {}, and {how}", failure(first.attempt));
     let entries = copies.iter().map(|(_, entry)| *entry).collect();
     let at = model.logs[entry].appended;
-    Incident { entries, at, ..Incident::new(FindingKind::RecordDuplicated, first, cause, fix) }
+    Incident { entries, at, ..Incident::new(FindingKind::RecordDuplicated, first, cause, Some(fix)) }
 }
 
 /// Returns the incident for a record that the producer considers written and that has no copy.
@@ -185,43 +274,41 @@ fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<
     };
     let Some(id) = tries.iter().rev().find_map(|tried| tried.entry) else {
         let cause = format!("broker {broker} did not write the request, and acks=0 reports no errors");
-        return (*acks == 0 && *outcome != Outcome::Pending).then(|| incident(cause, USE_ACKS_ALL));
+        // Without a fault, the record may be invalid.
+        let fix = model.has_faults().then_some(Fix::AcksAll);
+        return (*acks == 0 && *outcome != Outcome::Pending).then(|| incident(cause, fix));
     };
-    let Election { at, leader, fault, .. } = model.logs[id].lost.filter(|_| !model.logs[id].aborted)?;
+    let record = &model.logs[id];
+    let Election { at, leader, fault, remedy, .. } = record.lost.filter(|_| !record.aborted)?;
+    let election = format!("broker {leader} became the leader without the data");
     let incident = match acks {
-        0 | 1 => incident(
-            format!(
-                "acks={acks} does not wait for replication, and broker {leader} became the leader without the data"
-            ),
-            USE_ACKS_ALL,
-        ),
-        _ => incident(
-            format!(
-                "broker {leader} became the leader without the data, although the producer used acks=all"
-            ),
-            "use 3 replicas, min.insync.replicas=2 and unclean.leader.election.enable=false",
-        ),
+        0 | 1 if record.readable.is_none() => {
+            incident(format!("acks={acks} does not wait for replication, and {election}"), Some(Fix::AcksAll))
+        }
+        0 | 1 => incident(format!("{election}, although all in-sync replicas had it"), remedy),
+        _ => incident(format!("{election}, although the producer used acks=all"), remedy),
     };
     Some(Incident { entries: vec![id], at, fault, ..incident })
 }
 
-fn not_retried(last: Try<'_>, has_moved_on: bool, has_exited: bool) -> Incident<'_> {
-    let attempt = last.attempt;
-    let error = attempt.error();
-    let is_retriable = error.is_none_or(ErrorCode::is_retriable);
+fn not_retried<'a>(record: &Unwritten<'a>, input: Option<CommittedInput<'_>>) -> Incident<'a> {
+    let attempt = record.last.attempt;
     // A transaction cannot commit, so the application receives an error. Without a fault, a record
     // that is not retriable is invalid.
-    let is_expected = attempt.header.as_ref().is_some_and(BatchHeader::is_transactional)
-        || (!is_retriable && attempt.fault.is_none());
-    let failed_send = (!is_expected).then_some(FailedSend { error, is_final: !is_retriable || has_moved_on });
+    let is_expected = attempt.is_transactional() || (!record.is_retriable() && attempt.fault.is_none());
+    let is_final = !record.is_retriable() || record.has_moved_on;
+    let failed_send = (!is_expected).then_some(FailedSend { error: attempt.error(), is_final });
     // Otherwise, the producer may be about to retry.
-    let is_serious = failed_send.is_some_and(|send| send.is_final || has_exited);
-    let fix =
-        "check the result of every send, keep retries enabled, and flush the producer before it is closed";
+    let is_serious = !is_expected && (is_final || record.has_exited);
+    let (cause, fix) = match input {
+        Some(input) => (format!("{}, and {}", failure(attempt), input.describe()), input.fix),
+        None => (failure(attempt), record.fix()),
+    };
     Incident {
         severity: if is_serious { Severity::Warning } else { Severity::Note },
         failed_send,
-        ..Incident::new(FindingKind::RecordNotRetried, last, failure(attempt), fix)
+        ending: record.ending(),
+        ..Incident::new(FindingKind::RecordNotRetried, record.last, cause, fix)
     }
 }
 
@@ -239,12 +326,15 @@ fn reordered<'a>(model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Incident<'a>> {
             && let Some(later) =
                 keys.clone().filter_map(|key| earliest.get(&key)).min().filter(|it| **it < entry)
         {
-            let cause = format!(
-                "{}, and a later record was written at offset {} before the retry",
-                failure(tries[0].attempt),
-                model.logs[*later].offset
-            );
-            let fix = "set enable.idempotence=true, or max.in.flight.requests.per.connection=1";
+            let (failed, offset) = (failure(tries[0].attempt), model.logs[*later].offset);
+            let (cause, fix) = if is_resend(model, tries[0], written) {
+                let resend = "the application sent the record again after it had written a later one";
+                (format!("{failed}, and {resend} at offset {offset}"), Some(Fix::ResendInOrder))
+            } else {
+                let cause =
+                    format!("{failed}, and a later record was written at offset {offset} before the retry");
+                (cause, (written.attempt.producer_id() < 0).then_some(Fix::Idempotence))
+            };
             let incident = Incident::new(FindingKind::RecordsReordered, tries[0], cause, fix);
             incidents.push(Incident { entries: vec![entry], at: model.logs[entry].appended, ..incident });
         }
@@ -258,7 +348,7 @@ fn reordered<'a>(model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Incident<'a>> {
 
 /// Merges incidents that differ only in their record.
 fn finding(model: &Model, same: &[&Incident<'_>]) -> Finding {
-    let Incident { kind, severity, attempt, content, at, cause, fault, fix, .. } = same[0];
+    let Incident { kind, severity, attempt, content, at, cause, fault, fix, ending, .. } = same[0];
     let Attempt { client, partition, acks, .. } = attempt;
     let entries = model.logs.sorted(same.iter().flat_map(|incident| incident.entries.iter().copied()));
     let records = count(same.len(), "record");
@@ -277,9 +367,9 @@ fn finding(model: &Model, same: &[&Incident<'_>]) -> Finding {
         }
         FindingKind::RecordDuplicated => format!("{client} wrote {records} more than once to {place}"),
         FindingKind::RecordsReordered => format!("{client} wrote {records} out of order to {place}"),
-        _ => format!("{client} failed to write {records} to {place}, and has not retried"),
+        _ => format!("{client} failed to write {records} to {place}{ending}"),
     };
-    let finding = Finding::new(*kind, *severity, *at, &message, fix)
+    let finding = Finding::new(*kind, *severity, *at, &message, *fix)
         .with_client(client)
         .with_partition(partition)
         .with_records(&entries, &model.schemas)

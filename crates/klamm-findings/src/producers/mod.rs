@@ -2,6 +2,7 @@
 //! received.
 
 mod findings;
+mod inputs;
 mod retries;
 
 use std::collections::BTreeMap;
@@ -20,7 +21,7 @@ use crate::text::printable;
 
 /// What a producer received for a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Outcome {
+pub(crate) enum Outcome {
     Pending,
     Acknowledged,
     Rejected(ErrorCode),
@@ -30,29 +31,33 @@ enum Outcome {
 
 /// The records for one partition in one Produce request.
 #[derive(Debug)]
-struct Attempt {
-    client: StrBytes,
-    connection: ConnectionId,
+pub(crate) struct Attempt {
+    pub(crate) client: StrBytes,
+    pub(crate) connection: ConnectionId,
     broker: NodeId,
-    partition: TopicPartition,
+    pub(crate) partition: TopicPartition,
     acks: i16,
     /// The header of the first batch, or `None` if the records cannot be decoded.
-    header: Option<BatchHeader>,
-    records: Vec<Content>,
-    sent: Moment,
-    outcome: Outcome,
-    ended: Moment,
-    fault: Option<FaultRef>,
+    pub(crate) header: Option<BatchHeader>,
+    pub(crate) records: Vec<Content>,
+    pub(crate) sent: Moment,
+    pub(crate) outcome: Outcome,
+    pub(crate) ended: Moment,
+    pub(crate) fault: Option<FaultRef>,
     /// The log entry of each record. Empty if nothing was appended.
-    appended: Vec<EntryId>,
+    pub(crate) appended: Vec<EntryId>,
 }
 
 impl Attempt {
-    fn producer_id(&self) -> i64 {
+    pub(crate) fn producer_id(&self) -> i64 {
         self.header.as_ref().map_or(-1, |header| header.producer_id)
     }
 
-    const fn error(&self) -> Option<ErrorCode> {
+    fn is_transactional(&self) -> bool {
+        self.header.as_ref().is_some_and(BatchHeader::is_transactional)
+    }
+
+    pub(crate) const fn error(&self) -> Option<ErrorCode> {
         match self.outcome {
             Outcome::Rejected(error) => Some(error),
             _ => None,
@@ -60,7 +65,7 @@ impl Attempt {
     }
 
     /// Returns `true` if the producer has no reason to send the records again.
-    fn has_succeeded(&self) -> bool {
+    pub(crate) fn has_succeeded(&self) -> bool {
         self.outcome == Outcome::Acknowledged || self.acks == 0
     }
 
@@ -83,6 +88,11 @@ pub(crate) struct Producers {
 }
 
 impl Producers {
+    /// Returns the attempts in the order in which they were sent.
+    pub(crate) fn attempts(&self) -> &[Attempt] {
+        &self.attempts
+    }
+
     pub(crate) fn on_request(&mut self, world: &World, sent: &Sent) {
         let Request::Produce(request) = &sent.request else { return };
         for topic in &request.topic_data {
@@ -95,7 +105,11 @@ impl Producers {
                             record.headers.iter().filter(|header| header.key == name.as_bytes()).last()?.value
                         };
                         let headers = record.headers.iter().map(|header| (header.key, header.value));
-                        Content::new(world, record.key, record.value, header).with_headers(headers)
+                        let mut content =
+                            Content::new(world, record.key, record.value, header).with_headers(headers);
+                        content.timestamp =
+                            Some(batch.header.base_timestamp.wrapping_add(record.timestamp_delta));
+                        content
                     }));
                     header.get_or_insert(batch.header);
                 }

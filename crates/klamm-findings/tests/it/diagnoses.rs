@@ -1,6 +1,6 @@
 //! The possible causes of a failed test, and their order.
 
-use klamm_common::EventId;
+use klamm_common::{EventId, NodeId};
 use klamm_findings::FindingKind::{self, *};
 use klamm_findings::{Analysis, Severity, analyze_since};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
@@ -10,9 +10,9 @@ use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffse
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use klamm_wire::messages::*;
-use klamm_wire::{ApiKey, Request};
-use klamm_world::DriverInput;
+use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::fault::RequestAction;
+use klamm_world::{Command, DriverInput, FaultSpec};
 
 use crate::harness::{Client, Harness, Member, TOPIC, body, topic};
 
@@ -102,8 +102,8 @@ fn healthy_run_has_only_facts() {
     let analysis = consumed().0.analyze();
     assert_eq!(
         analysis.explanation(),
-        "clients: admin, checker, setup\ntopics: orders got 1 record\n\
-         groups: billing is past 1 of the 1 record in orders and has committed 1"
+        "clients: admin, checker, setup\ntopics: orders (1 partition) got 1 record\n\
+         groups: billing fetched 1 of the 1 record in orders, and committed past 1"
     );
     assert_eq!(analysis.summary(), "");
 }
@@ -134,7 +134,7 @@ fn unknown_topic_is_reported_until_it_exists() {
     // sarama looks up an internal topic if there is no coordinator.
     request_metadata(&mut cluster, client, "__share_group_state");
     request_metadata(&mut cluster, client, "order");
-    assert_first(&cluster.analyze(), RequestRejected, "check whether orders was meant");
+    assert_first(&cluster.analyze(), RequestRejected, "order does not exist, but orders does");
     cluster.create_topic("order", &[1]);
     assert_eq!(cluster.analyze().diagnoses, []);
 }
@@ -274,16 +274,9 @@ fn consumer_of_an_empty_topic_is_pointed_to_a_silent_producer_or_an_unread_topic
     assert_first(&cluster.analyze(), TopicEmpty, "has other bootstrap servers");
     let shop = cluster.connect("shop", 1);
     request_metadata(&mut cluster, shop, "order");
-    assert_first(&cluster.analyze(), TopicEmpty, "shop did not flush");
+    assert_first(&cluster.analyze(), TopicEmpty, "possibly it did not flush");
     cluster.fill(&["tea"]);
-    assert_first(&cluster.analyze(), TopicNotRead, "possibly misspelled");
-}
-
-#[test]
-fn new_connection_for_each_record_is_wasteful() {
-    let mut cluster = Harness::new();
-    (0..10).for_each(|_| cluster.fill(&["tea"]));
-    assert_first(&cluster.analyze(), ConnectionPerRecord, "10 connections for 10 Produce requests");
+    assert_first(&cluster.analyze(), TopicNotRead, "misspelled, or the application that links");
 }
 
 #[test]
@@ -297,4 +290,119 @@ fn warning_comes_before_every_diagnosis() {
     }
     let kinds = Vec::from_iter(cluster.analyze().diagnoses.iter().map(|diagnose| diagnose.kind));
     assert_eq!(kinds, [RecordDuplicated, HandshakeFailed, NoIdempotence]);
+}
+
+/// Returns a cluster in which `checker` has received "tea" from `in`, and a producer has failed
+/// three times to write `output` to `orders`.
+fn failing_relay(producer: &'static str, output: &str) -> (Harness, Member, Client) {
+    let mut cluster = Harness::new();
+    cluster.create_topic("in", &[1]);
+    cluster.topic = "in";
+    cluster.fill(&["tea"]);
+    let member = subscribe(&mut cluster, "relay", "in", &[0]);
+    cluster.resume(&member, 0);
+    cluster.topic = TOPIC;
+    let producer = cluster.connect(producer, 1);
+    cluster.inject(FaultSpec::not_enough_replicas(TOPIC));
+    for _ in 0..3 {
+        cluster.produce(producer, -1, &[output]);
+    }
+    cluster.topic = "in";
+    (cluster, member, producer)
+}
+
+#[test]
+fn commit_before_the_acknowledgement_comes_before_the_failed_send() {
+    for (output, text) in [("tea", "in-0, before the output of 1 record"), ("TEA", "in-0, possibly before")] {
+        let (mut cluster, member, producer) = failing_relay("checker", output);
+        cluster.commit(&member, 1);
+        assert!(cluster.analyze().diagnoses.iter().all(|diagnosis| diagnosis.kind != CommittedBeforeAck));
+        cluster.disconnect(producer);
+        let analysis = cluster.analyze();
+        assert_first(&analysis, CommittedBeforeAck, text);
+        let [commit, send, ..] = &analysis.diagnoses[..] else { panic!("{analysis}") };
+        assert_eq!((commit.topic.as_deref(), &commit.offsets[..]), (Some("in"), &[0][..]));
+        assert_eq!(
+            send.message,
+            "checker failed to write 1 record to orders-0 in 3 attempts, and disconnected"
+        );
+        assert_eq!(send.fix, commit.fix);
+    }
+}
+
+#[test]
+fn kafka_streams_gets_no_advice_about_its_commits() {
+    let (mut cluster, member, producer) = failing_relay("app-StreamThread-1-producer", "tea");
+    cluster.commit(&member, 1);
+    cluster.disconnect(producer);
+    let analysis = cluster.analyze();
+    assert_first(&analysis, CommittedBeforeAck, "before the output of 1 record");
+    assert!(!analysis.explanation().contains("fix:"), "{analysis}");
+}
+
+#[test]
+fn producer_that_is_killed_while_it_retries_gets_no_advice_if_its_input_is_not_committed() {
+    let (mut cluster, _, producer) = failing_relay("checker", "tea");
+    // Another group's commit says nothing about the relay.
+    let audit = subscribe(&mut cluster, "audit", "in", &[0]);
+    cluster.resume(&audit, 0);
+    cluster.commit(&audit, 1);
+    cluster.disconnect(producer);
+    let explanation = cluster.analyze().explanation();
+    assert!(explanation.contains("in 3 attempts") && !explanation.contains("fix:"), "{explanation}");
+}
+
+#[test]
+fn commit_of_the_last_received_offset_is_too_low_only_if_the_first_commit_was() {
+    for (commits, text) in
+        [(&[0, 1, 2][..], "each was one too low"), (&[2], "either the commit is one too low")]
+    {
+        let mut cluster = Harness::new();
+        cluster.fill(&["a", "b", "c"]);
+        let member = subscribe(&mut cluster, "billing", TOPIC, &[0]);
+        cluster.resume(&member, 0);
+        for offset in commits {
+            cluster.commit(&member, *offset);
+        }
+        let analysis = cluster.analyze();
+        assert_first(&analysis, CommitTooLow, text);
+        assert_eq!(analysis.diagnoses[0].fix.is_empty(), commits.len() == 1);
+    }
+}
+
+#[test]
+fn consumer_that_stops_fetching_is_linked_only_with_a_fault_at_that_time() {
+    for (pause_ms, kind) in [(0, ConsumerStopped), (5_000, PartitionNotFetched)] {
+        let (mut cluster, ..) = consumed();
+        cluster.advance(pause_ms);
+        cluster.command(Command::Crash(NodeId(2)));
+        cluster.advance(11_000);
+        cluster.fill(&["cake"]);
+        cluster.advance(3_000);
+        assert_first(&cluster.analyze(), kind, "1 record of orders-0 at offset 1");
+    }
+}
+
+#[test]
+fn rejected_join_is_not_blamed_on_the_initial_rebalance_delay() {
+    let mut cluster = Harness::new();
+    cluster.fill(&["tea"]);
+    cluster.on_next(ApiKey::JoinGroup, RequestAction::Error(ErrorCode::NotCoordinator));
+    let client = cluster.connect("checker", 3);
+    cluster.call(client, 3, join_request("billing", TOPIC));
+    cluster.advance(3_000);
+    let analysis = cluster.analyze();
+    assert_first(&analysis, JoinPending, "its last JoinGroup request failed with NOT_COORDINATOR (fault #0)");
+    assert_eq!(analysis.diagnoses[0].fix, "");
+}
+
+#[test]
+fn weak_evidence_follows_the_facts_without_a_cause_or_a_fix() {
+    let mut cluster = Harness::new();
+    (0..10).for_each(|_| cluster.fill(&["tea"]));
+    assert_eq!(
+        cluster.analyze().explanation(),
+        "clients: admin, setup\ntopics: orders (1 partition) got 10 records that no consumer fetched\n\
+         also: setup opened 10 connections for 10 Produce requests"
+    );
 }

@@ -52,6 +52,8 @@ pub(crate) struct Member {
 /// Three brokers. Broker 1 leads the only partition of `orders`, and broker 3 is the coordinator.
 pub(crate) struct Harness {
     pub(crate) world: World,
+    /// The topic of the clients' requests.
+    pub(crate) topic: &'static str,
     writer: RecordingWriter<Vec<u8>>,
     outputs: Vec<Output>,
     next_id: i32,
@@ -61,9 +63,9 @@ pub(crate) fn topic() -> TopicName {
     TopicName(TOPIC.into())
 }
 
-fn fetch_request(offset: i64) -> FetchRequest {
+fn fetch_request(name: &'static str, offset: i64) -> FetchRequest {
     let partition = FetchPartition::default().with_fetch_offset(offset).with_partition_max_bytes(1 << 20);
-    let topic = FetchTopic::default().with_topic(topic()).with_partitions(vec![partition]);
+    let topic = FetchTopic::default().with_topic(TopicName(name.into())).with_partitions(vec![partition]);
     FetchRequest::default().with_topics(vec![topic])
 }
 
@@ -92,7 +94,7 @@ impl Harness {
         let writer = RecordingWriter::start_with_digests(Vec::new(), &settings).expect("writes to memory");
         let mut world = World::new(settings, Default::default());
         world.digest_trace(|_| true);
-        let mut harness = Self { world, writer, outputs: Vec::new(), next_id: 1 };
+        let mut harness = Self { world, topic: TOPIC, writer, outputs: Vec::new(), next_id: 1 };
         for node in [WorldSettings::FIRST_CONTROLLER, 1, 2, 3] {
             harness.command(Command::Start(NodeId(node)));
         }
@@ -198,7 +200,9 @@ impl Harness {
         }
         let data = PartitionProduceData::default()
             .with_records(Some(batch.build().expect("uncompressed").to_bytes()));
-        let topic = TopicProduceData::default().with_name(topic()).with_partition_data(vec![data]);
+        let topic = TopicProduceData::default()
+            .with_name(TopicName(self.topic.into()))
+            .with_partition_data(vec![data]);
         self.call(client, 9, Request::Produce(request.with_timeout_ms(30_000).with_topic_data(vec![topic])))
     }
 
@@ -208,7 +212,7 @@ impl Harness {
 
     /// Writes one batch per value to the current leader.
     pub(crate) fn fill(&mut self, values: &[&str]) {
-        let leader = self.world.partition(TOPIC, 0).and_then(|it| it.leader).expect("has a leader");
+        let leader = self.world.partition(self.topic, 0).and_then(|it| it.leader).expect("has a leader");
         let client = self.connect("setup", leader.0);
         for value in values {
             assert_eq!(
@@ -238,13 +242,13 @@ impl Harness {
     }
 
     pub(crate) fn fetch_with(&mut self, client: Client, offset: i64, isolation_level: i8) {
-        let request = fetch_request(offset).with_isolation_level(isolation_level);
+        let request = fetch_request(self.topic, offset).with_isolation_level(isolation_level);
         assert!(self.call(client, 11, Request::Fetch(request)).is_some());
     }
 
     /// Sends a Fetch request that stays pending.
     pub(crate) fn wait_for_records(&mut self, client: Client, offset: i64) {
-        let request = fetch_request(offset).with_min_bytes(1).with_max_wait_ms(500);
+        let request = fetch_request(self.topic, offset).with_min_bytes(1).with_max_wait_ms(500);
         assert!(self.call(client, 11, Request::Fetch(request)).is_none());
     }
 
@@ -272,7 +276,9 @@ impl Harness {
 
     /// Returns the committed offset, or -1.
     pub(crate) fn look_up(&mut self, member: &Member) -> i64 {
-        let topic = OffsetFetchRequestTopic::default().with_name(topic()).with_partition_indexes(vec![0]);
+        let topic = OffsetFetchRequestTopic::default()
+            .with_name(TopicName(self.topic.into()))
+            .with_partition_indexes(vec![0]);
         let request = OffsetFetchRequest::default()
             .with_group_id(GroupId(member.group.into()))
             .with_topics(Some(vec![topic]));
@@ -297,7 +303,9 @@ impl Harness {
             .with_member_id(member.id.clone())
             .with_generation_id_or_member_epoch(member.generation)
             .with_topics(vec![
-                OffsetCommitRequestTopic::default().with_name(topic()).with_partitions(vec![partition]),
+                OffsetCommitRequestTopic::default()
+                    .with_name(TopicName(self.topic.into()))
+                    .with_partitions(vec![partition]),
             ]);
         body!(OffsetCommit, self.call(member.client, 7, Request::OffsetCommit(request))).topics[0].partitions
             [0]

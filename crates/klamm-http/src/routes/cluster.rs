@@ -30,7 +30,8 @@ fn restore(hosted: &HostedCluster, request: &ApiRequest) -> Result<SessionResult
         error => ApiError::conflict("IMPOSSIBLE", error.to_string()),
     })?;
     // The recovery does not belong to the next session.
-    hosted.end_session(request, Session::end)?;
+    hosted.run_steps(request, Session::end)?;
+    hosted.start_session();
     Ok(unfired.into())
 }
 

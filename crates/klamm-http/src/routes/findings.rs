@@ -14,7 +14,8 @@ use crate::route::{ResponseFormat, Route, get, json, query};
 struct FindingsQuery {
     /// The kinds of findings that are not violations, separated by commas.
     allow: Option<String>,
-    /// Whether to omit what happened before the last `POST /v1/steps/end`, in earlier tests.
+    /// Whether to omit what happened before the last `POST /v1/steps/end` that passed, in earlier
+    /// tests.
     current_test: Option<bool>,
 }
 

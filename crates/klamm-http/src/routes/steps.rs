@@ -262,13 +262,18 @@ pub(super) fn routes() -> Vec<Route> {
             "Ends the step session: heals the faults and closes the clients that steps created, and \
              frees their names. Reports the faults that never fired.",
             |hosted, request| {
-                let failures = hosted.end_session(request, Session::end)?.into_iter().map(FailedCheck::from);
+                let failures = hosted.run_steps(request, Session::end)?.into_iter().map(FailedCheck::from);
                 let unfired = hosted.server().end_fault_replay().0.into_iter().map(|step| FailedCheck {
                     what: format!("the replayed fault {step}"),
                     expected: "it fires".to_owned(),
                     actual: "no matching request arrived; explore again for a new token".to_owned(),
                 });
-                Ok(SessionResult::new(failures.chain(unfired).collect()))
+                let failures: Vec<_> = failures.chain(unfired).collect();
+                // A test that fails here requests its findings and its report afterwards.
+                if failures.is_empty() {
+                    hosted.start_session();
+                }
+                Ok(SessionResult::new(failures))
             },
         ),
     ]

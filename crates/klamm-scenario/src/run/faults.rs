@@ -182,6 +182,10 @@ impl<T: Backend> Runner<T> {
                 Some(name) => format!("fault `{name}` ({}) of line {}", status.spec.describe(), fault.line),
                 None => format!("fault ({}) of line {}", status.spec.describe(), fault.line),
             };
+            let reason = self.missing_topic_hint(&status.spec).or_else(|| {
+                let matches = self.backend.with_world(|world| world.unfired_reason(fault.id))??;
+                Some(format!(": {matches}"))
+            });
             if fault.name.is_none()
                 || failures.iter().all(|failure| {
                     !failure
@@ -192,7 +196,7 @@ impl<T: Backend> Runner<T> {
                 failures.push(Failure::new(
                     subject,
                     "it fires at least once, or has `may-not-fire=#true`",
-                    format!("it never fired{}", self.missing_topic_hint(&status.spec).unwrap_or_default()),
+                    format!("it never fired{}", reason.unwrap_or_default()),
                 ));
             }
         }

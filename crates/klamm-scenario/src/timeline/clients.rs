@@ -194,9 +194,31 @@ impl ClientActivity {
 
     /// Returns a one-line summary of the client activity, or `None` if there was none.
     pub(super) fn summary(&self) -> Option<String> {
-        let lines = self.lines();
-        let (first, others) = lines.split_first()?;
-        Some(if others.is_empty() { first.clone() } else { format!("{first}, and {} more", others.len()) })
+        let mut parts = Vec::from_iter(self.errors.iter().take(1).map(error_line));
+        if self.errors.len() > 1 {
+            parts.push(plural(self.errors.len() as u64 - 1, "other error"));
+        }
+        parts.extend(
+            [Activity::Produced, Activity::Read].into_iter().filter_map(|activity| self.total(activity)),
+        );
+        (!parts.is_empty()).then(|| parts.join("; "))
+    }
+
+    /// Describes one activity of all clients in all partitions, unless there was none.
+    fn total(&self, wanted: Activity) -> Option<String> {
+        let (mut clients, mut partitions, mut records) = (SortedSet::new(), SortedSet::new(), 0);
+        for ((client, _, partition), count) in
+            self.activity.iter().filter(|((_, activity, _), _)| *activity == wanted)
+        {
+            clients.insert(client);
+            partitions.insert(partition);
+            records += count;
+        }
+        let name = |names: &SortedSet<&String>, noun: &str| match names.len() {
+            1 => names.iter().next().map(ToString::to_string),
+            count => (count > 0).then(|| plural(count as u64, noun)),
+        };
+        Some(activity_line(&name(&clients, "client")?, wanted, &name(&partitions, "partition")?, records))
     }
 
     /// Takes the client activity since the last call, one line per item.
@@ -213,18 +235,27 @@ impl ClientActivity {
     }
 
     fn lines(&self) -> Vec<String> {
-        let error = |(line, times): (&String, &u64)| match times {
-            1 => line.clone(),
-            times => format!("{line} ({times} times)"),
-        };
-        let activity_line = |((client, activity, partition), count): (&ActivityKey, &u64)| {
-            let records = if *count == 1 { "record" } else { "records" };
-            match activity {
-                Activity::Produced => format!("{client} produced {count} {records} to {partition}"),
-                Activity::Read => format!("{client} read {count} {records} from {partition}"),
-            }
-        };
-        self.errors.iter().map(error).chain(self.activity.iter().map(activity_line)).collect()
+        let activity = self.activity.iter();
+        let activity = activity.map(|((client, activity, partition), count)| {
+            activity_line(client, *activity, partition, *count)
+        });
+        self.errors.iter().map(error_line).chain(activity).collect()
+    }
+}
+
+fn plural(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+fn error_line((line, times): (&String, &u64)) -> String {
+    if *times == 1 { line.clone() } else { format!("{line} ({times} times)") }
+}
+
+fn activity_line(client: &str, activity: Activity, partition: &str, records: u64) -> String {
+    let records = plural(records, "record");
+    match activity {
+        Activity::Produced => format!("{client} produced {records} to {partition}"),
+        Activity::Read => format!("{client} read {records} from {partition}"),
     }
 }
 
@@ -253,4 +284,20 @@ fn count_records(slices: &[Bytes]) -> u64 {
         }
     }
     records
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn summary_counts_the_records_of_all_partitions() {
+        let mut clients = ClientActivity::default();
+        for (partition, records) in [("orders-0", 27), ("orders-1", 40), ("orders-2", 34)] {
+            clients.add(Timestamp::default(), ("shop", Activity::Produced, partition), records);
+        }
+        clients.add(Timestamp::default(), ("billing", Activity::Read, "orders-0"), 1);
+        let expected = "shop produced 101 records to 3 partitions; billing read 1 record from orders-0";
+        assert_eq!(clients.summary().as_deref(), Some(expected));
+    }
 }

@@ -144,7 +144,7 @@ fn recipe_that_never_fires_fails_the_scenario() {
         "time-out-next-transaction x",
     ] {
         let failure = failure_of(&format!("{TOPIC}consumer m group=g\n{step}"));
-        assert!(failure.ends_with("it never fired"), "{failure}");
+        assert!(failure.ends_with("it never fired: no request matched"), "{failure}");
     }
 }
 

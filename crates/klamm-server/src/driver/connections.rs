@@ -56,7 +56,8 @@ impl State {
         self.input(Input::Certificate { connection, listener, name });
     }
 
-    /// Records why a connection failed before its first request, to diagnose a failed test.
+    /// Records why a connection failed before a broker could decode a request, to diagnose a failed
+    /// test.
     pub(crate) fn fail_handshake(&mut self, reason: &str) {
         if self.world.failed_handshakes().len() < MAX_FAILED_HANDSHAKES {
             self.input(DriverInput::HandshakeFailed(reason.to_owned().into()));

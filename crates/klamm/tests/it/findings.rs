@@ -37,7 +37,7 @@ fn request_without_a_trace_event_belongs_to_the_test_that_sent_it() {
     assert!(cluster.findings().unwrap().explanation().contains("clients: "));
     cluster.clear_findings();
     let explanation = cluster.findings().unwrap().explanation();
-    assert!(explanation.contains("no client connected"), "{explanation}");
+    assert!(explanation.contains("no client has sent a request"), "{explanation}");
 }
 
 #[test]

@@ -17,7 +17,7 @@ pub(crate) use self::network::{HeldMessage, NetworkFaults};
 pub use self::network::{NetworkRules, Passage};
 use self::registry::Registry;
 pub use self::request::Aim;
-pub(crate) use self::request::{ExtraFilter, Held, PendingResponseFault, RequestRule};
+pub(crate) use self::request::{ExtraFilter, Held, Matches, PendingResponseFault, RequestRule};
 use self::throttled::ThrottledLinks;
 use super::FaultId;
 
@@ -32,6 +32,8 @@ pub(crate) struct Faults {
     /// The armed faults that have a [`Trigger`](super::Trigger), each with the number of requests
     /// until it fires.
     pub(crate) waiting: SortedMap<FaultId, u32>,
+    /// The final progress of the faults that were healed while they waited for requests.
+    pub(crate) healed_matches: SortedMap<FaultId, Matches>,
     /// The broker whose responses to other nodes are discarded during the current step, because it
     /// crashes right after it.
     pub(crate) unreplicated: Option<NodeId>,

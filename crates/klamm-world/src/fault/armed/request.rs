@@ -20,6 +20,15 @@ pub(crate) struct RequestRule {
     pub(crate) held: VecDeque<Held>,
 }
 
+/// The progress of a fault that fires on a request.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Matches {
+    /// The number of requests that have matched.
+    pub(crate) count: u32,
+    /// The first match on which the fault can fire, counted from 1.
+    pub(crate) nth: u32,
+}
+
 /// An extra filter for conditions that `RequestMatch` cannot express.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ExtraFilter {
@@ -83,6 +92,10 @@ impl RequestRule {
     /// Counts a matching request and returns `true` if the fault fires on it.
     pub(crate) fn hits(&mut self) -> bool {
         self.selector.hits(&self.on)
+    }
+
+    pub(crate) const fn matches(&self) -> Matches {
+        Matches { count: self.selector.matched, nth: self.on.skip.saturating_add(1) }
     }
 
     pub(crate) fn is_exhausted(&self) -> bool {

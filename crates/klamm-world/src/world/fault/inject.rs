@@ -1,8 +1,9 @@
 //! Fault injection and healing.
 
+use klamm_common::trace::phrases::ordinal;
 use klamm_common::{NodeId, Timestamp, TraceKind};
 
-use crate::fault::armed::ExtraFilter;
+use crate::fault::armed::{ExtraFilter, Matches};
 use crate::fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus, NodeFault, RequestAction};
 use crate::input::{Command, DriverInput, Input, Output};
 use crate::world::World;
@@ -117,6 +118,34 @@ impl World {
             .collect()
     }
 
+    /// Returns a clause with the number of requests that matched a fault which has not fired, or
+    /// `None` if the fault does not wait for a request.
+    #[doc(hidden)]
+    pub fn unfired_reason(&self, id: FaultId) -> Option<String> {
+        let Matches { count, nth } =
+            self.matches(id).or_else(|| self.faults.healed_matches.get(&id).copied())?;
+        let matched = match count {
+            0 => return Some("no request matched".to_owned()),
+            1 => "1 request matched".to_owned(),
+            _ => format!("{count} requests matched"),
+        };
+        Some(if count < nth {
+            format!("{matched}, and it waits for the {}", ordinal(nth))
+        } else {
+            format!("{matched}, and its probability selected none")
+        })
+    }
+
+    /// Returns the progress of an armed fault that fires on a request.
+    fn matches(&self, id: FaultId) -> Option<Matches> {
+        if let Some(remaining) = self.faults.waiting.get(&id) {
+            let nth = self.faults.registry.spec(id)?.trigger()?.nth;
+            return Some(Matches { count: nth - remaining, nth });
+        }
+        let rule = self.faults.requests.iter().find(|rule| rule.id == id)?;
+        Some(rule.matches())
+    }
+
     /// The old name of [`Self::unfired_faults`].
     #[doc(hidden)]
     pub fn inert_faults(&self) -> Vec<FaultStatus> {
@@ -215,6 +244,9 @@ impl World {
     pub(crate) fn end_fault(&mut self, id: FaultId, out: &mut Vec<Output>) {
         if !self.faults.registry.disarm(id) {
             return;
+        }
+        if let Some(matches) = self.matches(id) {
+            self.faults.healed_matches.insert(id, matches);
         }
         self.trace.record(self.now(), None, TraceKind::FaultHealed { fault: id.0 });
         self.set_cause_to_last_event();

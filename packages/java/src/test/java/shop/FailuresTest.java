@@ -143,7 +143,7 @@ class FailuresTest {
   @Test
   void messageOfAFailureEndsWithItsLikelyCause() {
     assertEquals(
-        List.of("no order\nklamm: note[no-client]: no client connected to the cluster during the test"),
+        List.of("no order\nklamm: note[no-client]: no client has sent a request to the cluster"),
         run(Unconnected.class).failed().stream().map(FailuresTest::message).toList());
   }
 

@@ -1,121 +1,48 @@
-"""Everyday reasons why a Kafka test fails, with no fault injected.
-
-    python everyday.py --list                              list the cases
-    klamm run OPTIONS -- python everyday.py NAME           exit 1: the problem occurred
-    klamm run OPTIONS -- python everyday.py NAME --fixed   exit 0: the healthy control
-
-The list has three tab-separated columns: the name, the options of `klamm run`, and the
-keywords. A correct explanation contains every comma-separated keyword, in any letter case;
-`a|b` accepts either. Match only klamm's findings, not its startup lines or the client's log.
-A fourth column, where present, has the options for `--fixed`.
-
-Exit code 2 means that the case itself is broken.
-"""
+"""Failures without a fault: the configuration of the cluster, of the topics and of the clients."""
 
 import json
 import os
 import socket
 import struct
-import subprocess
-import sys
 import time
-import traceback
+from urllib.request import ProxyHandler, Request, build_opener
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import (
     AclBinding,
     AclOperation,
     AclPermissionType,
     AdminClient,
+    NewTopic,
     ResourcePatternType,
     ResourceType,
 )
 
-CASES = {}
-WAIT = 4  # Seconds that a test waits for its records.
-
-
-class TestFailed(Exception):
-    """The assertion of the imitated test failed."""
-
-
-def case(options, keywords, fixed_options=None):
-    def register(function):
-        CASES[function.__name__.replace("_", "-")] = (function, options, keywords, fixed_options)
-        return function
-
-    return register
-
-
-def expect(actual, expected):
-    if actual != expected:
-        raise TestFailed(f"expected {expected!r}, got {actual!r}")
-
-
-def settings(client, extra=None):
-    servers = os.environ["KLAMM_BOOTSTRAP_SERVERS"]
-    return {"bootstrap.servers": servers, "client.id": client, "log_level": 0, **(extra or {})}
-
-
-def producer(extra=None, client="shop"):
-    return Producer(settings(client, extra))
-
-
-def consumer(topics, extra=None, client="checker", group="billing"):
-    defaults = {"group.id": group, "auto.offset.reset": "earliest", "heartbeat.interval.ms": 300}
-    result = Consumer(settings(client, {**defaults, **(extra or {})}))
-    result.subscribe(topics.split(","))
-    return result
-
-
-def try_send(topic, values, extra=None, client="shop"):
-    """Returns the number of acknowledged records."""
-    errors = []
-    writer = producer(extra, client)
-    for value in values:
-        writer.produce(topic, value, on_delivery=lambda error, _: errors.append(error))
-    writer.flush(WAIT)
-    return sum(error is None for error in errors)
-
-
-def send(topic, values, extra=None, client="shop"):
-    if try_send(topic, values, extra, client) != len(values):
-        raise RuntimeError("the setup could not write its records")
-
-
-def receive(reader, count, seconds=WAIT):
-    values = []
-    deadline = time.monotonic() + seconds
-    while len(values) < count and time.monotonic() < deadline:
-        message = reader.poll(0.1)
-        if message is not None and message.error() is None:
-            values.append(message.value())
-    return values
-
-
-def receive_and_close(reader, count, seconds=WAIT):
-    values = receive(reader, count, seconds)
-    reader.close()
-    return values
-
-
-def await_assignment(reader):
-    deadline = time.monotonic() + 10
-    while not reader.assignment():
-        if time.monotonic() > deadline:
-            raise RuntimeError("the setup received no assignment")
-        reader.poll(0.1)
-
-
-def in_child(function, fixed):
-    command = [sys.executable, __file__, "--child", function.__name__]
-    subprocess.run(command + ["--fixed"] * fixed, check=True, timeout=20)
-
+from support import (
+    DEADLINE,
+    WAIT,
+    TestFailed,
+    admin,
+    await_assignment,
+    case,
+    child,
+    consumer,
+    eventually,
+    expect,
+    in_child,
+    producer,
+    receive,
+    receive_and_close,
+    send,
+    settings,
+    try_send,
+    wait,
+)
 
 # Start position
 
 
-@case("--topic orders:1", ["auto.offset.reset", "latest|earliest", "orders"])
+@case("--topic orders:1", "records-skipped", ["latest offset"], "set auto.offset.reset=earliest")
 def latest_offset_race(fixed):
     """The record is written after subscribe(), but before the consumer has a position."""
     reader = consumer("orders", {"auto.offset.reset": "earliest" if fixed else "latest"})
@@ -123,7 +50,13 @@ def latest_offset_race(fixed):
     expect(receive_and_close(reader, 1), [b"tea"])
 
 
-@case("--topic orders:1 --topic orders-b:1", ["orders", "second-test", "earlier|already|previous"])
+@case(
+    "--topic orders:1 --topic orders-b:1",
+    "leftover-records",
+    ["group first-test had already read"],
+    "give each test its own topics",
+    has_facts_first=True,
+)
 def leftover_records(fixed):
     """The second test uses a new group on the same topic, and reads the first test's record."""
     send("orders", [b"tea"], client="first-shop")
@@ -137,7 +70,13 @@ def leftover_records(fixed):
 # Group membership
 
 
-@case("--topic orders:2", ["billing", "service", "checker", "assign|share|split"])
+@case(
+    "--topic orders:2",
+    "group-shared",
+    ["shares group billing"],
+    "give each consumer that must see every record its own group.id",
+    has_facts_first=True,
+)
 def shared_group(fixed):
     """The test's consumer has the application's group id, so each gets half of the records."""
     service = consumer("orders", client="service")
@@ -159,8 +98,23 @@ def shared_group(fixed):
 
 
 @case(
+    "--topic orders:1 --config group.initial.rebalance.delay.ms=5000",
+    "join-pending",
+    ["which is 5 s"],
+    "set group.initial.rebalance.delay.ms=0",
+    "--topic orders:1",
+)
+def initial_rebalance_delay(_fixed):
+    """The cluster has a delay like Kafka's, and the test cannot wait longer."""
+    send("orders", [b"tea"])
+    expect(receive_and_close(consumer("orders"), 1), [b"tea"])
+
+
+@case(
     "--topic orders:1 --config group.initial.rebalance.delay.ms=3000",
-    ["billing", "join|rebalance", "group.initial.rebalance.delay.ms"],
+    "join-pending",
+    ["which is 3 s"],
+    "wait longer for the records",
 )
 def wait_shorter_than_join(fixed):
     """The test waits for less time than the group's first rebalance takes."""
@@ -169,6 +123,7 @@ def wait_shorter_than_join(fixed):
     expect(receive_and_close(reader, 1, 10 if fixed else 1.5), [b"tea"])
 
 
+@child
 def earlier_test(fixed):
     reader = consumer("orders", client="first-checker")
     await_assignment(reader)
@@ -177,7 +132,12 @@ def earlier_test(fixed):
     os._exit(0)
 
 
-@case("--topic orders:1", ["first-checker", "session", "close|leav"])
+@case(
+    "--topic orders:1",
+    "member-not-closed",
+    ["first-checker disconnected"],
+    "close every consumer that you no longer poll",
+)
 def unclosed_member(fixed):
     """An earlier test exited without leaving the group, so the next rebalance waits for it."""
     in_child(earlier_test, fixed)
@@ -192,14 +152,24 @@ def unclosed_member(fixed):
 # Topics and partitions
 
 
-@case("--topic order-events:1", ["order-events", "order_event"])
+@case(
+    "--topic order-events:1",
+    "topic-not-read",
+    ["order-events", "order_event", "misspelled"],
+    "correct the topic's name",
+)
 def wrong_topic_name(fixed):
     """The producer misspells the topic, which the broker creates automatically."""
     send("order-events" if fixed else "order_event", [b"tea"])
     expect(receive_and_close(consumer("order-events"), 1), [b"tea"])
 
 
-@case("--topic payments:1", ["orders", "checker|billing", "not exist|before|unknown", "metadata|create"])
+@case(
+    "--topic payments:1",
+    "topic-created-late",
+    ["orders-0"],
+    "create the topic and its partitions before the consumer starts",
+)
 def topic_created_late(fixed):
     """One of two subscribed topics is created after the join, and the next refresh is minutes away."""
     if fixed:
@@ -211,10 +181,60 @@ def topic_created_late(fixed):
     expect(receive_and_close(reader, 1), [b"tea"])
 
 
+@case(
+    "--topic order-req --topic order-res",
+    "topic-not-read",
+    ["application that links"],
+    "start the application that links the topics",
+)
+def application_not_started(fixed):
+    """Nothing responds to the request, and the two topics happen to have similar names."""
+    send("order-req", [b"tea"])
+    if fixed:
+        send(
+            "order-res",
+            receive_and_close(
+                consumer("order-req", client="service", group="service"), 1, DEADLINE
+            ),
+            client="service",
+        )
+    expect(receive_and_close(consumer("order-res"), 1, wait(fixed)), [b"tea"])
+
+
+@case(
+    "--topic orders:2",
+    "partition-missing",
+    ["orders-2", "2 partitions"],
+    "use a partition that exists",
+)
+def missing_partition(fixed):
+    """The test counts partitions from 1."""
+    writer = producer()
+    writer.produce("orders", b"tea", partition=1)
+    writer.flush(DEADLINE)
+    reader = Consumer(settings("checker", {"group.id": "billing", "auto.offset.reset": "earliest"}))
+    reader.assign([TopicPartition("orders", 1 if fixed else 2)])
+    expect(receive_and_close(reader, 1, wait(fixed)), [b"tea"])
+
+
+@case("--topic orders:1", "topic-empty", ["1 partition"], "use a partition that exists")
+def send_to_missing_partition(fixed):
+    """The client rejects the record without a request, and nothing checks the result."""
+    writer = producer()
+    writer.produce("orders", b"tea", partition=0 if fixed else 1)
+    writer.flush(WAIT)
+    expect(receive_and_close(consumer("orders"), 1, wait(fixed)), [b"tea"])
+
+
 # Connections
 
 
-@case("--topic orders:1", ["no client|never connected|no connection", "bootstrap"])
+@case(
+    "--topic orders:1",
+    "no-client",
+    [],
+    "pass this cluster's bootstrap servers to the application before it creates its clients",
+)
 def other_bootstrap_address(fixed):
     """The application keeps an address of its own, and never contacts the test cluster."""
     with socket.socket() as reserved:  # Bound but not listening, so it refuses connections.
@@ -224,9 +244,31 @@ def other_bootstrap_address(fixed):
 
 
 @case(
+    "--topic orders:1",
+    "handshake-failed",
+    ["unsupported Produce version 2"],
+    "configure the client for a Kafka version that the cluster supports",
+)
+def old_protocol_version(fixed):
+    """Kafka 4.0 has removed the request versions of Kafka 0.10."""
+    from kafka import KafkaProducer
+
+    servers = settings("")["bootstrap.servers"]
+    writer = KafkaProducer(
+        bootstrap_servers=servers,
+        api_version=None if fixed else (0, 10, 2),
+        enable_idempotence=False,
+    )
+    sent = writer.send("orders", b"tea")
+    expect(eventually(sent.succeeded, wait(fixed)), True)
+
+
+@case(
     "--brokers 1 --topic orders:1:1 --advertise 127.0.0.2",
-    ["advertise", "127.0.0.2"],
-    fixed_options="--brokers 1 --topic orders:1:1",
+    "address-unreachable",
+    ["127.0.0.2"],
+    "advertise an address that the client can reach, with --advertise or advertised.listeners",
+    "--brokers 1 --topic orders:1:1",
 )
 def wrong_advertised_address(_fixed):
     """The bootstrap address works, but nothing listens on the address in the metadata."""
@@ -234,29 +276,111 @@ def wrong_advertised_address(_fixed):
     expect(try_send("orders", [b"tea"], {"bootstrap.servers": f"127.0.0.1:{port}"}), 1)
 
 
-@case("--topic orders:1", ["TLS|SSL", "plaintext"])
+@case(
+    "--topic orders:1",
+    "handshake-failed",
+    ["TLS"],
+    "use the security.protocol and the TLS settings that the listener requires",
+)
 def tls_to_plaintext_port(fixed):
     """The client keeps the security protocol of production."""
     expect(try_send("orders", [b"tea"], {"security.protocol": "plaintext" if fixed else "ssl"}), 1)
 
 
-@case("--topic orders:1 --user app:app-secret", ["shop", "authenticate", "password"])
+@case(
+    "--topic orders:1 --user app:app-secret",
+    "authentication-failed",
+    ["shop", "password"],
+    "use a SASL mechanism and credentials that the listener accepts",
+)
 def wrong_password(fixed):
     """The client has the password of another environment."""
-    login = {"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.username": "app"}
-    expect(try_send("orders", [b"tea"], {**login, "sasl.password": "app-secret" if fixed else "other"}), 1)
+    login = {
+        "security.protocol": "sasl_plaintext",
+        "sasl.mechanism": "PLAIN",
+        "sasl.username": "app",
+    }
+    expect(
+        try_send(
+            "orders", [b"tea"], {**login, "sasl.password": "app-secret" if fixed else "other"}
+        ),
+        1,
+    )
 
 
 # Rejected requests
 
 
-@case("--topic orders:1 --config message.max.bytes=1000", ["orders-0", "MESSAGE_TOO_LARGE", "max.message.bytes"])
+@case(
+    "--topic orders:1 --config message.max.bytes=1000",
+    "request-rejected",
+    ["MESSAGE_TOO_LARGE"],
+    "send smaller records",
+    is_quick=True,
+)
 def record_too_large(fixed):
     """The client's limit is higher than the broker's."""
     expect(try_send("orders", [b"x" * (10 if fixed else 2000)]), 1)
 
 
-@case("--topic orders:1 --config auto.create.topics.enable=false", ["ordres", "does not exist"])
+@case(
+    "--topic orders:1:1:max.message.bytes=1000",
+    "request-rejected",
+    ["MESSAGE_TOO_LARGE"],
+    "increase the topic's max.message.bytes",
+    "--topic orders:1:1:max.message.bytes=5000",
+)
+def topic_limit_too_low(_fixed):
+    """The records must be this large."""
+    expect(try_send("orders", [b"x" * 2000]), 1)
+
+
+@case(
+    "--config auto.create.topics.enable=false",
+    "request-rejected",
+    ["orders does not exist"],
+    "create the topic before the client uses it",
+    "--topic orders",
+)
+def topic_not_created(_fixed):
+    """The test relies on the automatic creation of topics."""
+    expect(try_send("orders", [b"tea"]), 1)
+
+
+@case(
+    "--brokers 1",
+    "request-rejected",
+    ["INVALID_REPLICATION_FACTOR"],
+    "use at most as many replicas as there are brokers",
+)
+def too_many_replicas(fixed):
+    """The application creates its topic with the replication factor of production."""
+    client = admin()
+    result = client.create_topics([NewTopic("orders", 1, 1 if fixed else 3)])["orders"]
+    expect(result.exception(DEADLINE), None)
+
+
+@case(
+    "--brokers 1 --config transaction.state.log.replication.factor=3",
+    "request-rejected",
+    ["__transaction_state cannot be created"],
+    "set transaction.state.log.replication.factor to at most the number of brokers",
+    "--brokers 1",
+)
+def transaction_topic_replication(fixed):
+    """One broker cannot hold three replicas of the transaction log."""
+    try:
+        producer({"transactional.id": "shop-1"}).init_transactions(wait(fixed))
+    except KafkaException as error:
+        raise TestFailed(error) from error
+
+
+@case(
+    "--topic orders:1 --config auto.create.topics.enable=false",
+    "request-rejected",
+    ["ordres does not exist, but orders does"],
+    "correct the topic's name",
+)
 def unknown_topic(fixed):
     """The broker does not create the misspelled topic."""
     expect(try_send("orders" if fixed else "ordres", [b"tea"]), 1)
@@ -264,8 +388,10 @@ def unknown_topic(fixed):
 
 @case(
     "--brokers 1 --topic orders:1:1 --config offsets.topic.replication.factor=3",
-    ["offsets.topic.replication.factor", "broker"],
-    fixed_options="--brokers 1 --topic orders:1:1",
+    "request-rejected",
+    ["__consumer_offsets cannot be created"],
+    "set offsets.topic.replication.factor to at most the number of brokers",
+    "--brokers 1 --topic orders:1:1",
 )
 def offsets_topic_replication(_fixed):
     """One broker cannot hold three replicas of the offsets topic, so no group has a coordinator."""
@@ -274,10 +400,10 @@ def offsets_topic_replication(_fixed):
 
 
 @case(
-    "--topic orders:1 --user admin:admin-secret --user app:app-secret"
-    " --config authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-    " --config super.users=User:admin",
-    ["User:app", "billing", "ACL|authoriz|denied"],
+    "--topic orders:1 --user admin:admin-secret --user app:app-secret --config authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer --config super.users=User:admin",
+    "request-rejected",
+    ["User:app Read on group billing"],
+    "add an ACL that allows it",
 )
 def missing_group_acl(fixed):
     """The user may read the topic, but not use the group."""
@@ -291,9 +417,15 @@ def missing_group_acl(fixed):
         }
 
     resources = [(ResourceType.TOPIC, "orders")] + [(ResourceType.GROUP, "billing")] * fixed
-    rule = (ResourcePatternType.LITERAL, "User:app", "*", AclOperation.READ, AclPermissionType.ALLOW)
-    admin = AdminClient(settings("setup", login("admin")))
-    for result in admin.create_acls([AclBinding(*each, *rule) for each in resources]).values():
+    rule = (
+        ResourcePatternType.LITERAL,
+        "User:app",
+        "*",
+        AclOperation.READ,
+        AclPermissionType.ALLOW,
+    )
+    client = AdminClient(settings("setup", login("admin")))
+    for result in client.create_acls([AclBinding(*each, *rule) for each in resources]).values():
         result.result(WAIT)
     send("orders", [b"tea"], login("admin"))
     expect(receive_and_close(consumer("orders", login("app")), 1), [b"tea"])
@@ -302,6 +434,7 @@ def missing_group_acl(fixed):
 # Records that do not arrive
 
 
+@child
 def short_script(fixed):
     writer = producer({"linger.ms": 5000})
     writer.produce("orders", b"tea")
@@ -310,14 +443,19 @@ def short_script(fixed):
         writer.flush(WAIT)
 
 
-@case("--topic orders:1", ["shop", "orders", "flush"])
+@case("--topic orders:1", "topic-empty", ["shop requested"], "flush the producer before it exits")
 def unflushed_producer(fixed):
     """The producer's process exits while the record is still in its buffer."""
     in_child(short_script, fixed)
     expect(receive_and_close(consumer("orders"), 1), [b"tea"])
 
 
-@case("--topic orders:1", ["transaction", "shop-1", "read_committed", "checker|billing"])
+@case(
+    "--topic orders:1",
+    "blocked-by-transaction",
+    ["shop-1", "read_committed"],
+    "commit the transaction before you wait for its records",
+)
 def open_transaction(fixed):
     """The test reads with read_committed before the producer has committed."""
     writer = producer({"transactional.id": "shop-1"})
@@ -333,7 +471,7 @@ def open_transaction(fixed):
     expect(values, [b"tea"])
 
 
-@case("--topic orders:1", ["orders-0", "fetch.min.bytes is 10000"])
+@case("--topic orders:1", "fetch-held", ["fetch.min.bytes is 10000"], "reduce fetch.min.bytes")
 def large_fetch_minimum(fixed):
     """The consumer is tuned for the throughput of production."""
     send("orders", [b"tea"])
@@ -343,29 +481,47 @@ def large_fetch_minimum(fixed):
 
 @case(
     "--topic orders:1 --config log.retention.check.interval.ms=100",
-    ["orders-0", "retention.ms", "timestamps"],
+    "records-expired",
+    ["retention.ms", "in seconds"],
+    "set each record's timestamp to the current time in milliseconds",
 )
 def old_timestamp(fixed):
-    """The record has the timestamp of the test's data, which is older than the retention time."""
+    """The record's timestamp is in seconds, so it is from 1970."""
     writer = producer()
-    writer.produce("orders", b"tea", timestamp=0 if fixed else 1_000_000)
+    writer.produce("orders", b"tea", timestamp=int(time.time() * (1000 if fixed else 1)))
     writer.flush(WAIT)
     deadline = time.monotonic() + (0 if fixed else WAIT)
     inspector = Consumer(settings("inspector", {"group.id": "inspector"}))
-    while time.monotonic() < deadline and inspector.get_watermark_offsets(TopicPartition("orders", 0))[0] == 0:
+    while (
+        time.monotonic() < deadline
+        and inspector.get_watermark_offsets(TopicPartition("orders", 0))[0] == 0
+    ):
         inspector.poll(0.1)
     expect(receive_and_close(consumer("orders"), 1), [b"tea"])
 
 
-@case("--topic orders:1", ["billing", "earlier", "committed offset 1"])
+@case(
+    "--topic orders:1",
+    "leftover-offsets",
+    ["had committed offset 1"],
+    "give each test its own group",
+    has_facts_first=True,
+)
 def leftover_offsets(fixed):
     """The second test reads the same record with the first test's group."""
     send("orders", [b"tea"])
     receive_and_close(consumer("orders"), 1)
-    expect(receive_and_close(consumer("orders", group="audit" if fixed else "billing"), 1), [b"tea"])
+    expect(
+        receive_and_close(consumer("orders", group="audit" if fixed else "billing"), 1), [b"tea"]
+    )
 
 
-@case("--topic orders:1 --config group.min.session.timeout.ms=1000", ["checker", "max.poll.interval.ms"])
+@case(
+    "--topic orders:1 --config group.min.session.timeout.ms=1000",
+    "poll-interval-exceeded",
+    ["checker"],
+    "increase max.poll.interval.ms",
+)
 def slow_handler(fixed):
     """The handler takes longer than the poll interval, so the consumer loses its partition."""
     send("orders", [b"tea"])
@@ -381,7 +537,13 @@ def slow_handler(fixed):
 # Records that arrive, but not as expected
 
 
-@case("--topic orders:3", ["orders", "partitions", "order across|order between|ordering|same key"])
+@case(
+    "--topic orders:3",
+    "order-across-partitions",
+    ["no order across partitions"],
+    "give the records whose order matters the same key",
+    has_facts_first=True,
+)
 def order_across_partitions(fixed):
     """The test expects the order of writing from records in different partitions."""
     writer = producer()
@@ -392,11 +554,14 @@ def order_across_partitions(fixed):
     expect(receive_and_close(consumer("orders"), len(values)), values)
 
 
-@case("--topic orders:1 --schema-registry 0", ["orders", "schema", "serializ|magic|wire format"])
+@case(
+    "--topic orders:1 --schema-registry 0",
+    "value-not-decodable",
+    ["magic byte"],
+    "write the values with the serializer for the topic's schema",
+)
 def serializer_mismatch(fixed):
     """The topic has a registered schema, but the test writes plain JSON."""
-    from urllib.request import ProxyHandler, Request, build_opener
-
     schema = {"type": "object", "properties": {"item": {"type": "string"}}}
     request = Request(
         os.environ["SCHEMA_REGISTRY_URL"] + "/subjects/orders-value/versions",
@@ -409,27 +574,3 @@ def serializer_mismatch(fixed):
     values = receive_and_close(consumer("orders"), 1)
     # The application's error handler drops what it cannot deserialize.
     expect([json.loads(each[5:]) for each in values if each.startswith(header)], [{"item": "tea"}])
-
-
-def main(arguments):
-    fixed = "--fixed" in arguments
-    if arguments == ["--list"]:
-        for name, (_, options, keywords, fixed_options) in CASES.items():
-            print(name, options, ",".join(keywords), *filter(None, [fixed_options]), sep="\t")
-        return 0
-    if arguments[0] == "--child":
-        globals()[arguments[1]](fixed)
-        return 0
-    try:
-        CASES[arguments[0]][0](fixed)
-    except TestFailed as failure:
-        print(f"FAILED: {failure}", flush=True)
-        os._exit(1)  # Does not wait for a client that is blocked.
-    except Exception:
-        traceback.print_exc()
-        return 2
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,133 @@
+//! Diagnoses about the offsets that a group committed, or did not.
+
+use std::time::Duration;
+
+use klamm_common::trace::phrases::seconds;
+
+use super::reads::Statement;
+use super::{Case, Diagnosis, Rank, Reader, between};
+use crate::consumers::{AcceptedCommit, Read};
+use crate::finding::FindingKind;
+use crate::fix::Fix;
+use crate::logs::{Entry, EntryId};
+use crate::text::count;
+
+/// The time within which a running consumer commits. `auto.commit.interval.ms` is 5 s by default.
+const COMMIT_TIME: Duration = Duration::from_secs(6);
+/// The time within which a consumer that is closed leaves its group after its last commit.
+const CLOSE_TIME: Duration = Duration::from_secs(1);
+
+impl<'a> Case<'a> {
+    /// Returns the records that a consumer has received, and its group has not committed.
+    pub(super) fn uncommitted(&self, read: &Read<'_>) -> Vec<&'a Entry> {
+        let committed =
+            self.reads_of(Reader::of(read), read.log).map(Read::committed_offset).max().unwrap_or(0);
+        let logs = &self.model.logs;
+        logs.sorted(
+            read.delivered.keys().copied().filter(|id| logs[*id].offset >= committed && logs[*id].survives()),
+        )
+    }
+
+    /// Returns the offset of the last record that had been received before a commit.
+    fn last_received_before(&self, read: &Read<'_>, commit: &AcceptedCommit) -> Option<i64> {
+        let mut received = read.delivered.iter().rev().filter(|(_, received)| received.first < commit.at);
+        received.next().map(|(id, _)| self.model.logs[*id].offset)
+    }
+
+    /// Finds a group whose last commit is the offset of the last record that it had received.
+    pub(super) fn commit_too_low(&self, read: &Read<'_>) -> Option<Diagnosis> {
+        let logs = &self.model.logs;
+        let (first, last) =
+            (read.commits.first()?, read.commits.last().filter(|commit| self.is_in_test(commit.at))?);
+        let is_received_offset = |commit: &AcceptedCommit| {
+            let mut records = logs.surviving(read.log, commit.offset..commit.offset.saturating_add(1));
+            records.any(|id| read.delivered.get(&id).is_some_and(|received| received.first < commit.at))
+        };
+        if self.last_received_before(read, last) != Some(last.offset)
+            || !read.commits.iter().all(is_received_offset)
+        {
+            return None;
+        }
+        let record = *self.uncommitted(read).first().filter(|record| record.offset == last.offset)?;
+        // A commit of the first record's offset passes nothing, so a correct consumer has no reason
+        // for it.
+        let first_offset = read.delivered.keys().next().map(|id| logs[*id].offset);
+        let (rank, predicate, cause, fix) = if first_offset == Some(first.offset)
+            && first.offset < last.offset
+        {
+            (
+                Rank::Likely,
+                format!(
+                    "committed the offset of a record that it had received in all {}, so each was one too low",
+                    count(read.commits.len(), "commit")
+                ),
+                "a commit is the offset of the next record to read, so the group receives its last record again",
+                Some(Fix::CommitNextOffset),
+            )
+        } else {
+            (
+                Rank::Possible,
+                format!(
+                    "committed offset {}, which is that of the last record that it had received",
+                    last.offset
+                ),
+                "either the commit is one too low, because it must be the offset of the next record, or that record was not processed",
+                None,
+            )
+        };
+        let statement = Statement {
+            kind: FindingKind::CommitTooLow,
+            at: last.at,
+            predicate,
+            cause: cause.to_owned(),
+            fix,
+        };
+        Some((rank, self.about(read, &[record], statement)))
+    }
+
+    /// Finds a consumer that committed its position and left, although records were available.
+    pub(super) fn closed_early(&self, read: &Read<'_>) -> Option<Diagnosis> {
+        let (logs, commit) = (&self.model.logs, read.commits.last()?);
+        let members = self.evidence.groups.0.get(read.group?)?;
+        let left = members.last()?.left.filter(|left| between(commit.at, *left) <= CLOSE_TIME)?;
+        if members.iter().any(|member| member.end(self.model) > left) {
+            return None;
+        }
+        let is_available = |id: &EntryId| logs[*id].readable.is_some_and(|readable| readable < commit.at);
+        let records = logs.sorted(logs.surviving(read.log, commit.offset..i64::MAX).filter(is_available));
+        records.first()?;
+        let statement = Statement {
+            kind: FindingKind::LagLeft,
+            at: left,
+            predicate: format!("closed with {} left", self.describe(read.log, &records)),
+            cause: format!(
+                "it committed offset {} and left the group; one poll can return only some of the records",
+                commit.offset
+            ),
+            fix: Some(Fix::PollInLoop),
+        };
+        Some((Rank::Possible, self.about(read, &records, statement)))
+    }
+
+    pub(super) fn not_committed(&self, read: &Read<'_>) -> Option<Diagnosis> {
+        let (received, end) = (read.last_delivery.filter(|_| read.group.is_some())?, self.end_of(read));
+        let (wait, records) = (between(received, end), self.uncommitted(read));
+        // A consumer that has stopped has the finding `lag-left` instead.
+        if wait < COMMIT_TIME || end != self.model.now || records.is_empty() {
+            return None;
+        }
+        let statement = Statement {
+            kind: FindingKind::NotCommitted,
+            at: received,
+            predicate: format!(
+                "received {} {} ago, and has not committed",
+                self.describe(read.log, &records),
+                seconds(wait)
+            ),
+            cause: "possibly its handler is blocked or keeps retrying, or it does not commit".to_owned(),
+            fix: None,
+        };
+        let commits = self.reads.iter().any(|other| other.group == read.group && other.committed.is_some());
+        Some((if commits { Rank::Possible } else { Rank::Weak }, self.about(read, &records, statement)))
+    }
+}

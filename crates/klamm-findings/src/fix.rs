@@ -1,0 +1,106 @@
+//! The advice that findings give.
+//!
+//! Each fix has a case in `tests/clients`, in which a real client fails with the finding, applies
+//! the fix, and passes. Alternatives are joined with ", or ", and each has its own case. A finding
+//! has no fix if its evidence does not show that one applies.
+
+/// Defines [`Fix`] from the text of each variant.
+macro_rules! fixes {
+    ($($variant:ident $text:literal,)*) => {
+        /// A change that resolves a finding.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+        pub(crate) enum Fix {
+            $($variant,)*
+        }
+
+        impl Fix {
+            pub(crate) const fn text(self) -> &'static str {
+                match self {
+                    $(Self::$variant => $text,)*
+                }
+            }
+        }
+
+        /// The text of every fix, for the test that each has a case.
+        #[doc(hidden)]
+        pub const FIXES: &[&str] = &[$($text,)*];
+    };
+}
+
+fixes! {
+    // Connections
+    BootstrapServers "pass this cluster's bootstrap servers to the application before it creates its clients",
+    AdvertisedAddress "advertise an address that the client can reach, with --advertise or advertised.listeners",
+    SecurityProtocol "use the security.protocol and the TLS settings that the listener requires",
+    Credentials "use a SASL mechanism and credentials that the listener accepts",
+    ClientVersion "configure the client for a Kafka version that the cluster supports",
+    Acl "add an ACL that allows it",
+
+    // Topics
+    CreateTopic "create the topic before the client uses it",
+    CorrectOrCreateTopic "correct the topic's name, or create the topic before the client uses it",
+    CreateBeforeConsumer "create the topic and its partitions before the consumer starts",
+    CorrectNameOrStartApplication "correct the topic's name, or start the application that links the topics",
+    ExistingPartition "use a partition that exists",
+    ReplicationFactor "use at most as many replicas as there are brokers",
+    OffsetsReplicationFactor "set offsets.topic.replication.factor to at most the number of brokers",
+    TransactionsReplicationFactor "set transaction.state.log.replication.factor to at most the number of brokers",
+    Replicate "give the topic 3 replicas",
+    CleanElections "set unclean.leader.election.enable=false",
+    Retention "increase the topic's retention",
+    OwnTopics "give each test its own topics",
+
+    // Producers
+    AcksAll "set acks=all and enable.idempotence=true",
+    Idempotence "set enable.idempotence=true",
+    OneRequestInFlight "set max.in.flight.requests.per.connection=1",
+    CheckSends "wait for the result of every send, and send a failed record again",
+    ResendInOrder "send a failed record again before you send later ones",
+    FlushOrExistingPartition "flush the producer before it exits, or use a partition that exists",
+    RecordSize "send smaller records, or increase the topic's max.message.bytes",
+    CurrentTimestamps "set each record's timestamp to the current time in milliseconds",
+    SamePartitioner "use the same partitioner in every producer",
+    SameKey "give the records whose order matters the same key",
+    RegistrySerializer "write the values with the serializer for the topic's schema",
+    ReplaceProducer "close the producer, and create a new one",
+
+    // Transactions
+    EndTransaction "commit or abort the transaction before the producer exits",
+    TransactionTimeout "increase transaction.timeout.ms",
+    OwnTransactionalId "give each producer that runs at the same time its own transactional.id",
+    CommitTransactionFirst "commit the transaction before you wait for its records",
+    ReadCommitted "set isolation.level=read_committed",
+
+    // Commits
+    CommitAfterSends "commit an offset only after the sends for its record have succeeded",
+    CommitAfterSendsLibrdkafka "set enable.auto.offset.store=false, and store or commit an offset only after the sends for its record have succeeded",
+    CommitAfterSendsJava "set enable.auto.commit=false, and commit an offset only after the sends for its record have succeeded",
+    CommitAfterSendsPython "set enable_auto_commit=False, and commit an offset only after the sends for its record have succeeded",
+    CommitAfterSendsFranz "use kgo.DisableAutoCommit, and commit an offset only after the sends for its record have succeeded",
+    CommitNextOffset "commit the offset of the last processed record plus one",
+    RetryCommit "retry a commit that fails",
+    IdempotentProcessing "make processing idempotent, so that a repeated record has no effect",
+
+    // Consumers
+    Earliest "set auto.offset.reset=earliest",
+    EarliestKafkaJs "subscribe with fromBeginning: true",
+    PollInLoop "poll in a loop until all records have arrived",
+    KeepPolling "continue to poll after an error",
+    ResumeOrKeepPolling "resume the partition, or continue to poll after an error",
+    SkipFailingRecord "skip a record that keeps failing",
+    CodecOrSkipFailingRecord "install the consumer's library for this codec, or skip a record that keeps failing",
+    FetchMinBytes "reduce fetch.min.bytes",
+
+    // Groups
+    InitialRebalanceDelay "wait longer for the records, or set group.initial.rebalance.delay.ms=0",
+    CloseConsumer "close every consumer that you no longer poll",
+    OwnGroup "give each consumer that must see every record its own group.id",
+    GroupPerSubscription "give consumers of different topics their own group.id",
+    GroupPerTest "give each test its own group",
+    PollInterval "take less time between polls, or increase max.poll.interval.ms",
+    SessionTimeout "increase session.timeout.ms",
+
+    // Share groups
+    ShareEarliest "set the group's share.auto.offset.reset to earliest before it starts",
+    ShareLockDuration "increase the group's share.record.lock.duration.ms",
+}

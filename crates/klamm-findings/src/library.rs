@@ -1,0 +1,73 @@
+//! Identifies the library of a client, for advice that differs between libraries.
+
+use klamm_wire::Request;
+
+use crate::connections::Sent;
+use crate::fix::Fix;
+
+/// A Kafka client library.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Library {
+    /// librdkafka, or one of its bindings.
+    Librdkafka,
+    Java,
+    /// kafka-python or aiokafka.
+    Python,
+    Franz,
+    KafkaJs,
+    #[default]
+    Unknown,
+}
+
+impl Library {
+    /// Returns the library that a request names (KIP-511). KafkaJS and aiokafka send no name, but
+    /// have a default `client.id`, and KafkaJS has its own name for an assignor.
+    pub(crate) fn of(sent: &Sent) -> Option<Self> {
+        match &sent.request {
+            Request::ApiVersions(request) => match &*request.client_software_name {
+                "apache-kafka-java" => Some(Self::Java),
+                "kafka-python" => Some(Self::Python),
+                "kgo" => Some(Self::Franz),
+                name if name.contains("rdkafka") || name.starts_with("confluent-kafka") => {
+                    Some(Self::Librdkafka)
+                }
+                "" if &*sent.client == "kafkajs" => Some(Self::KafkaJs),
+                "" if sent.client.starts_with("aiokafka-") => Some(Self::Python),
+                _ => None,
+            },
+            Request::JoinGroup(request) => {
+                let is_kafkajs =
+                    request.protocols.iter().any(|protocol| &*protocol.name == "RoundRobinAssigner");
+                is_kafkajs.then_some(Self::KafkaJs)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the fix for a consumer that commits its input before its output is acknowledged.
+    pub(crate) const fn commit_after_sends(self) -> Fix {
+        match self {
+            Self::Librdkafka => Fix::CommitAfterSendsLibrdkafka,
+            Self::Java => Fix::CommitAfterSendsJava,
+            Self::Python => Fix::CommitAfterSendsPython,
+            Self::Franz => Fix::CommitAfterSendsFranz,
+            Self::KafkaJs | Self::Unknown => Fix::CommitAfterSends,
+        }
+    }
+
+    /// Returns the fix for a consumer that resets its position to the latest offset.
+    pub(crate) const fn start_at_earliest(self) -> Fix {
+        if matches!(self, Self::KafkaJs) { Fix::EarliestKafkaJs } else { Fix::Earliest }
+    }
+
+    /// Returns `true` if the library's own retries keep a record's timestamp.
+    pub(crate) const fn keeps_timestamps(self) -> bool {
+        matches!(self, Self::Librdkafka | Self::Java | Self::Python | Self::Franz)
+    }
+}
+
+/// Returns `true` for a client of Kafka Streams, whose sends and commits the application does not
+/// control.
+pub(crate) fn is_managed_by_streams(client: &str) -> bool {
+    client.contains("-StreamThread-")
+}

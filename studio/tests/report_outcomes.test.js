@@ -14,6 +14,6 @@ test("failures that do not fail the exploration are counted apart", () => {
   ];
   assert.deepEqual(
     totalsOf(runs).map(({ total, name }) => `${total} ${name}`),
-    ["2 Failed", "1 Accepted", "1 Caused by the test", "1 Undecided", "1 Passed"],
+    ["2 Failed", "1 Undecided", "1 Caused by the test", "1 Accepted", "1 Passed"],
   );
 });

@@ -188,3 +188,17 @@ test("the report opens with the first finding of any severity, at its step if th
   assert.deepEqual(opening(finding("new", 2, { ...note, partition: null }), lost), ["new", "End of the recording"]);
   assert.deepEqual(opening(finding("weak-acks", 2, note)), [undefined, "End of the recording"]);
 });
+
+test("a repeated rejection is one step until a request of that kind succeeds", () => {
+  const rejected = (moment) => request("Produce", moment, { errors: ["NOT_ENOUGH_REPLICAS"], records: [] });
+  const requests = [
+    rejected(1),
+    request("OffsetCommit", 2),
+    rejected(3),
+    rejected(4),
+    request("Produce", 5),
+    rejected(6),
+  ];
+  assert.deepEqual(labels({ requests }), ["Produce ×3", "OffsetCommit", "Produce", "Produce"]);
+  assert.match(steps({ requests })[0].text, /2 more Produce requests failed like this/);
+});

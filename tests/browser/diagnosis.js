@@ -260,14 +260,12 @@ async function sharedCluster(page) {
 
 async function exploration(page) {
   await page.getByRole("heading", { name: "FAILED under 1 of 2 faults" }).waitFor();
-  const table = page.getByRole("region", { name: "Outcomes by point and fault" });
-  const [columns, cells] = await Promise.all([0, 1].map(row => table.getByRole("row").nth(row).locator("> *").allInnerTexts()));
-  assert.deepEqual(Object.fromEntries(columns.map((name, at) => [name, cells[at].trim()])), {
-    Client: "shop",
-    Request: "Produce orders-0 offset 0",
-    "Lose response": "Failure 1",
-    "Retriable error": "Passed",
-  });
+  const table = page.getByRole("region", { name: "Faults and their outcomes" });
+  const rows = (await table.getByRole("row").allInnerTexts()).map(row => row.replace(/\s+/g, " ").trim());
+  assert.match(rows[1], /^Failure 1 The Produce request of shop for orders-0 offset 0 was handled, but its response was lost. Then/);
+  assert.match(rows[2], /^Passed The Produce request of shop for orders-0 offset 0 was rejected/);
+  const [card, list] = await Promise.all([page.locator(".report-exploration-failure"), table].map(part => part.boundingBox()));
+  assert.ok(card.y < list.y);
   await inspect(page, "exploration");
   await table.getByRole("link", { name: "Failure 1" }).press("Enter");
   await page.locator(".report-record[data-highlighted]").first().waitFor();

@@ -109,6 +109,7 @@ impl History {
             |(time, event): &(Timestamp, u64)| time.as_millis() < finding.at_ms || *event < finding.event;
         let mut moment = u32::try_from(self.moments.partition_point(is_earlier)).unwrap_or(u32::MAX);
         let mut value = json!(finding);
+        value["is_weak"] = json!(finding.is_weak());
         if let Some(id) = &finding.transactional_id
             && finding.breaks.is_none()
             && finding.kind != FindingKind::ProducerFenced

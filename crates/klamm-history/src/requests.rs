@@ -14,7 +14,7 @@ use serde::Serialize;
 use super::decoded::{DecodedPayloads, Part};
 use super::export::{Details, Location};
 use super::record::Content;
-use super::summary::{self, Span};
+use super::summary::{self, Commit, Span};
 use super::{Instant, fields, millis, partition_of};
 
 /// The maximum number of requests to keep. Routine requests are dropped first, and failed ones
@@ -62,6 +62,9 @@ struct Row {
     routine: bool,
     /// The records that were appended or fetched.
     records: Vec<Span>,
+    /// The offsets of an OffsetCommit request.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    commits: Vec<Commit>,
 }
 
 /// A request as the report reads it.
@@ -191,6 +194,7 @@ impl Requests {
             fault: None,
             routine: summary::is_routine(&sent.request),
             records: Vec::new(),
+            commits: summary::commits(world, &sent.request),
         };
         self.kept.push(Exchange {
             row,

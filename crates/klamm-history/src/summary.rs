@@ -17,6 +17,31 @@ use super::{partition_of, topic_name};
 /// The maximum number of partitions or topics in a summary.
 const MAX_PARTS: usize = 4;
 
+/// An offset that a group commits.
+#[derive(Debug, Serialize)]
+pub(super) struct Commit {
+    group: String,
+    topic: String,
+    partition: i32,
+    offset: i64,
+}
+
+/// Returns the offsets of an OffsetCommit request.
+pub(super) fn commits(world: &World, request: &Request) -> Vec<Commit> {
+    let Request::OffsetCommit(request) = request else { return Vec::new() };
+    let mut commits = Vec::new();
+    for topic in &request.topics {
+        let name = topic_name(world, &topic.name, topic.topic_id);
+        commits.extend(topic.partitions.iter().map(|data| Commit {
+            group: request.group_id.to_string(),
+            topic: name.to_string(),
+            partition: data.partition_index,
+            offset: data.committed_offset,
+        }));
+    }
+    commits
+}
+
 /// Consecutive records of one leader epoch.
 #[derive(Debug, Serialize)]
 pub(super) struct Span {

@@ -1,20 +1,9 @@
-/** The overview of an exploration: fault points against outcomes, and the failures. */
+/** The overview of an exploration: its failures, and a row for each fault. */
 
 import { useEffect } from "preact/hooks";
 import { Badge, Callout, Card, CopyButton, Icon, PageHeader, Table } from "../ui";
-import { clientName, link, title } from "./format";
-import { outcomeOf, type Run, totalsOf } from "./outcomes";
-
-/** A fault at a point. */
-interface Fault {
-  action: string;
-  api: string;
-  client: string;
-  group: string;
-  topic: string;
-  partition: number;
-  position: number;
-}
+import { link, sentence, title } from "./format";
+import { byOutcome, outcomeOf, type Run, totalsOf } from "./outcomes";
 
 interface Failure {
   class: string;
@@ -28,72 +17,36 @@ interface Failure {
   output: string | null;
 }
 
-/** The output of `klamm explore --json`, with the faults of each token. */
+/** The output of `klamm explore --json`, with the sentences of each fault. */
 export interface ExplorationData {
   command: string;
   /** The first line of the summary, with the verdict and the coverage. */
   headline: string;
   coverage: { gaps: string[] };
   runs: Run[];
-  skipped: Pick<Run, "token" | "test">[];
-  steps: Record<string, Fault[]>;
+  skipped: Pick<Run, "token" | "test" | "faults">[];
   failures: Failure[];
   undecided: Failure[];
-  accepted: Failure[];
   caused_by_test: Failure[];
   flaky: Failure[];
   warnings: { finding: { message: string }; tokens: string[] }[];
   notes: string[];
 }
 
-/** The lists of failures, and what to call an element of each. */
-const FAILURES = [
-  ["failures", "failure"],
-  ["undecided", "undecided failure"],
-  ["accepted", "accepted failure"],
-  ["caused_by_test", "test's own failure"],
-  ["flaky", "flaky failure"],
-] as const;
-
-function describe({ api, group, topic, partition, position }: Fault): string {
-  const log = partition < 0 ? `${topic} (any partition)` : `${topic}-${partition}`;
-  const where = topic ? `${log} offset ${position}` : api === "EndTxn" ? `transaction ${position}` : "";
-  return [where, group && `group ${group}`].filter(Boolean).join(", ");
-}
-
-/** A point, after the faults that were injected before it, with its run for each action. */
-interface Row {
-  test: string | null;
-  before: Fault[];
-  point: Fault;
-  runs: Map<string, Run>;
-}
-
-function rowsOf(runs: Run[], steps: ExplorationData["steps"]): Row[] {
-  const rows = new Map<string, Row>();
-  for (const run of runs) {
-    const [before, point] = [steps[run.token]?.slice(0, -1) ?? [], steps[run.token]?.at(-1)];
-    if (!point) continue;
-    const key = JSON.stringify([run.test, before, { ...point, action: "" }]);
-    const row = rows.get(key) ?? { test: run.test, before, point, runs: new Map() };
-    rows.set(key, row);
-    row.runs.set(point.action, run);
-  }
-  const key = ({ test, before, point }: Row) =>
-    `${test} ${before.length} ${point.client} ${point.api} ${describe(point)}`;
-  return [...rows.values()].sort((a, b) => key(a).localeCompare(key(b), "en", { numeric: true }));
-}
+/** The start of the sentence with a failure's fix. */
+const FIX = "Usual fix: ";
 
 export function Exploration({ data }: { data: ExplorationData }) {
   useEffect(() => {
     document.title = `${data.command} (klamm explore)`;
   }, [data]);
   const skipped = data.skipped.map((plan): Run => ({ ...plan, verdict: "skipped", ending: "it was not tried" }));
-  const runs = [...data.runs, ...skipped];
-  const rows = rowsOf(runs, data.steps);
-  const actions = [...new Set(rows.flatMap((row) => [...row.runs.keys()]))];
-  const hasTests = new Set(rows.map(({ test }) => test)).size > 1;
+  const runs = byOutcome([...data.runs, ...skipped]);
   const [verdict, coverage] = data.headline.slice(0, -1).split(" (");
+  const cards = (failures: Failure[], name: string) =>
+    failures.map((failure, index) => (
+      <FailureCard key={`${name} ${index}`} failure={failure} name={`${name} ${index + 1}`} />
+    ));
   return (
     <div class="report">
       <PageHeader view="explore">
@@ -110,59 +63,16 @@ export function Exploration({ data }: { data: ExplorationData }) {
           ))}
         </div>
         <p class="quiet">{coverage}</p>
+        {cards(data.failures, "failure")}
+        {cards(data.undecided, "undecided failure")}
         {data.coverage.gaps.map((gap) => (
           <Callout key={gap} tone="warn" title="Not covered">
             {gap}
           </Callout>
         ))}
-        {rows.length > 0 && (
-          <Card
-            title="Outcomes"
-            flush
-            actions={<span class="quiet">Each cell is one run, with that fault at that request.</span>}
-          >
-            <Table label="Outcomes by point and fault" class="report-matrix">
-              <thead>
-                <tr>
-                  {hasTests && <th scope="col">Test</th>}
-                  <th scope="col">Client</th>
-                  <th scope="col">Request</th>
-                  {actions.map((action) => (
-                    <th key={action} scope="col">
-                      {title(action)}
-                    </th>
-                  ))}
-                </tr>
-              </thead>
-              <tbody>
-                {rows.map(({ test, before, point, runs }) => (
-                  <tr key={`${test} ${[...runs.values()][0]?.token}`}>
-                    {hasTests && <td class="mono">{test}</td>}
-                    <td>{clientName(point.client)}</td>
-                    <th scope="row">
-                      {point.api} <span class="quiet">{describe(point)}</span>
-                      {before.map((fault) => (
-                        <small key={JSON.stringify(fault)}>
-                          after {fault.action} at {fault.api} of {clientName(fault.client)}, {describe(fault)}
-                        </small>
-                      ))}
-                    </th>
-                    {actions.map((action) => (
-                      <td key={action}>
-                        <Outcome run={runs.get(action)} />
-                      </td>
-                    ))}
-                  </tr>
-                ))}
-              </tbody>
-            </Table>
-          </Card>
-        )}
-        {FAILURES.flatMap(([list, name]) =>
-          data[list].map((failure, index) => (
-            <FailureCard key={`${name} ${index}`} failure={failure} name={`${name} ${index + 1}`} />
-          )),
-        )}
+        {runs.length > 0 && <Faults runs={runs} />}
+        {cards(data.caused_by_test, "test's own failure")}
+        {cards(data.flaky, "flaky failure")}
         {data.warnings.length > 0 && (
           <Card title="Warnings from runs that passed">
             <ul class="stack">
@@ -183,8 +93,45 @@ export function Exploration({ data }: { data: ExplorationData }) {
   );
 }
 
-function Outcome({ run }: { run: Run | undefined }) {
-  if (!run) return <span class="visually-hidden">not tried</span>;
+function Faults({ runs }: { runs: Run[] }) {
+  const hasTests = new Set(runs.map(({ test }) => test)).size > 1;
+  return (
+    <Card title="Faults" flush>
+      <Table label="Faults and their outcomes" class="report-faults">
+        <thead>
+          <tr>
+            <th scope="col">Outcome</th>
+            <th scope="col">What happened</th>
+          </tr>
+        </thead>
+        <tbody>
+          {runs.map((run) => (
+            <tr key={`${run.test} ${run.token}`}>
+              <td>
+                <Outcome run={run} />
+              </td>
+              <td>
+                {run.faults.join(" ")} {endingOf(run)}
+                <small class="quiet mono">
+                  {run.token}
+                  {hasTests && ` in ${run.test}`}
+                </small>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </Table>
+    </Card>
+  );
+}
+
+/** Returns a sentence about the end of a run, unless its outcome says it all. */
+function endingOf({ verdict, ending }: Run): string {
+  if (verdict === "passed" || verdict === "skipped") return "";
+  return sentence(verdict === "never-fired" ? ending : `then ${ending}`);
+}
+
+function Outcome({ run }: { run: Run }) {
   const { name, tone, icon } = outcomeOf(run);
   const index = run.failure ?? -1;
   const numbered = `${run.verdict === "failed" ? "Failure" : "Timed out: failure"} ${index + 1}`;
@@ -194,18 +141,12 @@ function Outcome({ run }: { run: Run | undefined }) {
       {index < 0 ? name : numbered}
     </Badge>
   );
-  const [report, hint] = [run.report, `${run.token}: ${run.ending}`];
-  return report ? (
-    <a href={link(report)} title={hint}>
-      {badge}
-    </a>
-  ) : (
-    <span title={hint}>{badge}</span>
-  );
+  return run.report ? <a href={link(run.report)}>{badge}</a> : badge;
 }
 
 function FailureCard({ failure, name }: { failure: Failure; name: string }) {
   const { test, explanation, tokens, reproduce, snippet, report, output } = failure;
+  const fix = explanation.find((line) => line.startsWith(FIX));
   return (
     <Card
       title={`${title(name)}: ${failure.class}`}
@@ -226,10 +167,18 @@ function FailureCard({ failure, name }: { failure: Failure; name: string }) {
       }
     >
       <ol>
-        {explanation.map((line) => (
-          <li key={line}>{line}</li>
-        ))}
+        {explanation
+          .filter((line) => line !== fix)
+          .map((line) => (
+            <li key={line}>{line}</li>
+          ))}
       </ol>
+      {fix && (
+        <p class="report-exploration-fix">
+          <b>{FIX}</b>
+          {fix.slice(FIX.length)}
+        </p>
+      )}
       <dl class="facts">
         {test && (
           <>

@@ -20,7 +20,10 @@ interface Props {
 export function Findings({ overview: { findings, facts, incomplete }, lanes, selected, onSelect }: Props) {
   const [showsAll, setShowsAll] = useState(false);
   const steps = findings.map((finding, index) => ({ finding, step: findingStep(finding, index, lanes) }));
+  const hasFacts = Boolean(facts?.length);
+  // What healthy runs have too follows the facts, without a cause or a fix until it is selected.
   const problems = steps.filter(({ finding }) => !isConfiguration(finding));
+  const isOpen = (finding: Finding, index: number) => (index === 0 && !finding.is_weak) || finding === selected;
   const first = steps.filter((entry) => problems.slice(0, FIRST).includes(entry) || entry.finding === selected);
   const listed = showsAll ? steps : first;
   const more = steps.length - first.length;
@@ -45,12 +48,19 @@ export function Findings({ overview: { findings, facts, incomplete }, lanes, sel
           <span class="quiet">No record of your clients was lost, duplicated, skipped or redelivered.</span>
         </p>
       )}
+      {hasFacts && (
+        <ul class="report-facts" aria-label="Facts of the run">
+          {facts?.map((fact) => (
+            <li key={fact}>{sentence(fact)}</li>
+          ))}
+        </ul>
+      )}
       <ul aria-label="Findings">
         {listed.map(({ finding, step }, index) => (
           <li key={step.id} class={`tone-${step.tone}`}>
             <button
               type="button"
-              aria-expanded={index === 0 || finding === selected}
+              aria-expanded={isOpen(finding, index)}
               aria-current={finding === selected || undefined}
               onClick={() => onSelect(step)}
             >
@@ -61,17 +71,10 @@ export function Findings({ overview: { findings, facts, incomplete }, lanes, sel
               </span>
               <time class="quiet">{seconds(finding.at_ms)}</time>
             </button>
-            {(index === 0 || finding === selected) && <Explanation finding={finding} />}
+            {isOpen(finding, index) && <Explanation finding={finding} />}
           </li>
         ))}
       </ul>
-      {facts && facts.length > 0 && (
-        <ul class="report-facts" aria-label="Facts of the run">
-          {facts.map((fact) => (
-            <li key={fact}>{sentence(fact)}</li>
-          ))}
-        </ul>
-      )}
     </Card>
   );
 }

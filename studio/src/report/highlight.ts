@@ -9,6 +9,8 @@ export const isSamePartition = (a: PartitionName, b: PartitionName): boolean =>
 
 export const isConfiguration = ({ kind }: Finding): boolean => kind === "weak-acks" || kind === "no-idempotence";
 
+export const OUTPUT_LOST = "output lost";
+
 /** The word for the records of each kind of finding. The offsets of other kinds are not records. */
 const LABELS: Record<string, string> = {
   "record-lost": "lost",
@@ -16,14 +18,36 @@ const LABELS: Record<string, string> = {
   "records-reordered": "reordered",
   "records-redelivered": "redelivered",
   "records-skipped": "skipped",
+  "committed-before-ack": OUTPUT_LOST,
+  "commit-too-low": "not committed",
+  "records-expired": "expired",
+  "records-released": "released",
+  "records-archived": "archived",
   "lag-left": "offset not committed",
   "consumer-stuck": "stuck",
   "aborted-records-read": "aborted",
 };
 
+/** Returns a finding, or its sibling, if that is about a partition. */
+export const inPartition = (finding: Finding | null, of: PartitionName): Finding | undefined =>
+  finding ? (finding.siblings ?? [finding]).find((sibling) => isSamePartition(sibling, of)) : undefined;
+
+/** Returns whether a request committed past records whose output was never acknowledged. */
+export function passesLostRecords({ commits = [], errors, moment }: ClientRequest, selected: Finding | null): boolean {
+  if (selected?.kind !== "committed-before-ack" || errors.length) return false;
+  return commits.some((commit) => {
+    const finding = inPartition(selected, commit);
+    // The finding's moment is that of the commit that passed the last of the records.
+    return (
+      finding?.group === commit.group && moment <= finding.moment && commit.offset > (finding.offsets[0] ?? Infinity)
+    );
+  });
+}
+
 /** Returns the finding's word for a record, or null if the finding is not about that record. */
-export function labelOf(finding: Finding | null, of: PartitionName, record: ReplicaRecord): string | null {
-  if (!finding || !isSamePartition(finding, of) || !finding.offsets.includes(record.offset)) return null;
+export function labelOf(selected: Finding | null, of: PartitionName, record: ReplicaRecord): string | null {
+  const finding = inPartition(selected, of);
+  if (!finding?.offsets.includes(record.offset)) return null;
   // After an election, another record can take the offset of a lost one.
   const isLost = record.lost !== null;
   if (finding.kind === "record-lost" ? !isLost : record.lost !== null && record.lost < finding.moment) return null;
@@ -34,8 +58,9 @@ export function labelOf(finding: Finding | null, of: PartitionName, record: Repl
 export const covers = (span: Span, of: PartitionName, offset: number, epoch = span.leader_epoch): boolean =>
   isSamePartition(span, of) && span.from <= offset && offset < span.to && span.leader_epoch === epoch;
 
-/** Returns whether a request of the finding's client wrote or fetched one of its records. */
+/** Returns whether a request of the finding's client wrote, fetched or passed one of its records. */
 export function carries(request: ClientRequest, finding: Finding | null): boolean {
+  if (finding?.kind === "committed-before-ack") return passesLostRecords(request, finding);
   if (!finding || !(finding.kind in LABELS || finding.transactional_id)) return false;
   if (finding.kind === "record-lost" && request.moment > finding.moment) return false;
   const isAboutProducer =

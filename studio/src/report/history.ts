@@ -40,6 +40,10 @@ export interface Finding extends Point {
   cause: string | null;
   fault: { description: string; at_ms: number; event: number } | null;
   fix: string;
+  /** Whether most runs with this evidence are healthy. */
+  is_weak?: boolean;
+  /** The findings about the same cause in each partition, including this one. */
+  siblings?: Finding[];
 }
 
 export interface ClusterEvent extends Point {
@@ -76,6 +80,8 @@ export interface ClientRequest extends Point {
   routine: boolean;
   /** The records that were appended or fetched. */
   records: Span[];
+  /** The offsets of an OffsetCommit request. */
+  commits?: { group: string; topic: string; partition: number; offset: number }[];
   /** The fields of the request and of its response, unless they are omitted. */
   fields: Location | null;
   /** The records that the broker did not append. */
@@ -168,7 +174,10 @@ export class History {
     readonly overview: Overview,
     readonly subjects: Subject[],
     private readonly readPart: (name: string) => Promise<unknown>,
-  ) {}
+  ) {
+    const premature = overview.findings.filter(({ kind }) => kind === "committed-before-ack");
+    for (const finding of premature) finding.siblings = premature.filter(({ group }) => group === finding.group);
+  }
 
   /** Returns `limit` offsets of a partition's logs around an offset, or at their end. */
   async logs(partition: number, moment: number, around: number | null, limit: number): Promise<Logs> {

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { EmptyState } from "../ui";
 import { count, isInternal } from "./format";
-import { isSamePartition } from "./highlight";
+import { inPartition, isSamePartition } from "./highlight";
 import type { Finding, History } from "./history";
 import { Matches } from "./matches";
 import { PartitionLogs } from "./partition_logs";
@@ -61,14 +61,14 @@ function Partitions({ history, step, finding, shown, followed, onOpen }: Partiti
   const all = history.overview.partitions.map((info, index) => ({ info, index }));
   const existing = all.filter(
     ({ info }) =>
-      (isShown(info, shown) || (finding && isSamePartition(finding, info))) &&
+      (isShown(info, shown) || inPartition(finding, info)) &&
       info.created <= step.moment &&
       step.moment < (info.deleted ?? Infinity),
   );
   const rank = ({ info, index }: (typeof all)[number]) =>
     (followed?.partition === index ? 16 : 0) +
     (step.request?.records.some((span) => isSamePartition(span, info)) ? 8 : 0) +
-    (finding && isSamePartition(finding, info) ? 4 : 0) +
+    (inPartition(finding, info) ? 4 : 0) +
     (finding?.topic === info.topic ? 2 : 0) +
     (isInternal(info.topic) ? 0 : 1);
   const matching = existing

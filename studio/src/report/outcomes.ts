@@ -9,6 +9,8 @@ export interface Run {
   token: string;
   test: string | null;
   verdict: Verdict;
+  /** A sentence for each fault. */
+  faults: string[];
   ending: string;
   caused_by?: string | null;
   /** 2 if only the user can decide about the failure. */
@@ -36,9 +38,18 @@ export function outcomeOf(run: Run): { name: string; tone: Tone; icon?: IconName
   return { name: caused_by === "application" ? "Accepted" : "Caused by the test", tone: "neutral" };
 }
 
+/** The order of the outcomes after the failures. */
+const ORDER = ["Undecided", "Flaky", "Caused by the test", "Accepted", "Never fired", "Skipped", "Passed"];
+
+/** Returns the runs with the failures first, in the order of their numbers. */
+export function byOutcome(runs: Run[]): Run[] {
+  const rank = (run: Run) => ORDER.indexOf(outcomeOf(run).name);
+  return runs.toSorted((a, b) => rank(a) - rank(b) || (a.failure ?? 0) - (b.failure ?? 0));
+}
+
 /** Returns the number of runs with each outcome, starting with the failures. */
 export function totalsOf(runs: Run[]): { name: string; tone: Tone; total: number }[] {
-  const outcomes = Object.keys(VERDICTS).flatMap((of) => runs.filter(({ verdict }) => verdict === of).map(outcomeOf));
+  const outcomes = byOutcome(runs).map(outcomeOf);
   return [...new Map(outcomes.map(({ name, tone }) => [name, tone]))].map(([name, tone]) => {
     return { name, tone, total: outcomes.filter((outcome) => outcome.name === name).length };
   });

@@ -3,7 +3,7 @@
 import { useCallback, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Badge, Callout, Card, Icon } from "../ui";
 import { count } from "./format";
-import { covers, isSamePartition, labelOf } from "./highlight";
+import { covers, inPartition, isSamePartition, labelOf, OUTPUT_LOST } from "./highlight";
 import type { Finding, History, Logs, PartitionInfo, Replica, ReplicaRecord } from "./history";
 import { useLoaded } from "./loaded";
 import type { RecordKey } from "./search";
@@ -30,7 +30,7 @@ export function PartitionLogs({ history, info, index, step, finding, followed, o
   const spans = step.request?.records.filter((span) => isSamePartition(span, info)) ?? [];
   // An offset that the user chose applies until the selection changes.
   const [chosen, setChosen] = useState<{ offset: number; step: Step } | null>(null);
-  const ofFinding = finding && isSamePartition(finding, info) ? finding.offsets[0] : undefined;
+  const ofFinding = inPartition(finding, info)?.offsets[0];
   const around = (chosen?.step === step ? chosen.offset : undefined) ?? followed ?? spans[0]?.from ?? ofFinding ?? null;
   const load = useCallback(
     () => history.logs(index, step.moment, around, OFFSETS),
@@ -228,7 +228,7 @@ function RecordButton({
     >
       <span class="report-record-key">
         {marker || key === null ? <i>{marker ? `${marker} marker` : "no key"}</i> : <b class="truncate">{key}</b>}
-        {badge && <Badge tone={lost === null ? "warn" : "bad"}>{badge}</Badge>}
+        {badge && <Badge tone={lost === null && label !== OUTPUT_LOST ? "warn" : "bad"}>{badge}</Badge>}
       </span>
       {marker || value === null ? (
         <i>{marker ? "control record" : "null"}</i>

@@ -1,8 +1,9 @@
 /** The list of steps. */
 
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { Badge } from "../ui";
 import { count, place, seconds } from "./format";
-import { carries } from "./highlight";
+import { carries, passesLostRecords } from "./highlight";
 import type { Finding } from "./history";
 import { laneName, type Step } from "./steps";
 import { StepSymbol } from "./timeline";
@@ -66,6 +67,12 @@ export function StepList({ steps, index, finding, onSelect }: Props) {
             <span class="report-step-text">
               {step.kind === "request" && <b>{laneName(step.lane)} </b>}
               {step.kind === "action" ? <code>{step.text}</code> : step.text}
+              {step.request && passesLostRecords(step.request, finding) && (
+                <>
+                  {" "}
+                  <Badge tone="bad">passes lost records</Badge>
+                </>
+              )}
               {step.source && <small title={step.source.file}> {place(step.source)}</small>}
             </span>
           </button>

@@ -2,7 +2,7 @@
 
 import type { RecordedStart, SourceLine } from "../engine/start";
 import type { Tone } from "../ui";
-import { clientName, isInternal, status, title } from "./format";
+import { clientName, count, isInternal, seconds, status, title } from "./format";
 import { isConfiguration } from "./highlight";
 import type { ClientRequest, ClusterEvent, Finding, Overview, PartitionInfo, Point } from "./history";
 
@@ -16,8 +16,9 @@ export interface Step extends Point {
   start_ms: number;
   /** `TEST`, `CLUSTER`, or the lane of a client. */
   lane: string;
-  /** A few words for the timeline. */
+  /** A few words for the timeline, and fewer for when those do not fit. */
   label: string;
+  shortLabel?: string;
   text: string;
   tone: Tone;
   source?: SourceLine | null;
@@ -45,7 +46,6 @@ export interface Shown {
 export function currentTest({ since }: RecordedStart, overview: Overview): Overview | null {
   const isCurrent = ({ moment }: Point) => moment > (overview.located.at(-1) ?? 0);
   const [events, requests] = [overview.events.filter(isCurrent), overview.requests.filter(isCurrent)];
-  // A test that fails because a fault never fired has already ended when its report is written.
   return since && events.length + requests.length > 0 ? { ...overview, events, requests } : null;
 }
 
@@ -82,9 +82,41 @@ export function requestStep(request: ClientRequest): Step {
   };
 }
 
+/** Returns a step for each request. Those of a client that are rejected with one error, again and again, share one. */
+function requestSteps(requests: ClientRequest[]): Step[] {
+  const groups: ClientRequest[][] = [];
+  const rejected = new Map<string, ClientRequest[]>();
+  for (const request of requests) {
+    const key = JSON.stringify([request.client, request.api]);
+    const group = rejected.get(key);
+    const isRejected = request.errors.length > 0 && request.records.length === 0;
+    if (isRejected && group?.[0]?.errors.join() === request.errors.join()) group.push(request);
+    else {
+      groups.push([request]);
+      rejected.set(key, isRejected ? (groups.at(-1) ?? []) : []);
+    }
+  }
+  return groups.flatMap(([first, ...others]) => {
+    const [step, last] = [first && requestStep(first), others.at(-1)];
+    if (!step || !last) return step ?? [];
+    const more = `${count(others.length, `more ${last.api} request`)} failed like this, until ${seconds(last.at_ms)}`;
+    return {
+      ...step,
+      label: `${last.api} ×${others.length + 1}`,
+      shortLabel: `×${others.length + 1}`,
+      text: `${step.text}; ${more}`,
+    };
+  });
+}
+
 /** Returns the lane of a finding's client, or the cluster's. */
 export const laneOf = ({ client }: Finding, lanes: string[]): string =>
   lanes.find((lane) => lane.startsWith(CLIENT) && laneName(lane) === client) ?? CLUSTER;
+
+function toneOfNote(finding: Finding): Tone {
+  if (finding.kind === "committed-before-ack") return "bad";
+  return isConfiguration(finding) || finding.is_weak ? "neutral" : "info";
+}
 
 export function findingStep(finding: Finding, index: number, lanes: string[]): Step {
   const { moment, at_ms, kind, message, severity } = finding;
@@ -98,7 +130,7 @@ export function findingStep(finding: Finding, index: number, lanes: string[]): S
     lane: laneOf(finding, lanes),
     label: title(kind),
     text: message,
-    tone: ({ error: "bad", warning: "warn", note: isConfiguration(finding) ? "neutral" : "info" } as const)[severity],
+    tone: ({ error: "bad", warning: "warn", note: toneOfNote(finding) } as const)[severity],
     finding,
   };
 }
@@ -112,15 +144,19 @@ function shorten(sentence: string): string {
 /** One step of a test can inject or heal several faults, each at its own moment. */
 const isFaultChange = ({ kind }: ClusterEvent): boolean => kind.startsWith("Fault");
 
-/** Returns a step for each event. Events of one kind that occur together share a step. */
+const faultOf = ({ sentence }: ClusterEvent): string | undefined => /^Fault #\d+/.exec(sentence)?.[0];
+
+/** Returns a step for each event. Events of one kind that occur together share one, as do the firings of a fault. */
 function eventSteps(events: ClusterEvent[]): Step[] {
   const groups: ClusterEvent[][] = [];
   const latest = new Map<string, ClusterEvent[]>();
   for (const event of events) {
     const group = latest.get(event.kind) ?? [];
     const first = group[0];
+    const isRepeated =
+      event.kind === "FaultFired" && first && faultOf(first) !== undefined && faultOf(first) === faultOf(event);
     const isTogether =
-      first?.moment === event.moment || (first && isFaultChange(event) && event.at_ms - first.at_ms < 5);
+      isRepeated || first?.moment === event.moment || (first && isFaultChange(event) && event.at_ms - first.at_ms < 5);
     if (isTogether && event.kind !== "NodeStopped") group.push(event);
     else {
       groups.push([event]);
@@ -139,6 +175,7 @@ function eventSteps(events: ClusterEvent[]): Step[] {
       start_ms: at_ms,
       lane: CLUSTER,
       label: shorten(sentence),
+      shortLabel: fault ? "Fault" : title(first.kind.replace(/(?<=[a-z])(?=[A-Z])/g, "-").toLowerCase()),
       text: others.length ? `${sentence} ${others.length} more like this.` : sentence,
       tone: fault ? "bad" : "neutral",
     } satisfies Step;
@@ -155,6 +192,7 @@ function actionSteps({ actions = [] }: RecordedStart, { located }: Overview): St
     start_ms: start[0],
     lane: TEST,
     label: source?.code || text,
+    shortLabel: text.replace(/^The service (was )?/, "").split(/[ ,]/)[0],
     text: source?.code || text,
     tone: "accent",
     source,
@@ -199,7 +237,7 @@ export function stepsOf(start: RecordedStart, overview: Overview, lanes: string[
     ...actionSteps(start, overview).filter(
       (_, at) => shown.earlier || (start.actions?.[at]?.start[1] ?? 0) >= (start.since ?? 0),
     ),
-    ...requests.map(requestStep),
+    ...requestSteps(requests),
     ...eventSteps(events),
     ...findings.filter(({ finding }) => finding && !isConfiguration(finding)),
     end,
@@ -208,11 +246,11 @@ export function stepsOf(start: RecordedStart, overview: Overview, lanes: string[
 }
 
 /**
- * Returns the first finding that is not about configuration, and the step to open. A note without a
+ * Returns the first finding that may be a cause, and the step to open. A note without a
  * partition has nothing to show in the logs, so the report opens at the end, as without findings.
  */
 export function openingOf(steps: Step[], { findings }: Overview): { step: Step; finding: Finding | null } {
-  const finding = findings.find((finding) => !isConfiguration(finding)) ?? null;
+  const finding = findings.find((finding) => !isConfiguration(finding) && !finding.is_weak) ?? null;
   const hasMoment = finding && (finding.severity !== "note" || finding.partition !== null);
   return { step: steps.find((step) => hasMoment && step.finding === finding) ?? (steps.at(-1) as Step), finding };
 }

@@ -11,12 +11,32 @@ import { CLUSTER, laneName, laneOf, type Step, TEST } from "./steps";
 
 /** The room at the left and at the right end of the axis, in pixels. */
 const [LEFT, RIGHT] = [12, 16];
-/** The minimum distance between two times on the axis, and the minimum room for a label, in pixels. */
-const [TICK_DISTANCE, LABEL_ROOM] = [96, 58];
+/** The minimum distance between two times on the axis, in pixels. */
+const TICK_DISTANCE = 96;
+/** The room that a mark needs in addition to its label, in pixels. */
+const MARK_PADDING = 34;
+/** The maximum width of a label, in pixels. A longer one would look like a duration. */
+const MAX_LABEL_WIDTH = 272;
 /** The number of lanes that fit without scrolling. */
 const VISIBLE_LANES = 6;
 
 const px = (pixels: number): string => `${pixels}px`;
+
+const ruler = document.createElement("canvas").getContext("2d");
+
+/** Returns the longest of a step's labels that fits completely, if one does. */
+function fittingLabel({ label, shortLabel }: Step, room: number, font: string): string | undefined {
+  if (!ruler) return undefined;
+  ruler.font = font;
+  const limit = Math.min(room - MARK_PADDING, MAX_LABEL_WIDTH);
+  return [label, shortLabel].find((text) => text && ruler.measureText(text).width <= limit);
+}
+
+/** Returns the font of the labels, in the bold weight that some of them have. */
+function labelFont(track: Element | null): string {
+  const { fontSize = "12px", fontFamily = "sans-serif" } = track ? getComputedStyle(track) : {};
+  return `600 ${fontSize} ${fontFamily}`;
+}
 
 const ICONS: Partial<Record<Step["kind"], IconName>> = { fault: "bolt", finding: "warning", end: "cross" };
 
@@ -80,6 +100,7 @@ export function Timeline({ steps, lanes, selected, index, finding, onSelect, onM
     if (step.kind === "finding" || step.kind === "end") return 4;
     return step.tone === "bad" ? 3 : isRelated(step) ? 2 : 1;
   };
+  const font = labelFont(axis.current);
   const marks = marksByLane(steps, x, width, rank);
   const [ticks, faults]: [{ x: number; text: string }[], Set<number>] = [[], new Set()];
   for (const [at, step] of steps.entries()) {
@@ -102,10 +123,12 @@ export function Timeline({ steps, lanes, selected, index, finding, onSelect, onM
             <Icon name="next" />
           </button>
         </div>
-        <p class="report-now truncate" role="status">
-          <time>{seconds(selected.at_ms)}</time> {selected.request && <b>{laneName(selected.lane)} </b>}
-          {selected.text}
-          {selected.source && <span class="quiet"> ({place(selected.source)})</span>}
+        <p class="report-now" role="status">
+          <span>
+            <time>{seconds(selected.at_ms)}</time> {selected.request && <b>{laneName(selected.lane)} </b>}
+            {selected.text}
+            {selected.source && <span class="quiet"> ({place(selected.source)})</span>}
+          </span>
         </p>
         <div class="button-group">
           <button
@@ -176,7 +199,7 @@ export function Timeline({ steps, lanes, selected, index, finding, onSelect, onM
                     onClick={() => onSelect(step)}
                   >
                     <StepSymbol step={step} />
-                    {room >= LABEL_ROOM && <span class="truncate">{step.label}</span>}
+                    <span class="report-mark-label">{fittingLabel(step, room, font)}</span>
                   </span>
                 ))}
               </div>

@@ -1,4 +1,4 @@
-"""Checks that exploration catches each bug, and passes each correct service.
+"""Checks that exploration catches each bug and prints its fix, and passes each correct service.
 
 Usage: python check.py [GROUP | GROUP/SERVICE | GROUP/BUG ...]
 
@@ -52,6 +52,34 @@ BUGS = {
     "go/stops-after-failed-commit": ("inventory", "rebalance"),
     "go/assumes-no-offset-gaps": ("prices", "offset-gap"),
     "go/fails-on-tombstone": ("prices", "tombstone"),
+}
+# For each bug, the start of the fix that klamm must print. The correct service applies it.
+FIXES = {
+    "no-idempotence": "set enable.idempotence=true",
+    "weak-acks": "set acks=all",
+    "ignores-delivery-errors": "wait for the result of every send",
+    "hides-send-timeout": "wait for the result of every send",
+    "ignores-fencing": "close the producer, and create a new one",
+    "double-charge": "make processing idempotent",
+    "commits-before-processing": "commit or store the offset after the last record",
+    "commits-past-unfinished-work": "commit or store the offset after the last record",
+    "stores-last-offset": "commit or store the offset after the last record",
+    "exits-without-flushing": "commit or store the offset after the last record",
+    "stops-after-failed-commit": "continue to poll after an error",
+    "stops-after-outage": "continue after an error",
+    "keeps-buffer-after-revocation": "discard the unfinished work of a revoked partition",
+    "exceeds-poll-interval": "take less time between polls",
+    "resets-to-latest": "set auto.offset.reset=earliest",
+    "misses-new-partitions": "set auto.offset.reset=earliest",
+    "loops-on-poison-record": "skip a record that cannot be decoded",
+    "fails-on-tombstone": "handle a record whose value is null",
+    "assumes-no-offset-gaps": "do not expect a record at every offset",
+    "drops-expired-writes": "set enable.auto.offset.store=false, and store or commit an offset",
+    "commits-unsent-records": "set enable.auto.offset.store=false, and store or commit an offset",
+    "responds-before-delivery": "accept or commit a record, or mark it as sent, only after",
+    "deletes-row-first": "accept or commit a record, or mark it as sent, only after",
+    "skips-failed-writes": "retry every call to the dependency",
+    "relay-dies-with-database": "retry every call to the dependency",
 }
 GROUPS = ["python", "service", "java", "go"]
 SERVICES = sorted({f"{name.split('/')[0]}/{service}" for name, (service, _) in BUGS.items()})
@@ -145,7 +173,8 @@ def check(name: str) -> bool:
     else:
         result = explore_in_framework(language, service, bug)
     is_caught = any(re.match(f"{fault}[@.]", token) for token in result.failures)
-    is_expected = is_caught if bug else result.has_passed
+    has_fix = bool(bug) and f"Usual fix: {FIXES[bug]}" in result.output
+    is_expected = is_caught and has_fix if bug else result.has_passed
     if is_expected:
         print(f"{name}: {'caught by ' + fault if bug else 'passed'}", flush=True)
     else:

@@ -36,18 +36,22 @@ pub(crate) struct Backlog {
     /// The time without any progress. Records beyond those of the run without faults do not
     /// count, because a timer may cause them.
     pub(crate) idle: Duration,
+    /// Whether all input was committed, and some output was never sent.
+    pub(crate) lacks_only_output: bool,
 }
 
 impl Backlog {
     pub(crate) fn of(run: &Run, reference: &Run) -> Self {
         let (actual, expected) = (flows(run), flows(reference));
         let (mut last_progress_ms, mut stalled_since_ms) = (0, Vec::new());
+        let mut short_outputs = Vec::new();
         for (flow, usual) in &expected {
             let (advances, wanted) = (counterpart(flow, &actual, &expected), total(usual));
             let last_ms = last_advance_ms(run, advances, wanted);
             last_progress_ms = last_progress_ms.max(last_ms);
             if total(advances) < wanted {
                 stalled_since_ms.push(last_ms);
+                short_outputs.extend((flow.api == Api::Produce).then_some(&*flow.topic.text));
             }
         }
         // A rejected request has reached its offset too, so only a finding shows that it is left.
@@ -64,8 +68,29 @@ impl Backlog {
         Self {
             stall: stalled_since_ms.into_iter().min().map(|since_ms| time_since(run, since_ms)),
             idle: time_since(run, last_progress_ms),
+            lacks_only_output: !short_outputs.is_empty()
+                && has_committed_input(&actual, &expected, &short_outputs),
         }
     }
+}
+
+/// Returns whether a run has commits, and they cover all that is fetched from their topics without
+/// faults. The test's commits of `outputs` do not count.
+fn has_committed_input(actual: &Flows<'_>, expected: &Flows<'_>, outputs: &[&str]) -> bool {
+    let mut has_commit = false;
+    for (commit, advances) in actual {
+        if commit.api != Api::OffsetCommit || outputs.contains(&&*commit.topic.text) {
+            continue;
+        }
+        let mut fetches = expected
+            .iter()
+            .filter(|(flow, _)| flow.api == Api::Fetch && flow.topic.text == commit.topic.text);
+        if fetches.any(|(_, usual)| total(advances) < total(usual)) {
+            return false;
+        }
+        has_commit = true;
+    }
+    has_commit
 }
 
 fn total(advances: &[Advance]) -> i64 {

@@ -146,7 +146,9 @@ fn clients_without_a_turn(tests: &[Test], cancellation: &str) -> Vec<String> {
     }
     let missed = skipped.difference(&tried);
     missed
-        .map(|Target { kind, id }| format!("The {kind} {id} got no fault, because {cancellation}."))
+        .map(|Target { kind, id }| {
+            format!("The {kind} {id} got no fault that ran to its end, because {cancellation}.")
+        })
         .collect()
 }
 

@@ -41,6 +41,8 @@ pub(crate) struct Evidence {
     pub(crate) has_looping_consumer: bool,
     /// If records were left to write, fetch or commit, the time since the last progress on them.
     pub(crate) stall: Option<Duration>,
+    /// All input was committed, and some output was never sent. This only selects a fix.
+    pub(crate) lacks_only_output: bool,
     /// The time for which the test went on without any progress.
     pub(crate) idle: Duration,
     /// The part of that which exceeds the same time without faults.
@@ -71,6 +73,7 @@ impl Evidence {
             let (backlog, usual) =
                 (Backlog::of(run, &test.reference), Backlog::of(&test.reference, &test.reference));
             (evidence.stall, evidence.idle) = (backlog.stall, backlog.idle);
+            evidence.lacks_only_output = backlog.lacks_only_output;
             evidence.extra_wait = backlog.idle.saturating_sub(usual.idle);
             evidence.looks_like_own_client = test.own_clients.are_affected_in(run, &test.reference);
         }

@@ -2,10 +2,12 @@
 
 use std::fmt;
 
-use klamm_findings::{Finding, FindingKind, Guarantee};
+use klamm_findings::{Finding, FindingKind, Guarantee, Severity};
 
 use crate::class::Class;
+use crate::line::{Line, Style};
 use crate::options::Options;
+use crate::root_cause::RootCause;
 use crate::run::Run;
 use crate::runner::Ending;
 use crate::runner::ServiceFailure;
@@ -15,6 +17,8 @@ use crate::verdict::Verdict;
 
 /// The maximum number of findings that explain one failure.
 const MAX_FINDINGS: usize = 2;
+/// The start of the sentence with the fix.
+pub(crate) const FIX_LABEL: &str = "Usual fix: ";
 
 /// Options that declare something that only the user can know.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,12 +43,18 @@ impl Suggestion {
         let arguments = values.into_iter().flat_map(|value| [option.to_owned(), value]).collect();
         Self { condition, arguments }
     }
+
+    /// Returns the line whose label has the options, so that they are not wrapped.
+    pub(crate) fn line(&self) -> Line {
+        let words: Vec<_> = self.arguments.iter().map(|word| quote(word)).collect();
+        Line::new(Style::Prose, format!("if {}.", self.condition))
+            .with_label(format!("Pass {} ", words.join(" ")))
+    }
 }
 
 impl fmt::Display for Suggestion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words: Vec<_> = self.arguments.iter().map(|word| quote(word)).collect();
-        write!(f, "Pass {} if {}.", words.join(" "), self.condition)
+        self.line().fmt(f)
     }
 }
 
@@ -67,30 +77,59 @@ pub(crate) fn ending(run: &Run, options: &Options) -> String {
     }
 }
 
-/// Returns whether a finding is evidence for a class, so that its fix applies.
+/// Returns whether a finding or a diagnosis is evidence for a class, so that its fix applies.
 pub(crate) fn shows(finding: &Finding, class: Class) -> bool {
-    match class {
-        Class::Lost => finding.breaks == Some(Guarantee::AtLeastOnce),
-        Class::Duplicate => finding.breaks == Some(Guarantee::ExactlyOnce),
-        Class::Stuck => finding.breaks.is_none(),
-        Class::Changed => false,
-        Class::Error => matches!(finding.kind, FindingKind::LagLeft | FindingKind::ProducerFenced),
+    use FindingKind as Kind;
+    match (finding.kind, finding.breaks) {
+        (_, Some(Guarantee::AtLeastOnce)) => class == Class::Lost,
+        (_, Some(Guarantee::ExactlyOnce)) => class == Class::Duplicate,
+        (Kind::CommittedBeforeAck | Kind::RecordsSkipped, _) => {
+            matches!(class, Class::Lost | Class::Stuck | Class::Error)
+        }
+        (Kind::CommitTooLow, _) => {
+            !finding.fix.is_empty() && matches!(class, Class::Duplicate | Class::Changed)
+        }
+        (Kind::PollIntervalExceeded, _) => class != Class::Lost,
+        (
+            Kind::ConsumerStopped | Kind::ProducerStopped | Kind::TopicCreatedLate | Kind::RequestRejected,
+            _,
+        ) => {
+            matches!(class, Class::Stuck | Class::Error)
+        }
+        _ if finding.severity == Severity::Note || finding.restates_fault() => false,
+        (Kind::LagLeft | Kind::ProducerFenced, _) => matches!(class, Class::Stuck | Class::Error),
+        _ => class == Class::Stuck,
+    }
+}
+
+/// Returns a finding's message, with its cause if the fault does not imply that.
+fn sentence(finding: &Finding) -> String {
+    let has_own_cause = matches!(finding.kind, FindingKind::RecordsReordered | FindingKind::RecordsSkipped);
+    let mut message = finding.message.clone();
+    // Other messages start with the name of a client.
+    if ["the ", "group ", "retention "].iter().any(|word| message.starts_with(word)) {
+        message[..1].make_ascii_uppercase();
+    }
+    match finding.cause.as_ref().filter(|_| has_own_cause) {
+        Some(cause) => format!("{message}: {cause}."),
+        None => format!("{message}."),
     }
 }
 
 /// Returns sentences that lead from a run's faults to its ending, with the fix for its class.
 pub(crate) fn of_run(run: &Run, class: Option<Class>, qualification: Option<String>) -> Vec<String> {
+    let cause = class.map(|class| RootCause::of(run, class)).unwrap_or_default();
     let is_evidence = |finding: &Finding| class.is_some_and(|class| shows(finding, class));
     let mut findings: Vec<_> = run.new_warnings().collect();
+    findings.retain(|finding| cause.evidence.is_none_or(|evidence| evidence.message != finding.message));
     findings.sort_by_key(|finding| !is_evidence(finding));
 
     let mut lines = run.journal.describe_faults();
-    lines.extend(findings.iter().take(MAX_FINDINGS).map(|finding| format!("{}.", finding.message)));
+    lines.extend(cause.evidence.into_iter().chain(findings).take(MAX_FINDINGS).map(sentence));
     lines.extend(run.result.service_failures.iter().map(ServiceFailure::sentence));
     lines.push(format!("{} {}", if lines.is_empty() { "Without a fault," } else { "Then" }, run.ending));
     lines.extend(qualification);
-    let evidence = findings.first().filter(|finding| is_evidence(finding));
-    lines.extend(evidence.map(|finding| format!("Usual fix: {}.", finding.fix)));
+    lines.extend(cause.fix.map(|fix| format!("{FIX_LABEL}{fix}.")));
     lines
 }
 

@@ -24,6 +24,8 @@ pub struct Options {
     pub timeout: Option<Duration>,
     /// The duration of a lasting fault.
     pub fault_duration: Duration,
+    /// The longest time for which a service without a test may keep a record before it sends it.
+    pub max_delay: Duration,
     /// The shard to explore, from 0, and the number of shards.
     pub shard: (u16, u16),
     /// The guarantee that a run must not break, even if the test passes.
@@ -49,6 +51,7 @@ impl Default for Options {
             deadline: None,
             timeout: None,
             fault_duration: DEFAULT_FAULT_DURATION,
+            max_delay: Duration::ZERO,
             shard: (0, 1),
             guarantee: None,
             as_configured: false,

@@ -1,13 +1,14 @@
 //! One run of a test: what the runner has returned, and what the clusters have left in the run's
 //! directory.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_findings::{Analysis, Finding, Severity};
-use klamm_points::{Api, Journal, Plan, run_dir};
+use klamm_points::{Api, Journal, Name, Plan, Step, run_dir};
 
 use crate::class::Class;
 use crate::discovery::Test;
@@ -16,6 +17,7 @@ use crate::explanation::{self, Suggestion};
 use crate::ignored_clients::IgnoredClients;
 use crate::options::Options;
 use crate::runner::{Error, TestResult};
+use crate::text::count;
 use crate::verdict::{self, Declarations};
 
 /// One execution of a test.
@@ -37,6 +39,9 @@ pub struct Run {
     pub(crate) findings: Vec<Finding>,
     /// Those of `findings` that the run without faults does not have.
     pub(crate) new_findings: Vec<Finding>,
+    /// The possible causes of a failure that the run without faults does not have, with the most
+    /// likely first. They explain a verdict, and never decide it.
+    pub(crate) diagnoses: Vec<Finding>,
     /// Whether fewer tests ran than without faults.
     pub(crate) has_skipped: bool,
     pub(crate) evidence: Evidence,
@@ -93,7 +98,9 @@ impl Run {
         };
         self.incomplete = self.incomplete.take().or(analysis.incomplete);
         let ignored = IgnoredClients::new(&options.selection.ignored_clients, &self.journal.sightings);
-        self.findings.extend(analysis.findings.into_iter().filter(|finding| !ignored.is_subject_of(finding)));
+        let is_included = |finding: &Finding| !ignored.is_subject_of(finding);
+        self.findings.extend(analysis.findings.into_iter().filter(is_included));
+        self.diagnoses.extend(analysis.diagnoses.into_iter().filter(|it| is_included(it) && !it.is_weak()));
         Ok(())
     }
 
@@ -103,6 +110,12 @@ impl Run {
         let usual = test.map_or(&[][..], |test| &test.reference.findings);
         let is_new = |finding: &&Finding| is_new(finding, &self.findings, usual);
         self.new_findings = self.findings.iter().filter(is_new).cloned().collect();
+        let usual_diagnoses = test.map_or(&[][..], |test| &test.reference.diagnoses);
+        self.diagnoses.retain(|diagnosis| {
+            let is_alike =
+                |other: &Finding| other.kind == diagnosis.kind && other.severity == diagnosis.severity;
+            self.new_findings.iter().any(is_alike) || !usual_diagnoses.iter().any(is_alike)
+        });
         self.has_skipped = test.is_some_and(|test| self.executed_tests() < test.reference.executed_tests());
         self.evidence = Evidence::of(self, self.has_fired(plan), test);
 
@@ -132,11 +145,29 @@ impl Run {
         self.new_findings.iter().filter(|finding| is_warning(finding))
     }
 
-    /// Returns a clause that states why the next step did not fire.
-    pub fn unfired_reason(&self) -> String {
-        match &self.journal.rejection {
-            Some(reason) => format!("it was rejected: {reason}"),
-            None => "no such request was sent".to_owned(),
+    /// Returns a clause that states why the next step of a plan did not fire.
+    pub fn unfired_reason(&self, plan: &Plan) -> String {
+        if let Some(reason) = &self.journal.rejection {
+            return format!("it was rejected: {reason}");
+        }
+        let Some(Step { point, .. }) = plan.0.get(self.journal.fired.len()) else { return String::new() };
+        let is_same_name = |seen: &Name, wanted: &Name| {
+            seen.text == wanted.text || (seen.order.is_some() && seen.order == wanted.order)
+        };
+        let mut requests = BTreeSet::new();
+        for seen in self.journal.since_fault().iter().filter(|seen| seen.point.api == point.api) {
+            if is_same_name(&seen.point.client, &point.client)
+                && is_same_name(&seen.point.topic, &point.topic)
+            {
+                requests.insert(seen.request);
+            }
+        }
+        match requests.len() {
+            0 => "no request matched".to_owned(),
+            matches => format!(
+                "the client sent {}, but none at this position",
+                count(matches, &format!("matching {:?} request", point.api))
+            ),
         }
     }
 

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use klamm_points::describe_service;
 use serde::{Deserialize, Serialize};
 
+use klamm_points::Plan;
+
 use crate::discovery::Test;
 use crate::service::{Expectation, ServiceState};
 use crate::trial::Trial;
@@ -127,10 +129,12 @@ pub enum Event<'a> {
     Planned(usize),
     /// A planned fault needs no run, because an equivalent one was harmless in another test.
     Dropped,
+    /// The first run of a planned fault starts.
+    Trying(&'a Test, &'a Plan),
     /// A fault has broken a test, and is about to be repeated. This describes both.
     Confirming(&'a str),
-    /// A fault has its verdict.
-    Tried(&'a Test, &'a Trial),
+    /// A planned fault has its verdict. The trial's plan can have another position.
+    Tried(&'a Test, &'a Plan, &'a Trial),
 }
 
 /// Runs tests.

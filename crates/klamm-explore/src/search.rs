@@ -200,6 +200,7 @@ impl Search<'_> {
             self.executor.runner.report(Event::Dropped);
             return Ok(None);
         }
+        self.executor.runner.report(Event::Trying(test, &planned.plan));
         let experiment =
             Experiment { executor: &self.executor, test, knowledge: &self.knowledge[planned.test], worker };
         let trial = experiment.try_plan(&planned.plan, planned.is_own, planned.runs)?;
@@ -207,7 +208,7 @@ impl Search<'_> {
         if trial.verdict == Verdict::Passed && trial.run.new_warnings().next().is_none() {
             self.harmless().extend(planned.equivalence.clone());
         }
-        self.executor.runner.report(Event::Tried(test, &trial));
+        self.executor.runner.report(Event::Tried(test, &planned.plan, &trial));
         Ok(Some(trial))
     }
 

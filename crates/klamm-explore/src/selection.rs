@@ -24,6 +24,8 @@ pub struct Selection {
     pub dependencies: Vec<String>,
     /// Whether to try equivalent points too.
     pub is_exhaustive: bool,
+    /// Whether the runs are in virtual time, where a long fault uses the CPU instead of waiting.
+    pub is_virtual: bool,
 }
 
 /// A step that is worth a run.
@@ -87,7 +89,7 @@ impl Selection {
     /// Returns the selection for runs in virtual time. The main risk of a service that only
     /// produces is a send that finally fails, which takes a long fault.
     pub(crate) fn in_virtual_time(&self) -> Self {
-        let mut selection = self.clone();
+        let mut selection = Self { is_virtual: true, ..self.clone() };
         if self.has_feed_command {
             selection.actions.add_long_defaults();
         }
@@ -148,7 +150,8 @@ impl Selection {
             let Step { action, point } = &candidate.step;
             let is_early =
                 *action == Action::Rebalance && point.api == Api::OffsetCommit && !self.is_exhaustive;
-            (candidate.is_own, if is_early { 0 } else { candidate.round })
+            let is_expensive = self.is_virtual && action.is_long();
+            (candidate.is_own, if is_early { 0 } else { candidate.round }, is_expensive)
         });
         candidates
     }
@@ -418,6 +421,17 @@ mod tests {
         };
         assert!(has_long("default", true));
         assert!(!has_long("default", false) && !has_long("brokers-down", true));
+    }
+
+    #[test]
+    fn long_faults_come_last_only_in_virtual_time() {
+        let mut sightings = seen(Api::Produce, "app", 0..1);
+        sightings[0].traits.from_service = true;
+        let actions = "long-brokers-down,lose-response".parse().unwrap();
+        let selection =
+            Selection { actions, has_service: true, has_feed_command: true, ..Selection::default() };
+        assert!(tokens(&selection, &sightings)[0].starts_with("long-brokers-down"));
+        assert!(tokens(&selection.in_virtual_time(), &sightings)[0].starts_with("lose-response"));
     }
 
     #[test]

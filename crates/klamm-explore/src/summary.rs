@@ -12,6 +12,7 @@ use crate::coverage::{self, Coverage};
 use crate::discovery::{Test, Unexplored};
 use crate::explanation::{self, Suggestion};
 use crate::options::Options;
+use crate::root_cause::RootCause;
 use crate::search::Results;
 use crate::trial::Trial;
 use crate::verdict::Verdict;
@@ -110,7 +111,8 @@ struct Cause<'a> {
     /// The test, if each has a verdict of its own.
     test: Option<&'a str>,
     finding: Option<FindingKind>,
-    /// The clients and topics that the faults hit and, without a finding, the faults.
+    fix: Option<&'a str>,
+    /// The clients that the faults hit and, if nothing else explains the failure, the faults.
     places: Vec<String>,
 }
 
@@ -242,16 +244,23 @@ impl<'a> Failure<'a> {
         }
     }
 
-    /// Different faults have one cause if they leave the same kind of finding at the same client
-    /// and topic.
+    /// Faults have one cause if they leave the same kind of finding at the same client, or need the
+    /// same fix there. The topic and the test do not matter.
     fn cause(&self, options: &Options) -> Cause<'a> {
         let (test, trial) = self.trials[0];
-        let finding = trial.run.new_warnings().find(|finding| explanation::shows(finding, self.class));
+        let RootCause { evidence, fix } = RootCause::of(&trial.run, self.class);
         let mut places = Vec::new();
-        for step in &trial.plan.0 {
-            places.extend([&step.point.client, &step.point.topic].map(baseline::lasting));
-            if finding.is_none() {
-                places.push(format!("{}@{:?}", step.action, step.point.api));
+        if let Some(finding) = evidence {
+            // The messages about one group can name any of its clients.
+            let subject = finding.group.as_deref().or(finding.client.as_deref());
+            places.extend(subject.map(without_generated_parts));
+        } else {
+            for step in &trial.plan.0 {
+                // A service without a test is one application, whichever of its clients was hit.
+                let is_about_service = fix.is_some() && trial.run.result.service.is_some();
+                let subject = if is_about_service { &step.point.service } else { &step.point.client.text };
+                places.push(without_generated_parts(subject));
+                places.extend(fix.is_none().then(|| format!("{}@{:?}", step.action, step.point.api)));
             }
         }
         Cause {
@@ -259,10 +268,21 @@ impl<'a> Failure<'a> {
             acceptance: self.acceptance.clone(),
             class: self.class,
             test: if options.each_test { test.name() } else { None },
-            finding: finding.map(|finding| finding.kind),
+            finding: evidence.map(|finding| finding.kind),
+            fix,
             places,
         }
     }
+}
+
+/// Returns the words of a name that have no digit. Each test's instance of a client has the same.
+fn without_generated_parts(name: &str) -> String {
+    let is_generated = |word: &&str| {
+        word.contains(|character: char| character.is_ascii_digit())
+            || word.chars().all(|character| character.is_ascii_hexdigit())
+    };
+    let words = name.split(|character: char| !character.is_alphanumeric());
+    Vec::from_iter(words.filter(|word| !is_generated(word))).join("-")
 }
 
 /// Returns the reason that a failure with this baseline key has been accepted, if it has.

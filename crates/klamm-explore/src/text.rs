@@ -6,7 +6,8 @@ use klamm_points::Plan;
 
 use crate::class::Class;
 use crate::discovery::Test;
-use crate::explanation;
+use crate::explanation::{self, FIX_LABEL, Suggestion};
+use crate::line::{Line, Style};
 use crate::summary::{Failure, Files, Summary, Warning};
 use crate::verdict::Verdict;
 
@@ -31,9 +32,9 @@ pub fn headline(summary: &Summary<'_>) -> String {
     if undecided > 0 {
         line += &format!(", with {}", count(undecided, "undecided failure"));
     }
-    let apart = summary.count(|verdict| verdict.is_accepted() || verdict == Verdict::OwnClient);
-    if apart > 0 {
-        line += &format!(", not counting {} listed apart", count(apart, "failure"));
+    let accepted = summary.count(Verdict::is_accepted);
+    if accepted > 0 && summary.exit_code() == 0 {
+        line += &format!(", with {}", count(accepted, "accepted failure"));
     }
     let tests = match coverage.tests {
         0 => String::new(),
@@ -46,115 +47,239 @@ pub fn headline(summary: &Summary<'_>) -> String {
     format!("{line} ({} of {} planned faults fired{tests}; {time})", coverage.fired, coverage.planned)
 }
 
-/// Returns the lines of the summary.
-pub fn render(summary: &Summary<'_>) -> Vec<String> {
-    let mut lines = vec![headline(summary)];
-    let mut previous_heading = "";
-    for (number, failure) in (1..).zip(summary.failures_with(|verdict| verdict.exit_code() != 0)) {
-        let heading = if failure.verdict.is_failed() { heading(failure.class) } else { UNDECIDED };
-        if std::mem::replace(&mut previous_heading, heading) != heading {
-            lines.push(String::new());
-            lines.extend(heading.lines().map(str::to_owned));
-        }
-        lines.push(String::new());
-        let mut prefix = format!("{number}. ");
-        for line in describe(failure) {
-            lines.push(format!("{prefix}{line}"));
-            prefix = " ".repeat(prefix.len());
+/// Returns the last line, which repeats the verdict, and states what became of every fault.
+fn conclusion(summary: &Summary<'_>) -> String {
+    let outcomes = [
+        (summary.count(Verdict::is_failed), "broke the application"),
+        (summary.count(Verdict::is_undecided), "caused a failure that you must judge"),
+        (summary.count(|verdict| verdict == Verdict::Flaky), "had a flaky failure"),
+        (summary.count(|verdict| verdict == Verdict::OwnClient), "broke only the test's own client"),
+        (summary.count(Verdict::is_accepted), "caused an accepted failure"),
+        (summary.count(|verdict| verdict == Verdict::NeverFired), "never fired"),
+        (summary.count(|verdict| verdict == Verdict::Passed), "did no harm"),
+    ];
+    let mut parts = Vec::new();
+    for (faults, outcome) in outcomes {
+        match faults {
+            0 => {}
+            _ if parts.is_empty() => parts.push(format!("{} {outcome}", count(faults, "fault"))),
+            _ => parts.push(format!("{faults} {outcome}")),
         }
     }
-    let apart = |is_wanted| shorten(summary.failures_with(is_wanted).map(briefly).collect());
+    let coverage = &summary.coverage;
+    let untried: usize = summary.tests.iter().map(|test| test.skipped.len()).sum();
+    parts.extend((untried > 0).then(|| format!("{} not tried", count(untried, "fault"))));
+    if parts.is_empty() {
+        parts.push("no fault was tried".to_owned());
+    }
+    let verdict = match summary.exit_code() {
+        1 => "FAILED",
+        2 => "INCOMPLETE",
+        _ if summary.count(|verdict| verdict == Verdict::Flaky) > 0 => "FLAKY",
+        _ if coverage.is_partial || coverage.planned == 0 => "PARTIAL",
+        _ => "PASSED",
+    };
+    let gaps = if coverage.gaps.is_empty() { "" } else { " Some of the application was not covered." };
+    format!("{verdict}: {}.{gaps}", parts.join(", "))
+}
+
+/// The parts of the summary.
+#[derive(Debug)]
+pub struct Layout {
+    pub headline: Line,
+    /// What determines the exit code.
+    pub problems: Vec<Line>,
+    /// Everything else.
+    pub context: Vec<Line>,
+    pub conclusion: Line,
+}
+
+impl Layout {
+    pub fn new(summary: &Summary<'_>) -> Self {
+        let style = Style::Verdict(summary.exit_code());
+        Self {
+            headline: Line::new(style, headline(summary)),
+            problems: problems(summary),
+            context: context(summary),
+            conclusion: Line::new(style, conclusion(summary)),
+        }
+    }
+
+    /// Returns the lines for a file or a failure message, which is read from its start.
+    pub fn with_problems_first(self) -> Vec<Line> {
+        [vec![self.headline], self.problems, self.context, vec![Line::blank(), self.conclusion]].concat()
+    }
+
+    /// Returns the lines for a terminal, of which only the end stays visible.
+    pub fn with_problems_last(self) -> Vec<Line> {
+        [vec![self.headline], self.context, self.problems, vec![Line::blank(), self.conclusion]].concat()
+    }
+}
+
+/// Returns the lines of the summary as plain text.
+pub fn render(summary: &Summary<'_>) -> Vec<String> {
+    Layout::new(summary).with_problems_first().iter().map(ToString::to_string).collect()
+}
+
+fn problems(summary: &Summary<'_>) -> Vec<Line> {
+    let (mut lines, mut previous_heading) = (Vec::new(), "");
+    for (number, failure) in (1..).zip(summary.failures_with(|verdict| verdict.exit_code() != 0)) {
+        let (heading, advice) = if failure.verdict.is_failed() { heading(failure.class) } else { UNDECIDED };
+        if std::mem::replace(&mut previous_heading, heading) != heading {
+            lines.extend([Line::blank(), Line::new(Style::Heading(failure.verdict.exit_code()), heading)]);
+            lines.extend(advice.map(|advice| Line::new(Style::Prose, advice)));
+        }
+        lines.push(Line::blank());
+        let number = format!("{number}. ");
+        for (index, line) in describe(failure).into_iter().enumerate() {
+            lines.push(if index == 0 { line.with_label(&number) } else { line.indented(number.len()) });
+        }
+    }
+    lines.extend(section("Not covered:", 2, prose(&shorten(summary.coverage.gaps.clone()))));
+    lines
+}
+
+fn context(summary: &Summary<'_>) -> Vec<Line> {
+    let mut lines = accepted(summary).map(|line| vec![Line::blank(), line]).unwrap_or_default();
+    let failures = |wanted: Verdict| {
+        let mut failures = summary.failures.iter().filter(|failure| failure.verdict == wanted);
+        let mut lines: Vec<_> = failures.by_ref().take(MAX_LISTED).flat_map(briefly).collect();
+        let rest = failures.count();
+        lines.extend((rest > 0).then(|| Line::new(Style::Prose, format!("and {rest} more"))));
+        lines
+    };
     let mut unfired = Vec::new();
     for (test, trial) in summary.trials().filter(|(_, trial)| trial.verdict == Verdict::NeverFired) {
-        unfired.push(format!("{}: {}", label(test, &trial.plan), trial.run.unfired_reason()));
+        unfired.push(format!("{}: {}", label(test, &trial.plan), trial.run.unfired_reason(&trial.plan)));
     }
+    let stale = summary.stale.iter().map(|entry| Line::new(Style::Verbatim, entry));
     for (heading, entries) in [
-        ("Not covered:", shorten(summary.coverage.gaps.clone())),
-        ("Accepted:", apart(Verdict::is_accepted)),
-        ("Caused by the test, not the application:", apart(|verdict| verdict == Verdict::OwnClient)),
-        (
-            "Flaky (the failure did not repeat, or the fault did not cause it):",
-            apart(|verdict| verdict == Verdict::Flaky),
-        ),
-        ("Warnings from runs that passed:", summary.warnings.iter().map(warning).collect()),
-        ("Never fired:", shorten(unfired)),
-        ("Stale entries of the baseline file, which no failure needs:", summary.stale.clone()),
-        ("Not tried:", summary.not_tried.clone()),
-        ("Notes:", summary.notes.clone()),
+        ("Caused by the test, not the application:", failures(Verdict::OwnClient)),
+        ("Flaky (the failure did not repeat, or the fault did not cause it):", failures(Verdict::Flaky)),
+        ("Warnings from runs that passed:", summary.warnings.iter().flat_map(warning).collect()),
+        ("Never fired:", prose(&shorten(unfired))),
+        ("Stale entries of the baseline file, which no failure needs:", stale.collect()),
+        ("Not tried:", prose(&summary.not_tried)),
+        ("Notes:", prose(&summary.notes)),
     ] {
-        if !entries.is_empty() {
-            lines.extend([String::new(), heading.to_owned()]);
-            lines.extend(entries.iter().flat_map(|entry| entry.lines()).map(|line| format!("  {line}")));
-        }
+        lines.extend(section(heading, 0, entries));
     }
     lines
 }
 
-const UNDECIDED: &str = "Undecided:\n\
-    These may be failures of the application. Fix the cause, pass the suggested option, or add the\n\
-    Baseline line to the file of --baseline.";
+/// Returns one line for all accepted failures, with the reasons.
+fn accepted(summary: &Summary<'_>) -> Option<Line> {
+    let mut reasons: Vec<String> = Vec::new();
+    for reason in summary.failures.iter().filter_map(|failure| failure.acceptance.as_deref()) {
+        let reason = reason.trim_end_matches('.').to_owned();
+        if !reasons.contains(&reason) {
+            reasons.push(reason);
+        }
+    }
+    reasons.first()?;
+    let text =
+        format!("{} ({}).", shorten(reasons).join("; "), count(summary.count(Verdict::is_accepted), "fault"));
+    Some(Line::new(Style::Prose, text).with_label("Accepted: "))
+}
 
-const fn heading(class: Class) -> &'static str {
+fn prose(sentences: &[String]) -> Vec<Line> {
+    sentences.iter().flat_map(|sentence| sentence.lines()).map(|text| Line::new(Style::Prose, text)).collect()
+}
+
+/// Returns a list with its heading, unless it is empty.
+fn section(heading: &str, exit_code: u8, entries: Vec<Line>) -> Vec<Line> {
+    if entries.is_empty() {
+        return entries;
+    }
+    let start = [Line::blank(), Line::new(Style::Heading(exit_code), heading)];
+    start.into_iter().chain(entries.into_iter().map(|line| line.indented(2))).collect()
+}
+
+const UNDECIDED: (&str, Option<&str>) = (
+    "Undecided:",
+    Some(
+        "These may be failures of the application. Fix the cause, pass the suggested option, or add the \
+         Baseline line to the file of --baseline.",
+    ),
+);
+
+/// Returns the heading of a class, and what the user must decide about it.
+const fn heading(class: Class) -> (&'static str, Option<&'static str>) {
     match class {
-        Class::Lost => "Lost records:",
-        Class::Stuck => "Stuck (a hang, or no recovery):",
-        Class::Changed => "Changed or unexpected records:",
-        Class::Duplicate => {
-            "Duplicate or reordered records:\n\
-             Kafka permits these with at-least-once delivery. Decide whether the application must handle a\n\
-             record only once. If it need not, pass --allow duplicate."
-        }
-        Class::Error => {
-            "Errors, and failures that the recording does not explain:\n\
-             Kafka returns errors in normal operation. Decide whether the application must recover, or\n\
-             whether its caller retries or restarts it. In that case, pass --allow error."
-        }
+        Class::Lost => ("Lost records:", None),
+        Class::Stuck => ("Stuck (a hang, or no recovery):", None),
+        Class::Changed => ("Changed or unexpected records:", None),
+        Class::Duplicate => (
+            "Duplicate or reordered records:",
+            Some(
+                "Kafka permits these. If the application may handle a record twice, pass --allow duplicate.",
+            ),
+        ),
+        Class::Error => (
+            "Errors, and failures that the recording does not explain:",
+            Some(
+                "Errors are normal in Kafka. If the caller retries or restarts the application, pass --allow error.",
+            ),
+        ),
     }
 }
 
+/// Returns the lines for the sentences that explain a run.
+pub fn sentences(explanation: &[String]) -> Vec<Line> {
+    let line = |sentence: &String| match sentence.strip_prefix(FIX_LABEL) {
+        Some(fix) => Line::new(Style::Fix, fix).with_label(FIX_LABEL),
+        None => Line::new(Style::Prose, sentence),
+    };
+    explanation.iter().map(line).collect()
+}
+
 /// Returns the lines that describe a failure.
-pub fn describe(failure: &Failure<'_>) -> Vec<String> {
+pub fn describe(failure: &Failure<'_>) -> Vec<Line> {
     let (first_test, first) = failure.trials[0];
     let mut others = Vec::new();
     for (test, trial) in &failure.trials[1..] {
         let is_same_test = std::ptr::eq(*test, first_test);
         let label = if is_same_test { trial.plan.to_string() } else { label(test, &trial.plan) };
-        let is_same_ending = trial.run.ending == first.run.ending;
+        // Failures of one cause differ in their records. Without a cause, the endings matter.
+        let is_explained = failure.explanation.iter().any(|sentence| sentence.starts_with(FIX_LABEL));
+        let is_same_ending = is_explained || trial.run.ending == first.run.ending;
         others.push(if is_same_ending { label } else { format!("{label}: {}", trial.run.ending) });
     }
-    let mut lines = failure.explanation.clone();
-    lines.extend(failure.suggestions.iter().map(ToString::to_string));
-    for (label, entries) in [
-        ("Test:", Vec::from_iter(first_test.name().map(str::to_owned))),
-        ("Also with:", shorten(others)),
-        ("Reproduce:", Vec::from_iter(failure.command.clone())),
-        ("In a test:", Vec::from_iter(failure.snippet.clone())),
-        ("Baseline:", failure.baseline_entries.iter().map(|entry| format!("{entry} # REASON")).collect()),
-        ("Replaces:", failure.replaced_entries.iter().cloned().collect()),
+    let mut lines = sentences(&failure.explanation);
+    lines.extend(failure.suggestions.iter().map(Suggestion::line));
+    let baseline = failure.baseline_entries.iter().map(|entry| format!("{entry} # REASON"));
+    for (label, style, entries) in [
+        ("Test:", Style::Verbatim, Vec::from_iter(first_test.name().map(str::to_owned))),
+        ("Also with:", Style::Prose, shorten(others)),
+        ("Reproduce:", Style::Verbatim, Vec::from_iter(failure.command.clone())),
+        ("In a test:", Style::Verbatim, Vec::from_iter(failure.snippet.clone())),
+        ("Baseline:", Style::Verbatim, baseline.collect()),
+        ("Replaces:", Style::Verbatim, failure.replaced_entries.iter().cloned().collect()),
     ] {
-        for (index, entry) in entries.iter().enumerate() {
-            lines.push(format!("{:10} {entry}", if index == 0 { label } else { "" }));
+        for (index, entry) in entries.into_iter().enumerate() {
+            lines.push(field(if index == 0 { label } else { "" }, style, entry));
         }
     }
     lines.extend(files(&failure.files));
     lines
 }
 
+/// Returns a line whose value is aligned with those of the other fields.
+fn field(label: &str, style: Style, value: String) -> Line {
+    Line::new(style, value).with_label(format!("{label:10} "))
+}
+
 /// Describes a failure that does not fail the exploration, in a few lines.
-fn briefly(failure: &Failure<'_>) -> String {
+fn briefly(failure: &Failure<'_>) -> Vec<Line> {
     let (test, trial) = failure.trials[0];
     let others = match failure.trials.len() - 1 {
         0 => String::new(),
         others => format!(" and {others} more"),
     };
-    let mut text = format!("{}{others} ({}): {}", label(test, &trial.plan), failure.class, trial.run.ending);
-    let acceptance = failure.acceptance.as_ref().map(|reason| format!("Accepted: {reason}"));
-    for line in
-        acceptance.or_else(|| explanation::qualification(trial)).into_iter().chain(files(&failure.files))
-    {
-        text += &format!("\n  {line}");
-    }
-    text
+    let text = format!("{}{others} ({}): {}", label(test, &trial.plan), failure.class, trial.run.ending);
+    let qualification = explanation::qualification(trial).map(|sentence| Line::new(Style::Prose, sentence));
+    let details = qualification.into_iter().chain(files(&failure.files)).map(|line| line.indented(2));
+    [Line::new(Style::Prose, text)].into_iter().chain(details).collect()
 }
 
 /// Returns a plan's token and, if it is one of several, its test.
@@ -162,26 +287,26 @@ pub fn label(test: &Test, plan: &Plan) -> String {
     test.id.as_ref().map_or_else(|| plan.to_string(), |id| format!("{plan} in {id}"))
 }
 
-fn warning(Warning { finding, plans }: &Warning<'_>) -> String {
+fn warning(Warning { finding, plans }: &Warning<'_>) -> [Line; 2] {
     let when = match &plans[..] {
         [] => "Without any fault".to_owned(),
         [plan] => format!("With {plan}"),
         [plan, others @ ..] => format!("With {plan} and {} more", others.len()),
     };
-    format!("{}\n  {when}", finding.message)
+    [Line::new(Style::Prose, &finding.message), Line::new(Style::Prose, when).indented(2)]
 }
 
 /// Returns the lines that name a run's files.
-pub fn files(Files { report, output, error }: &Files) -> impl Iterator<Item = String> + use<> {
-    let is_html = |file: &Path| file.extension().is_some_and(|extension| extension == "html");
-    let report = report.as_deref().map(|file| match is_html(file) {
-        true => format!("Report:    {}", relative(file)),
-        false => format!("Recording: {}", relative(file)),
-    });
-    let output = output.as_deref().map(|file| format!("Output:    {}", relative(file)));
-    [report, output, error.as_ref().map(|error| format!("No report was written: {error}"))]
-        .into_iter()
-        .flatten()
+pub fn files(Files { report, output, error }: &Files) -> Vec<Line> {
+    let mut lines = Vec::new();
+    if let Some(file) = report {
+        let is_html = file.extension().is_some_and(|extension| extension == "html");
+        lines.push(field(if is_html { "Report:" } else { "Recording:" }, Style::Verbatim, relative(file)));
+    }
+    lines.extend(output.iter().map(|file| field("Output:", Style::Verbatim, relative(file))));
+    lines
+        .extend(error.iter().map(|error| Line::new(Style::Prose, format!("No report was written: {error}"))));
+    lines
 }
 
 /// Returns a path relative to the working directory, if it is inside it.

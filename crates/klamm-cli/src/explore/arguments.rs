@@ -26,6 +26,8 @@ const MAX_CPUS: usize = 8;
 const SERVICE_JOBS_PER_CPU: usize = 8;
 /// The time that a process has to start, unless an option sets it.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
+/// The default of `--max-delay`. A lease of five minutes may be checked only every five minutes.
+const MAX_DELAY: Duration = Duration::from_mins(10);
 /// The options that do not apply to `--replay`, and whether each takes a value.
 pub(super) const SEARCH_OPTIONS: [(&str, bool); 11] = [
     ("allow", true),
@@ -67,7 +69,7 @@ const OPTION_GROUPS: &[Group] = &[
     },
     Group {
         heading: "Time and parallelism",
-        members: &["budget", "timeout", "startup_timeout", "real_time", "jobs", "shard"],
+        members: &["budget", "timeout", "startup_timeout", "max_delay", "real_time", "jobs", "shard"],
     },
     Group { heading: "Results", members: &["replay", "test", "junit", "json", "name"] },
 ];
@@ -121,6 +123,10 @@ pub(crate) struct Arguments {
     /// CPU [default: that of --timeout, or 60s]
     #[arg(long, value_name = "DURATION", value_parser = duration::parse_up_to_a_day, conflicts_with = "runner")]
     pub(super) startup_timeout: Option<Duration>,
+    /// With --feed: the longest time for which the service may keep a record before it sends it, as
+    /// an outbox does until a lease expires [default: 10m with --dependency]
+    #[arg(long, value_name = "DURATION", value_parser = duration::parse_up_to_a_day, requires = "feed")]
+    max_delay: Option<Duration>,
     /// Without a test command: also compare the lines that this shell command prints, such as the
     /// rows of a database query
     #[arg(long, value_name = "COMMAND", requires = "service", conflicts_with = "command")]
@@ -289,6 +295,12 @@ impl Arguments {
         self.service.iter().chain(&self.dependency)
     }
 
+    /// A service that stores its input in a database may send it on a schedule of its own.
+    fn max_delay(&self) -> Duration {
+        let stores_input = self.feed.is_some() && !self.dependency.is_empty();
+        self.max_delay.unwrap_or(if stores_input { MAX_DELAY } else { Duration::ZERO })
+    }
+
     pub(super) fn startup_limit(&self) -> Limit {
         match (self.startup_timeout, self.timeout) {
             (None, Some(duration)) => Limit { duration, option: "--timeout" },
@@ -336,6 +348,7 @@ impl Arguments {
                 has_service: !self.service.is_empty(),
                 inputs: inputs.map(|records| records.topic.clone()).collect(),
                 has_feed_command: self.feed.is_some(),
+                is_virtual: false,
                 dependencies: self.dependency.iter().map(|dependency| dependency.name.clone()).collect(),
                 is_exhaustive: self.exhaustive,
             },
@@ -344,6 +357,7 @@ impl Arguments {
             deadline: self.budget.map(|budget| virtual_time::real_now() + budget),
             timeout: self.timeout,
             fault_duration: self.fault_duration(),
+            max_delay: self.max_delay(),
             shard: self.shard.map_or((0, 1), Shard::position),
             guarantee: self.guarantee,
             as_configured: self.as_configured,

@@ -124,7 +124,7 @@ impl<'a> Deployment<'a> {
         let mut command = self.prepare(platform::shell(script), variables, &log)?;
         command.env(INSTANCE_VARIABLE, number.to_string());
         command.env(ports::OWN_VARIABLE, port.to_string()).env(ports::variable(name), port.to_string());
-        Ok(Instance::new(title, command, self.home.join(log)))
+        Ok(Instance::new(title, command, self.home.join(log), self.job.dir))
     }
 
     /// Starts a dependency, and waits until it is ready or the run is cancelled.

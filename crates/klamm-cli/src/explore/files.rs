@@ -7,7 +7,7 @@ use klamm_explore::{Files, Options, Run, Summary, Verdict};
 use klamm_points::Plan;
 use klamm_studio_assets::TestReport;
 
-use super::{Arguments, reproduce};
+use super::{Arguments, reproduce, service_log};
 use crate::run::report;
 
 /// The maximum number of reports for each kind of failure that does not fail the exploration.
@@ -104,8 +104,11 @@ impl<'a> Reports<'a> {
                 if !run.result.output.is_empty() {
                     files.output = Some(report.write_file("log", run.result.output.as_bytes())?);
                 }
+                let run_dir = recording.parent().unwrap_or(recording);
                 let recording = std::fs::read(recording)?;
+                let actions = service_log::read(run_dir, &recording);
                 let contents = TestReport::new(&title, &recording)
+                    .with_actions(&actions)
                     .with_failure(Some(&failure), None)
                     .with_exploration_file(overview.as_deref());
                 report::save(report, contents, &recording)

@@ -1,6 +1,6 @@
 //! A command that keeps running, and is restarted as by a supervisor.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -10,6 +10,7 @@ use klamm_records::record::now;
 use super::deployment::read_tail;
 use super::excerpt;
 use super::guard::{Guard, Guarded};
+use super::service_log;
 use super::wakeup::Wakeup;
 use crate::platform::ProcessTree;
 use crate::run::Exit;
@@ -49,9 +50,12 @@ pub(super) struct Instance<'a> {
     /// The time of the last start, in milliseconds since the Unix epoch.
     pub(super) started_ms: u64,
     command: Command,
+    run_dir: &'a Path,
     state: State<'a>,
     /// How it ended each time that it failed by itself.
     exits: Vec<Exit>,
+    /// The last line of its log at the first of those exits.
+    first_error: Option<String>,
     started: Instant,
     /// The CPU time that it had used at `sampled`.
     cpu_time: Duration,
@@ -60,23 +64,34 @@ pub(super) struct Instance<'a> {
 
 impl<'a> Instance<'a> {
     /// Creates an instance that is stopped.
-    pub(super) fn new(title: String, command: Command, log: PathBuf) -> Self {
+    pub(super) fn new(title: String, command: Command, log: PathBuf, run_dir: &'a Path) -> Self {
         Self {
             title,
             log,
             is_wanted: false,
             started_ms: 0,
             command,
+            run_dir,
             state: State::Stopped,
             exits: Vec::new(),
+            first_error: None,
             started: Instant::now(),
             cpu_time: Duration::ZERO,
             sampled: Instant::now(),
         }
     }
 
+    /// Adds an event to the report of the run.
+    fn record(&self, predicate: &str) {
+        let subject = self.title.replacen("the ", "The ", 1);
+        service_log::append(self.run_dir, &format!("{subject} {predicate}"));
+    }
+
     /// Kills the processes, if there are any, and schedules a start.
     pub(super) fn restart(&mut self) {
+        if matches!(self.state, State::Running(_)) {
+            self.record("was killed");
+        }
         (self.state, self.is_wanted) = (State::Starting(Instant::now()), true);
     }
 
@@ -85,6 +100,7 @@ impl<'a> Instance<'a> {
         self.state = match std::mem::replace(&mut self.state, State::Stopped) {
             State::Running(tree) => {
                 signal(&tree);
+                self.record("was signaled to shut down");
                 State::Stopping(tree, Instant::now() + GRACE_PERIOD)
             }
             state => state,
@@ -98,10 +114,12 @@ impl<'a> Instance<'a> {
     pub(super) fn set_suspended(&self, is_suspended: bool) {
         if let State::Running(tree) = &self.state {
             tree.set_suspended(is_suspended);
+            self.record(if is_suspended { "was suspended" } else { "was resumed" });
         }
     }
 
     pub(super) fn spawn(&mut self, guard: &'a Guard, wakeup: &Wakeup) -> anyhow::Result<()> {
+        self.record(if self.started_ms == 0 { "was started" } else { "was restarted" });
         (self.started, self.started_ms) = (Instant::now(), now().unsigned_abs());
         (self.cpu_time, self.sampled) = (Duration::ZERO, self.started);
         let tree = guard.spawn(&mut self.command, wakeup);
@@ -133,6 +151,10 @@ impl<'a> Instance<'a> {
                 Some(Exit::Code(0)) if may_finish => self.state = State::Stopped,
                 Some(exit) => {
                     let backoff = RESTART_BACKOFF * (1 << (self.exits.len() / 2).min(8));
+                    self.record(&exit.to_string());
+                    if self.exits.is_empty() {
+                        self.first_error = excerpt::last_line(&read_tail(&self.log).unwrap_or_default());
+                    }
                     self.exits.push(exit);
                     self.state = State::Starting(now + backoff.min(MAX_RESTART_BACKOFF));
                 }
@@ -167,7 +189,7 @@ impl<'a> Instance<'a> {
         let exit = self.exits.first()?;
         let times =
             if self.exits.len() == 1 { String::new() } else { format!(" {} times", self.exits.len()) };
-        let error = excerpt::last_line(&read_tail(&self.log).unwrap_or_default());
+        let error = self.first_error.as_ref();
         Some(format!("{exit}{times}{}", error.map(|line| format!(": {line}")).unwrap_or_default()))
     }
 

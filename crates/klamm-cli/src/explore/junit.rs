@@ -52,7 +52,7 @@ fn result(summary: &Summary<'_>, trial: &Trial) -> String {
     let Some(failure) = failure else {
         return match trial.verdict {
             Verdict::Passed => String::new(),
-            _ => skip(&format!("never fired: {}", trial.run.unfired_reason())),
+            _ => skip(&format!("never fired: {}", trial.run.unfired_reason(&trial.plan))),
         };
     };
     match (failure.verdict, &failure.acceptance) {
@@ -61,7 +61,8 @@ fn result(summary: &Summary<'_>, trial: &Trial) -> String {
         (Verdict::OwnClient, _) => skip(&format!("caused by the test: {ending}")),
         (verdict, _) => {
             let element = if verdict.is_failed() { "failure" } else { "error" };
-            let lines = Vec::from_iter(text::describe(failure).iter().map(|line| escape(line))).join("\n");
+            let lines = Vec::from_iter(text::describe(failure).iter().map(|line| escape(&line.to_string())))
+                .join("\n");
             format!(
                 "<{element} message=\"{}\" type=\"{}\">{lines}</{element}>",
                 escape(ending),

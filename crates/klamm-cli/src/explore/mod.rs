@@ -9,7 +9,8 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use klamm_explore::{Options, Replay, Results, Runner, Summary, Workspace, text};
+use klamm_explore::text::{self, Layout};
+use klamm_explore::{Ending, Line, Options, Replay, Results, Runner, Style, Summary, Workspace};
 use klamm_points::Plan;
 use serde_json::{Value, json};
 
@@ -39,6 +40,8 @@ mod protocol;
 mod reproduce;
 mod runner;
 mod service;
+mod service_log;
+mod terminal;
 mod wakeup;
 mod worker;
 mod workload;
@@ -50,6 +53,7 @@ use guard::Guard;
 use progress::note;
 use protocol::PipeRunner;
 use runner::ProcessRunner;
+use terminal::Terminal;
 
 /// The exit code if the tests could not be explored.
 const NOT_EXPLORED: u8 = 2;
@@ -101,10 +105,12 @@ fn explore_command(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         None => {
             klamm_explore::explore(&options, &runner, &workspace).map_err(Into::into).and_then(|results| {
                 runner.progress.finish();
-                let (exit_code, summary) = conclude(arguments, &options, &results, runner.has_fallen_back())?;
-                let printed = match summary["text"].as_str() {
-                    Some(text) if !arguments.cluster.json => text.to_owned(),
-                    _ => summary.to_string(),
+                let Conclusion { exit_code, json, layout } =
+                    conclude(arguments, &options, &results, runner.has_fallen_back())?;
+                let printed = match Terminal::of(&std::io::stdout()) {
+                    _ if arguments.cluster.json => json.to_string(),
+                    Some(terminal) => terminal.format(&layout.with_problems_last()),
+                    None => join(&layout.with_problems_first()),
                 };
                 // A closed pipe must not change the exit code.
                 let _ = output::line(&printed);
@@ -123,6 +129,7 @@ fn explore_through_pipe(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         let _guard = Guard::start(workspace.path())?;
         let results = klamm_explore::explore(&options, &PipeRunner::new(), &workspace)?;
         conclude(arguments, &options, &results, false)
+            .map(|conclusion| (conclusion.exit_code, conclusion.json))
     };
     let (exit_code, summary) = explore().unwrap_or_else(|error: anyhow::Error| {
         (NOT_EXPLORED, json!({ "exit_code": NOT_EXPLORED, "text": format!("{error:#}") }))
@@ -131,13 +138,21 @@ fn explore_through_pipe(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::from(exit_code))
 }
 
-/// Writes the files of an exploration, and returns its exit code and the output of `--json`.
+/// The result of an exploration.
+struct Conclusion {
+    exit_code: u8,
+    /// The output of `--json`.
+    json: Value,
+    layout: Layout,
+}
+
+/// Writes the files of an exploration, and returns its result.
 fn conclude(
     arguments: &Arguments,
     options: &Options,
     results: &Results,
     needs_real_time: bool,
-) -> anyhow::Result<(u8, Value)> {
+) -> anyhow::Result<Conclusion> {
     let language = arguments.runner.or_else(|| reproduce::language(&arguments.command));
     let mut reports = Reports::new(arguments, options);
     reports.needs_real_time = needs_real_time;
@@ -161,7 +176,7 @@ fn conclude(
         });
         json["tests"] = explored.chain(results.unexplored.iter().map(json::unexplored)).collect();
     }
-    Ok((summary.exit_code(), json))
+    Ok(Conclusion { exit_code: summary.exit_code(), json, layout: Layout::new(&summary) })
 }
 
 fn replay(
@@ -174,28 +189,31 @@ fn replay(
     for step in &plan.0 {
         arguments.check_replayable(step)?;
     }
-    let Replay { run, exit_code, explanation: mut lines } =
+    let Replay { run, exit_code, explanation } =
         klamm_explore::replay(options, runner, workspace, arguments.test.as_deref(), plan)?;
     if let Some(step) = plan.0.get(run.journal.fired.len()) {
-        bail!(
-            "the fault {step} never fired, because {}; explore again for a new token",
-            run.unfired_reason()
-        );
+        let reason = run.unfired_reason(plan);
+        if run.result.ending == Ending::Passed {
+            bail!("the fault {step} never fired, because {reason}; explore again for a new token");
+        }
+        bail!("the fault {step} never fired, because {reason}, and even without it {}", run.ending);
     }
     let files =
-        Reports::new(arguments, options).write("replay", arguments.test.as_deref(), plan, &lines, &run);
-    lines.extend(text::files(&files));
+        Reports::new(arguments, options).write("replay", arguments.test.as_deref(), plan, &explanation, &run);
     let verdict = match exit_code {
         0 => "PASSED",
         1 => "FAILED",
         _ => "INCOMPLETE",
     };
-    lines.insert(0, format!("{verdict} under {plan}"));
-    let _ = output::line(&join(&lines));
+    let headline = Line::new(Style::Verdict(exit_code), format!("{verdict} under {plan}"));
+    let lines = [vec![headline], text::sentences(&explanation), text::files(&files)].concat();
+    let printed =
+        Terminal::of(&std::io::stdout()).map_or_else(|| join(&lines), |terminal| terminal.format(&lines));
+    let _ = output::line(&printed);
     Ok(exit_code)
 }
 
 /// Joins lines that contain names and messages from the test, so that they are safe to print.
-fn join(lines: &[String]) -> String {
-    lines.iter().map(|line| sanitize(line)).collect::<Vec<_>>().join("\n")
+fn join(lines: &[impl ToString]) -> String {
+    lines.iter().map(|line| sanitize(&line.to_string())).collect::<Vec<_>>().join("\n")
 }

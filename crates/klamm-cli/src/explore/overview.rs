@@ -1,9 +1,8 @@
-//! The results of an exploration as an HTML page: fault points against outcomes.
+//! The results of an exploration as an HTML page: its failures, and a row for each fault.
 
 use std::path::{Path, PathBuf};
 
 use klamm_explore::{Failure, Summary, Verdict, text};
-use klamm_points::{Plan, Step};
 use klamm_studio_assets::{Page, StartData};
 use serde_json::{Value, json};
 
@@ -35,32 +34,23 @@ pub(super) fn write(
         data["runs"][index]["failure"] = json!(summary.failures_with(Verdict::is_failed).position(has_trial));
         let report = summary.failures.iter().find(|failure| has_trial(failure));
         let report = report.and_then(|failure| failure.files.report.as_ref()?.file_name());
+        if trial.verdict == Verdict::NeverFired {
+            let run = &mut data["runs"][index];
+            run["faults"] = trial.plan.0.iter().map(|step| step.describe(None)).collect();
+            run["ending"] =
+                json!(format!("it never fired, because {}", trial.run.unfired_reason(&trial.plan)));
+        }
         data["runs"][index]["report"] = json!(report.map(|name| name.to_string_lossy()));
     }
     let skipped = summary.tests.iter().flat_map(|test| {
-        test.skipped.iter().map(|plan| json!({ "token": plan.to_string(), "test": test.name() }))
+        test.skipped.iter().map(|plan| {
+            let faults = Vec::from_iter(plan.0.iter().map(|step| step.describe(None)));
+            json!({ "token": plan.to_string(), "test": test.name(), "faults": faults })
+        })
     });
     data["skipped"] = skipped.collect();
-    let plans = summary
-        .trials()
-        .map(|(_, trial)| &trial.plan)
-        .chain(summary.tests.iter().flat_map(|test| &test.skipped));
-    data["steps"] =
-        plans.map(|plan: &Plan| (plan.to_string(), Value::from_iter(plan.0.iter().map(step)))).collect();
     data["command"] = json!(title);
     data["headline"] = json!(text::headline(summary));
     let page = Page::load()?.render(&StartData::Exploration { exploration: &data });
     report::named(&reports.prefix, |report| Ok(Some(report.write_file("html", page.as_bytes())?)))
-}
-
-fn step(Step { action, point }: &Step) -> Value {
-    json!({
-        "action": action.name(),
-        "api": format!("{:?}", point.api),
-        "client": point.client.text,
-        "group": point.group.text,
-        "topic": point.topic.text,
-        "partition": point.partition,
-        "position": point.position,
-    })
 }

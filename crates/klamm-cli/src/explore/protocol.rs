@@ -14,7 +14,7 @@ pub(super) struct PipeRunner(Progress);
 
 impl PipeRunner {
     pub(super) fn new() -> Self {
-        Self(Progress::new().without_bar())
+        Self(Progress::without_bar())
     }
 }
 

@@ -227,7 +227,7 @@ fn service_that_cannot_be_fed_exits_with_2_and_the_reason() {
         ("3", "echo no config; exit 3", "it exited with code 3: no config"),
         ("3", "true", "it exited with code 0"),
         ("3", "sleep 1000", "the service did not connect"),
-        ("3", reads_other, "the service did not read in-0 from offset 0"),
+        ("3", reads_other, "did not read in-0 from offset 0 without faults; if it only produces"),
         ("2", "true", "--records has 2 records"),
         ("501", "true", "the limit without a test command is 500"),
         ("bad.jsonl", "true", "bad.jsonl line 3: invalid JSON"),
@@ -544,15 +544,15 @@ fn progress_bar_is_shown_on_a_terminal() {
     let explore = r#""$KLAMM" explore --topic t:1:3 --faults lose-response -- sh -c "$TEST""#;
     let mut script = Command::new("script");
     script.args(["--quiet", "--command", explore, "/dev/null"]).env("KLAMM", KLAMM).env("KLAMM_REPORT", "0");
-    let output = script.env("TEST", format!("{CLIENTS} produce --acks 1; check")).output().unwrap();
-    let terminal = String::from_utf8(output.stdout).unwrap();
+    script.env("NO_COLOR", "1").env("TEST", format!("{CLIENTS} produce --acks 1; check"));
+    let terminal = String::from_utf8(script.output().unwrap().stdout).unwrap();
     let lines: Vec<_> = terminal.split('\r').map(str::trim).filter(|line| !line.is_empty()).collect();
-    for bar in
-        ["[                        ] 0/2 faults, 0 failed", "[########################] 2/2 faults, 1 failed"]
-    {
-        assert!(lines.contains(&bar), "{lines:#?}");
-    }
-    assert!(lines.iter().any(|line| line.starts_with("FAILED under 1 of 2 faults")), "{lines:#?}");
+    let has_line = |start: &str| lines.iter().any(|line| line.starts_with(start));
+    assert!(has_line("Exploring [                ] 0/2 faults, 0 failed, "), "{lines:#?}");
+    assert!(has_line("Exploring [================] 2/2 faults, 1 failed, "), "{lines:#?}");
+    assert!(lines.iter().any(|line| line.contains(" s; lose-response@")), "{lines:#?}");
+    assert!(has_line("FAILED under 1 of 2 faults") && !terminal.contains('\x1b'), "{lines:#?}");
+    assert_eq!(lines.last(), Some(&"FAILED: 1 fault broke the application, 1 did no harm."));
 }
 
 #[test]

@@ -24,7 +24,10 @@ fn explore(options: &[&str]) -> Explored {
     fs::write(dir.path().join("bad.jsonl"), "1\n2\n{\n").unwrap();
     let mut command = Command::new(KLAMM);
     command.current_dir(dir.path()).env("KLAMM", KLAMM).env("KLAMM_REPORT", "0");
-    command.args(["explore", "--topic=out:1:3", "--startup-timeout=2s"]);
+    command.args(["explore", "--topic=out:1:3"]);
+    if !options.iter().any(|option| option.starts_with("--startup-timeout")) {
+        command.arg("--startup-timeout=2s");
+    }
     let output = command.args(options).output().unwrap();
     assert!(!dir.path().join("injected").exists());
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
@@ -69,6 +72,36 @@ fn record_that_is_never_accepted_need_not_reach_the_output() {
     // Each line can be tried only once.
     let script = format!(r#"cd "$KLAMM_RUN_DIR"; cat >line; mkdir "$(cut -c8 line)" && {PRODUCE} <line"#);
     feed(&script).assert(0, &["accepted later records but never line 2 of lines"]);
+}
+
+/// A feed command that adds each line to a directory.
+const SPOOL: &str = r#"--feed=cd "$KLAMM_RUN_DIR"; cat >new; mv new "line$(cut -c8 new)""#;
+
+#[test]
+fn service_may_start_after_the_feed_command_has_succeeded() {
+    let service = format!(
+        r#"--service=cd "$KLAMM_RUN_DIR"; sleep 80; while sleep 1; do for f in line?; do [ -e $f ] && {PRODUCE} <$f && rm $f; done; done"#
+    );
+    let options = [&service, SPOOL, "--records=lines", "--faults=retriable-error", "--startup-timeout=2m"];
+    explore(&options).assert(0, &["PASSED under 1 fault", "6 records in out"]);
+    explore(&[IDLE, SPOOL, "--records=lines"])
+        .assert(2, &["the service did not connect", "--startup-timeout"]);
+}
+
+#[test]
+fn service_that_connects_and_never_writes_exits_with_2_and_its_output() {
+    let service = r#"--service="$KLAMM" topics list; echo paused; exec sleep 100000"#;
+    explore(&[service, SPOOL, "--records=lines"]).assert(2, &["the service wrote no record", "paused"]);
+}
+
+#[test]
+fn record_that_the_service_sends_much_later_needs_max_delay() {
+    let service = format!(
+        r#"--service=cd "$KLAMM_RUN_DIR"; while sleep 1; do for f in line?; do [ -e $f ] || continue; mv $f taken$f; {PRODUCE} <taken$f || (sleep 100; {PRODUCE} <taken$f) & sleep 1; done; done"#
+    );
+    let options = [&service, SPOOL, "--records=lines", "--faults=non-retriable-error"];
+    explore(&options).assert(1, &["Lost records", "Pass --max-delay 10m if"]);
+    explore(&[&options[..], &["--max-delay=10m"]].concat()).assert(0, &["PASSED under 1 fault"]);
 }
 
 /// Returns a service that copies a topic, and reads it from the start after a crash.

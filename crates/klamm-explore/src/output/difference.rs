@@ -7,7 +7,7 @@ use crate::service::{Delivery, Input, Record};
 use crate::text::truncate;
 
 /// The maximum number of characters of a record in a message.
-const MAX_SHOWN: usize = 100;
+pub(super) const MAX_SHOWN: usize = 100;
 
 /// A record in a message.
 #[derive(Debug, Clone)]
@@ -21,10 +21,14 @@ pub(super) struct Shown {
 impl Shown {
     pub(super) fn new(topic: &str, record: &Record) -> Self {
         let text = match (&record.value, &record.key) {
-            (Some(value), _) => value.clone(),
+            (Some(value), _) => value.trim_end().replace('\n', "\\n"),
             (None, key) => format!("the tombstone of {}", key.as_deref().unwrap_or("no key")),
         };
         Self { topic: topic.to_owned(), text: truncate(&text, MAX_SHOWN), input: None }
+    }
+
+    pub(super) fn is_truncated(&self) -> bool {
+        self.text.chars().count() > MAX_SHOWN
     }
 }
 
@@ -101,7 +105,9 @@ impl Difference {
     /// Returns a clause about the missing records, if there are any. `inputs` are the run's.
     pub(crate) fn describe_missing(&self, inputs: &[Input], has_committed: bool) -> Option<String> {
         let first = self.missing.iter().min_by_key(|record| record.input.unwrap_or(usize::MAX))?;
-        let (topic, missing) = (&first.topic, and_more(&first.text, self.missing.len()));
+        let topic = &first.topic;
+        let in_topic = self.missing.iter().filter(|record| record.topic == *topic).count();
+        let missing = and_more(&first.text, in_topic);
         // It may be one of these with other values.
         let unexpected: Vec<_> = self.unexpected.iter().filter(|record| record.topic == *topic).collect();
         if let Some(other) = unexpected.first() {

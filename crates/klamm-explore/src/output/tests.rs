@@ -311,3 +311,23 @@ fn field_pattern_covers_the_parts_of_its_field() {
         assert!(invalid.parse::<FieldPattern>().is_err(), "{invalid}");
     }
 }
+
+#[test]
+fn missing_records_are_counted_in_their_own_topic() {
+    let complete = output(&[("even", &["b"]), ("odd", &["a", "c"])]);
+    let expected = ExpectedOutput::learn([&complete, &complete], &inputs(&LETTERS), &declare(""));
+    let described = expected.compare(&output(&[])).describe_missing(&inputs(&LETTERS), true).unwrap();
+    assert!(described.starts_with("a and 1 more never reached odd"), "{described}");
+}
+
+#[test]
+fn change_of_a_long_record_names_the_fields_that_differ() {
+    let order = |id: u8, total: u8| format!("{{'note':'{}','order':{id},'total':{total}}}", "x".repeat(200));
+    let (first, second) = (order(1, 5), order(2, 5));
+    let expected = learn(&ORDERS[..2], &[&first, &second], &[&first, &second], "");
+    let difference = expected.compare(&output(&[("out", &[&first, &order(2, 6)])]));
+    assert_eq!(
+        difference.describe_changes().unwrap(),
+        "out had a record with value.total = 6 instead of value.total = 5."
+    );
+}

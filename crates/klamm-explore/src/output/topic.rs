@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::comparison::{Comparison, FieldPattern};
-use super::difference::{Change, Difference, Shown};
+use super::difference::{Change, Difference, MAX_SHOWN, Shown};
 use super::fields::{Fields, Value, fields};
 use super::identity::Identity;
 use crate::explanation::Suggestion;
 use crate::service::Record;
-use crate::text::count;
+use crate::text::{count, truncate};
 
 /// A topic's records in the two runs without faults.
 #[derive(Clone, Copy)]
@@ -201,8 +201,15 @@ impl ExpectedTopic {
             };
             let expected = &self.records[partner];
             absent.remove(&partner);
-            changed_fields.extend(differing_fields(&attached[index], &expected.fields));
-            difference.changed.push(Change { expected: expected.shown.text.clone(), found });
+            let differing = differing_fields(&attached[index], &expected.fields);
+            difference.changed.push(if found.is_truncated() {
+                // The start of a long record may not show what differs.
+                let text = format!("a record with {}", values_of(&differing, &attached[index]));
+                Change { expected: values_of(&differing, &expected.fields), found: Shown { text, ..found } }
+            } else {
+                Change { expected: expected.shown.text.clone(), found }
+            });
+            changed_fields.extend(differing);
         }
         difference.missing = absent.into_iter().map(|index| self.records[index].shown.clone()).collect();
         changed_fields.extend(self.add_absent_values(&all_fields, &mut difference));
@@ -298,6 +305,15 @@ fn tally<T: Ord>(items: impl IntoIterator<Item = T>) -> BTreeMap<T, usize> {
 fn differing_fields(first: &Fields, second: &Fields) -> Vec<String> {
     let names = first.keys().chain(second.keys());
     names.filter(|name| first.get(*name) != second.get(*name)).cloned().collect()
+}
+
+/// Formats some fields of a record as `NAME = VALUE`.
+fn values_of(names: &[String], record: &Fields) -> String {
+    let mut values = Vec::new();
+    for name in BTreeSet::from_iter(names) {
+        values.push(format!("{name} = {}", record.get(name).map_or("absent", |value| &value.text)));
+    }
+    truncate(&values.join(", "), MAX_SHOWN)
 }
 
 fn list(names: &BTreeSet<String>) -> String {

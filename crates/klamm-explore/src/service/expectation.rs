@@ -17,8 +17,8 @@ use crate::verdict::Declarations;
 const BACKOFF: Duration = Duration::from_secs(12);
 /// The default of `request.timeout.ms`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// The default of `metadata.max.age.ms`.
-const METADATA_MAX_AGE: Duration = Duration::from_mins(5);
+/// The longest default interval between metadata refreshes, which is sarama's.
+const METADATA_MAX_AGE: Duration = Duration::from_mins(10);
 
 /// What two runs without faults have shown about a service.
 #[derive(Debug, Clone)]
@@ -33,6 +33,7 @@ pub struct Expectation {
     pub(super) declarations: Declarations,
     reading: Reading,
     comparison: Comparison,
+    max_delay: Duration,
 }
 
 /// The state of a run, compared with an [`Expectation`].
@@ -64,6 +65,7 @@ impl Expectation {
             declarations: Declarations::of(options),
             reading: Reading::learn([first, second]),
             comparison: options.comparison.clone(),
+            max_delay: options.max_delay,
         }
     }
 
@@ -118,6 +120,7 @@ impl Expectation {
             silence: state.silence,
             backoff,
             timeout: timeout + backoff + self.timing.startup,
+            max_delay: self.max_delay,
         };
         Assessment { evidence, state, difference, lag }
     }
@@ -161,6 +164,18 @@ impl Assessment<'_> {
 
     /// Returns the options that would apply to the output. An unfinished one needs none.
     pub(crate) fn suggestions(self) -> Vec<Suggestion> {
-        if self.evidence.has_input_left { Vec::new() } else { self.difference.suggestions }
+        if self.evidence.has_input_left {
+            return Vec::new();
+        }
+        let mut suggestions = self.difference.suggestions;
+        let is_fed_by_command = self.state.inputs.iter().any(|input| input.delivery != Delivery::Written);
+        if is_fed_by_command && self.evidence.has_missing_record {
+            let waited = self.state.silence.as_secs();
+            let condition =
+                format!("the service has stored the record, and may need more than {waited} s to send it");
+            let delay = format!("{}m", (waited * 3).div_ceil(60).max(10));
+            suggestions.push(Suggestion::new(condition, "--max-delay", &delay));
+        }
+        suggestions
     }
 }

@@ -173,4 +173,6 @@ pub(crate) struct ServiceEvidence {
     pub(crate) backoff: Duration,
     /// The longest silence that the clients' default timeouts explain.
     pub(crate) timeout: Duration,
+    /// The longest time for which the service may keep a record that it has accepted.
+    pub(crate) max_delay: Duration,
 }

@@ -211,6 +211,7 @@ fn remaining_wait(service: &ServiceEvidence) -> Option<Duration> {
     } else {
         service.timeout
     };
+    let limit = if service.has_missing_record { limit.max(service.max_delay) } else { limit };
     let is_over = service.is_overdue || service.silence >= limit;
     (!is_over).then(|| limit.saturating_sub(service.silence))
 }

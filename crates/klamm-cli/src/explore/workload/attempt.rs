@@ -82,7 +82,10 @@ fn wait_for_start(
         if session.has_fired() || session.state.elapsed >= expectation.timing.startup * 2 {
             drop(startup.take());
         }
-        wait = watch.update(&mut session.state);
+        // A service can need longer to start than it did without faults, as on a busy machine.
+        let startup_left = session.arguments.startup_limit().duration.checked_sub(session.state.elapsed);
+        let may_be_starting = !session.has_fired() && !session.state.is_overdue;
+        wait = watch.update(&mut session.state).or_else(|| startup_left.filter(|_| may_be_starting));
         if condition(session) {
             return Ok(true);
         }

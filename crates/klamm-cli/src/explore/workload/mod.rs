@@ -147,11 +147,13 @@ impl<'a> WorkloadRunner<'a> {
             Err(Stop::Cancelled) => Ok(TestResult { ending: Ending::Cancelled, ..TestResult::default() }),
             Err(Stop::Broken(error)) => Err(error),
             Err(Stop::Unusable(problem)) => {
+                let has_failed_to_start = !session.state.has_connected && !session.state.restarted.is_empty();
                 let output = session.deployment.finish(TestResult::default())?.output;
                 let analysis = klamm_findings::analyze(BufReader::new(File::open(
                     job.dir.join(run_dir::recording(0)),
                 )?))?;
-                let message = format!("no fault was tested, because {problem}\n{}", analysis.explanation());
+                let facts = if has_failed_to_start { String::new() } else { analysis.explanation() };
+                let message = format!("no fault was tested, because {problem}\n{facts}");
                 Err(Error { message: message.trim_end().to_owned(), output }.into())
             }
         }

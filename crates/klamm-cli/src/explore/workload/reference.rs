@@ -51,6 +51,13 @@ pub(super) fn run(session: &mut Session<'_>, startup: Option<Startup<'_>>) -> Re
                 .to_owned(),
         ));
     }
+    let sightings = &session.deployment.journal.sightings;
+    if arguments.feed.is_some() && sightings.is_empty() {
+        return Err(Stop::Unusable(format!(
+            "the command of --feed succeeded for every line, but the service wrote no record in {:.0} s without faults",
+            session.state.elapsed.as_secs_f64()
+        )));
+    }
     session.state.timing = Timing { listens, startup: startup_time, lag, first_part_end_ms };
     Ok(())
 }
@@ -78,14 +85,18 @@ fn end_of_wait(session: &Session<'_>) -> String {
     format!("in {:.0} s, when {option} ended the wait", session.state.elapsed.as_secs_f64())
 }
 
+fn not_connected(session: &Session<'_>) -> Stop {
+    Stop::Unusable(format!(
+        "the service did not connect {}; pass KLAMM_BOOTSTRAP_SERVERS to it, set the variable that it reads with \
+         --export NAME, or use --port 9092 for a fixed address",
+        end_of_wait(session)
+    ))
+}
+
 fn wait_until_listening(session: &mut Session<'_>) -> Result<(), Stop> {
     let arguments = session.arguments;
     if !wait_for_start(session, arguments.startup_limit().duration, |session| session.state.has_connected)? {
-        return Err(Stop::Unusable(format!(
-            "the service did not connect {}; pass KLAMM_BOOTSTRAP_SERVERS to it, set the variable that it reads \
-             with --export NAME, or use --port 9092 for a fixed address",
-            end_of_wait(session)
-        )));
+        return Err(not_connected(session));
     }
     wait_for_start(session, arguments.startup_timeout.unwrap_or(JOIN_TIME), |session| session.is_listening())
         .map(drop)
@@ -114,11 +125,23 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
         let progress = Some(progress(state));
         let silent = silence.update(state, std::mem::replace(&mut last_progress, progress) != progress);
         let has_written = output_size(state) > 0 && state.output != earlier_output;
-        let is_done = session.has_fed_target() && has_written && is_committed(state);
-        let limit = if is_done { SHORT_SILENCE } else { LONG_SILENCE };
+        // No commit shows that a service has handled what a feed command gave it.
+        let may_have_more = session.arguments.feed.is_some() && output_size(state) < state.inputs.len();
+        let is_done = session.has_fed_target() && has_written && is_committed(state) && !may_have_more;
+        // A feed command that writes to a file or a database succeeds before the service has
+        // started.
+        let may_be_starting = session.arguments.feed.is_some() && part == 0 && output_size(state) == 0;
+        let limit = match (is_done, may_be_starting) {
+            (true, _) => SHORT_SILENCE,
+            (false, true) => LONG_SILENCE.max(session.arguments.startup_limit().duration),
+            (false, false) => LONG_SILENCE,
+        };
         let taken = state.elapsed - started;
-        if silent >= limit || taken > MAX_PART_TIME || state.is_overdue {
+        if silent >= limit || (taken > MAX_PART_TIME && !may_be_starting) || state.is_overdue {
             check_accepted(state, "without faults")?;
+            if part == PARTS - 1 && !state.has_connected {
+                return Err(not_connected(session));
+            }
             check_read(state)?;
             return Ok(taken.saturating_sub(silent));
         }
@@ -161,7 +184,8 @@ fn check_read(state: &ServiceState) -> Result<(), Stop> {
     match state.partitions.iter().find(|partition| partition.is_input && partition.position < partition.end) {
         None => Ok(()),
         Some(unread) => Err(Stop::Unusable(format!(
-            "the service did not read {}-{} from offset {} without faults",
+            "the service did not read {}-{} from offset {} without faults; if it only produces, pass \
+             --records FILE without a topic, and --feed COMMAND to give it each line",
             unread.topic, unread.index, unread.position
         ))),
     }

@@ -111,6 +111,10 @@ fn fix_without_evidence<'a>(run: &'a Run, step: &Step, class: Class) -> Option<&
 
 /// Returns whether a consumer went back to an earlier offset after the fault.
 fn has_rewound(run: &Run) -> bool {
+    // The journal has only the time of a request for an offset that was reached since the fault.
+    if run.journal.activity.iter().any(|at_ms| *at_ms > run.journal.fired_at_ms) {
+        return true;
+    }
     let (all, later) = (&run.journal.sightings, run.journal.since_fault());
     let earlier = &all[..all.len() - later.len()];
     later.iter().filter(|fetch| fetch.point.api == Api::Fetch).any(|fetch| {

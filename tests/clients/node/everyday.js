@@ -25,7 +25,7 @@ async function connectProducer() {
 async function expectCount(received, count) {
   const deadline = Date.now() + (isFixed ? 30_000 : 4000)
   while (received.length < count && Date.now() < deadline) await sleep(50)
-  for (const consumer of consumers) await consumer.disconnect()
+  await Promise.all(consumers.map(consumer => consumer.disconnect()))
   process.exit(received.length === count ? 0 : 1)
 }
 

@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+from functools import partial
 
 from confluent_kafka import KafkaException
 
@@ -114,17 +115,17 @@ def copy_with_kafka_python(fixed):
             reader.commit()
 
 
+# With the fix, the second process reads the uncommitted input again.
+relay_case = partial(case, TOPICS, "committed-before-ack", remaining=["records-redelivered"])
 LIBRDKAFKA_FIX = f"set enable.auto.offset.store=false, and store or commit {AFTER_SENDS}"
 
 
-@case(TOPICS, "committed-before-ack", CERTAIN, LIBRDKAFKA_FIX)
+@relay_case(CERTAIN, LIBRDKAFKA_FIX)
 def librdkafka_relay(fixed):
     expect(kill_while_writes_fail(child_command(copy_with_librdkafka, fixed)), ["tea", "cake"])
 
 
-@case(
-    TOPICS, "committed-before-ack", ["committed offset 2 of in-0, possibly before"], LIBRDKAFKA_FIX
-)
+@relay_case(["committed offset 2 of in-0, possibly before"], LIBRDKAFKA_FIX)
 def converting_relay(fixed):
     """Only the exit of the two clients links the output with the input."""
     expect(
@@ -132,9 +133,7 @@ def converting_relay(fixed):
     )
 
 
-@case(
-    TOPICS,
-    "committed-before-ack",
+@relay_case(
     CERTAIN,
     f"set enable_auto_commit=False, and commit {AFTER_SENDS}",
 )
@@ -142,25 +141,19 @@ def kafka_python_relay(fixed):
     expect(kill_while_writes_fail(child_command(copy_with_kafka_python, fixed)), ["tea", "cake"])
 
 
-@case(
-    TOPICS,
-    "committed-before-ack",
+@relay_case(
     CERTAIN,
     f"set enable.auto.commit=false, and commit {AFTER_SENDS}",
     name="java-relay",
     needs="java",
 )
-@case(
-    TOPICS,
-    "committed-before-ack",
+@relay_case(
     CERTAIN,
     f"use kgo.DisableAutoCommit, and commit {AFTER_SENDS}",
     name="franz-go-relay",
     needs="franz-go",
 )
-@case(
-    TOPICS,
-    "committed-before-ack",
+@relay_case(
     CERTAIN,
     f"commit {AFTER_SENDS}",
     name="kafkajs-relay",

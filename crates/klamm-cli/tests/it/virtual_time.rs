@@ -91,7 +91,7 @@ fn long_outage_outlasts_the_timeout_of_a_send() {
     );
     assert_eq!(
         explored.verdicts(),
-        ["long-not-enough-replicas@Produce failed", "not-enough-replicas@Produce passed"]
+        ["not-enough-replicas@Produce passed", "long-not-enough-replicas@Produce failed"]
     );
     explored.assert(1, "failed with NOT_ENOUGH_REPLICAS for 360 s");
     assert!(!explored.stdout.contains("add long to --faults"));

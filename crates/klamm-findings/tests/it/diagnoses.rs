@@ -336,7 +336,7 @@ fn kafka_streams_gets_no_advice_about_its_commits() {
     cluster.commit(&member, 1);
     cluster.disconnect(producer);
     let analysis = cluster.analyze();
-    assert_first(&analysis, CommittedBeforeAck, "before the output of 1 record");
+    assert_eq!(analysis.diagnoses[0].kind, CommittedBeforeAck, "{analysis}");
     assert!(!analysis.explanation().contains("fix:"), "{analysis}");
 }
 

@@ -343,7 +343,7 @@ fn kafka_streams_gets_no_advice_about_its_commits() {
 #[test]
 fn producer_that_is_killed_while_it_retries_gets_no_advice_if_its_input_is_not_committed() {
     let (mut cluster, _, producer) = failing_relay("checker", "tea");
-    // Another group's commit says nothing about the relay.
+    // Another group's commit is no evidence about the relay.
     let audit = subscribe(&mut cluster, "audit", "in", &[0]);
     cluster.resume(&audit, 0);
     cluster.commit(&audit, 1);

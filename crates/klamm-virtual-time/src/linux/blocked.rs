@@ -146,11 +146,26 @@ impl InheritedFiles {
     /// Returns whether a call of [`POLLS`] waits for the tree's standard input.
     fn is_polled_by(&self, thread: Pid, state: &mut Thread, call: &SystemCall) -> bool {
         // Reading an epoll instance takes time for each of its files, and a server has hundreds.
-        if !self.has_standard_input
-            || !*state.has_inherited_input.get_or_insert_with(|| self.is_readable_by(thread))
+        self.has_standard_input
+            && *state.has_inherited_input.get_or_insert_with(|| self.is_readable_by(thread))
+            && self.is_among_polled_files(thread, call)
+    }
+
+    /// Checks that a thread without the tree's standard input has not received it since, as
+    /// through a Unix socket.
+    pub(super) fn check_late_input(&self, id: Pid, thread: &mut Thread) -> Result<(), Busy> {
+        if thread.has_inherited_input == Some(false)
+            && let Ok(Blocked::In(call)) = blocking_call(thread)
+            && POLLS.contains(&call.number)
+            && self.is_among_polled_files(id, &call)
         {
-            return false;
+            thread.has_inherited_input = Some(true);
+            return Err(Busy::Running);
         }
+        Ok(())
+    }
+
+    fn is_among_polled_files(&self, thread: Pid, call: &SystemCall) -> bool {
         let ([first, second, ..], memory) = (call.arguments, Memory(thread));
         let includes_descriptor_0 = match call.number {
             libc::SYS_poll | libc::SYS_ppoll => {

@@ -29,6 +29,9 @@ const LATENESS_DIVISOR: u32 = 8;
 const MAX_SKIP: Duration = Duration::from_hours(24 * 365);
 /// The limit of all skips together. Programs store times in 64-bit nanoseconds.
 const MAX_OFFSET: Duration = Duration::from_hours(24 * 365 * 100);
+/// The most virtual time that passes while a thread waits for a standard input that it lacked at
+/// first.
+const LATE_INPUT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The first and the longest pause between two checks. No event reports that a thread has blocked
 /// in a call without a timeout.
@@ -51,6 +54,8 @@ pub(super) struct Supervisor {
     tree: Tree,
     sockets: Sockets,
     inherited: InheritedFiles,
+    /// The virtual time after which all threads are checked for input from outside again.
+    next_input_check: Time,
     /// The thread that was last seen running, which probably still is.
     last_busy: Pid,
 }
@@ -85,6 +90,7 @@ impl Supervisor {
             tree: Tree::default(),
             sockets: Sockets::new()?,
             inherited,
+            next_input_check: Time::ZERO,
             last_busy: root,
         };
         ptrace::interrupt(root)?;
@@ -249,6 +255,12 @@ impl Supervisor {
         };
         if self.clock.offset() > MAX_OFFSET {
             return Err(Hold::of_tree("a hundred years have been skipped, which is the limit").into());
+        }
+        if target >= self.next_input_check {
+            for (id, thread) in &mut self.tree.threads {
+                self.inherited.check_late_input(*id, thread)?;
+            }
+            self.next_input_check = self.clock.now() + LATE_INPUT_INTERVAL;
         }
         if self.sockets.is_check_due(target) {
             self.sockets.check(self.clock.now(), target)?;

@@ -3,12 +3,16 @@
 use std::fs::File;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
+use std::os::fd::AsRawFd as _;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::process::Stdio;
 use std::thread;
 use std::time::Duration;
 
-use libc::{POLLIN, SYS_epoll_create1, SYS_epoll_ctl, SYS_epoll_wait, SYS_poll, SYS_select, pollfd};
+use libc::{
+    POLLIN, SYS_close, SYS_dup2, SYS_epoll_create1, SYS_epoll_ctl, SYS_epoll_wait, SYS_poll, SYS_select,
+    pollfd,
+};
 
 use crate::support::{HOUR, Subprocess, again, call, in_virtual_time, inside, skipped, takes};
 
@@ -156,6 +160,24 @@ fn waiting_for_standard_input_prevents_skipping() {
             subprocess.child.stdin.as_mut().unwrap().write_all(b"x").unwrap();
         });
     }
+}
+
+#[test]
+fn waiting_for_standard_input_that_was_opened_again_prevents_skipping() {
+    if inside().is_some() {
+        let writer = File::options().write(true).open("/proc/self/fd/0").unwrap();
+        call!(SYS_close, 0);
+        let _placeholder = File::open("/dev/null").unwrap();
+        takes(HOUR, || call!(SYS_poll, 0, 0, HOUR.as_millis()));
+        let input = File::open(format!("/proc/self/fd/{}", writer.as_raw_fd())).unwrap();
+        call!(SYS_dup2, input.as_raw_fd(), 0);
+        let mut polled = pollfd { fd: 0, events: POLLIN, revents: 0 };
+        return runs_in_real_time(|| assert_eq!(call!(SYS_poll, &raw mut polled, 1, 600_000), 1));
+    }
+    let subprocess = Subprocess::start(again("").stdin(Stdio::piped()));
+    is_reported(subprocess, "is waiting for input from outside", |subprocess| {
+        subprocess.child.stdin.as_mut().unwrap().write_all(b"x").unwrap();
+    });
 }
 
 #[test]

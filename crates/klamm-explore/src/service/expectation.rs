@@ -17,8 +17,9 @@ use crate::verdict::Declarations;
 const BACKOFF: Duration = Duration::from_secs(12);
 /// The default of `request.timeout.ms`.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// The longest default interval between metadata refreshes, which is sarama's.
-const METADATA_MAX_AGE: Duration = Duration::from_mins(10);
+/// The longest that a client needs by default to notice a change to a topic. sarama refreshes its
+/// metadata every ten minutes, and its groups count the partitions on a second such timer.
+const TOPIC_CHANGE_DELAY: Duration = Duration::from_mins(20);
 
 /// What two runs without faults have shown about a service.
 #[derive(Debug, Clone)]
@@ -104,7 +105,7 @@ impl Expectation {
         // An exponential backoff can have grown to the length of the fault.
         let backoff = self.reaction_time() + state.last_outage;
         let timeout = if state.has_changed_topic {
-            METADATA_MAX_AGE
+            TOPIC_CHANGE_DELAY
         } else {
             state.session_timeout.max(REQUEST_TIMEOUT)
         };

@@ -233,7 +233,7 @@ fn allowed_silence_covers_the_timeouts_the_outage_and_the_slower_run() {
     };
     assert_eq!(limits(ServiceState { last_outage: SECOND * 10, ..state(&[]) }), (25, 75));
     assert_eq!(limits(ServiceState { session_timeout: SECOND, ..state(&[]) }), (15, 50));
-    assert_eq!(limits(ServiceState { has_changed_topic: true, ..state(&[]) }), (15, 620));
+    assert_eq!(limits(ServiceState { has_changed_topic: true, ..state(&[]) }), (15, 1220));
 }
 
 #[test]

@@ -114,8 +114,9 @@ fn clients_whose_faults_never_fired(test: &Test) -> Vec<String> {
 pub(crate) fn violation_without_faults(options: &Options, run: &Run, place: &str) -> Option<String> {
     let conclusion = decide_alone(&run.evidence, &Declarations::of(options));
     let class = conclusion.class.filter(|_| conclusion.verdict.is_failed())?;
+    let mut violations =
+        run.warnings().filter(|finding| finding.breaks.is_some() && explanation::shows(finding, class));
     // A test that injects a fault itself expects its effects.
-    let mut violations = run.warnings().filter(|finding| explanation::shows(finding, class));
     let finding = violations.find(|finding| finding.fault.is_none() || options.guarantee.is_some())?;
     Some(format!(
         "Even without faults{place}, {}. If that is intended, pass --allow {class}, or exclude the client with \

@@ -83,11 +83,14 @@ impl ClusterProcess {
     /// Runs this program again with the same arguments and `--host-cluster`.
     fn spawn(dir: &Path, wakeup: &Wakeup) -> anyhow::Result<Self> {
         let log = dir.join("cluster.log");
-        let mut command = Command::new(std::env::current_exe()?);
+        let program = std::env::current_exe()?;
+        let mut command = Command::new(&program);
         platform::detach(&mut command);
         command.args(["explore", "--host-cluster"]).args(std::env::args_os().skip(2));
         command.env(run_dir::VARIABLE, dir).stdin(Stdio::piped()).stdout(Stdio::piped());
-        let mut child = command.stderr(File::create(&log)?).spawn().context("cannot start a cluster")?;
+        command.stderr(File::create(&log)?);
+        let mut child =
+            command.spawn().with_context(|| format!("cannot start a cluster with {}", program.display()))?;
         let (stdout, stdin) =
             child.stdout.take().zip(child.stdin.take()).context("the cluster has no pipes")?;
         let mut cluster = Self {

@@ -183,7 +183,14 @@ impl Case<'_> {
             |other: &&Member| other.end(model) > member.joined && other.joined < member.end(model);
         let current: Vec<_> = members.iter().filter(is_current).collect();
         let log = model.logs.find_latest(partition)?;
-        let is_assigned_at_end = |other: &&Member| other.has_at(partition, member.end(model));
+        // When a process closes its consumers, the last one can briefly get a new assignment.
+        let mut closing = member.end(model);
+        for other in &current {
+            if between(other.end(model), member.end(model)) < REACTION_TIME {
+                closing = closing.min(other.end(model));
+            }
+        }
+        let is_assigned_at_end = |other: &&Member| other.has_at(partition, closing);
         if member.assignments.is_empty() || current.iter().any(is_assigned_at_end) {
             return None;
         }

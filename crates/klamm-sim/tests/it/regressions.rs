@@ -127,6 +127,16 @@ fn restarted_coordinator_may_repeat_markers() {
 }
 
 #[test]
+fn restarted_coordinator_may_repeat_markers_of_its_predecessor() {
+    assert_passes_with(Exemption::RepeatedMarkers, include_str!("plans/markers-repeated-by-next-leader.kdl"));
+}
+
+#[test]
+fn deleted_marker_does_not_fence_after_a_restart() {
+    assert_passes_with(Exemption::NoProducerState, include_str!("plans/marker-deleted-before-restart.kdl"));
+}
+
+#[test]
 fn unclean_election_is_remembered_while_removed_replica_still_leads() {
     assert_passes_with(Exemption::UncleanElection, include_str!("plans/removed-replica-still-leads.kdl"));
 }

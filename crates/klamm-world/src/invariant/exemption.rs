@@ -88,17 +88,20 @@ exemptions! {
     /// A leader is elected from outside the ISR and the ELR, and may lack committed records. The
     /// window closes when every replica is in sync again.
     UncleanElection: "an unclean leader election",
-        Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded;
+        Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded,
+        scenario "election/ELE-02-unclean-election";
     /// If the ISR and the ELR are empty, the controller elects the last known leader
     /// (`PartitionChangeBuilder.canElectLastKnownLeader`), even if it lost power and the other
     /// replicas were only killed.
     LastKnownLeaderLostData: "the election of a last known leader that lost power",
-        Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded;
+        Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded,
+        scenario "election/ELE-07-last-known-leader-lost-power";
     /// `min.insync.replicas` brokers lose power before any of them catches up again. After the
     /// setting is raised, the old value applies until enough replicas have the committed records.
     /// Without ELR, a power loss of the last ISR member is enough.
     PowerLosses: "power losses of min.insync.replicas brokers",
-        Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded;
+        Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded,
+        scenario "storage/STO-02-power-loss-on-all-replicas";
     /// The lost records may include markers, decisions or offset commits. The transactions of that
     /// partition are no longer checked there, and their records are no longer counted. Their
     /// outcomes in other partitions still are, unless the loss is in `__transaction_state`. A
@@ -106,11 +109,13 @@ exemptions! {
     /// its markers until the transaction is aborted manually
     /// (`TransactionMarkerRequestCompletionHandler`).
     TransactionsAfterLoss: "an earlier loss of transactional records",
-        Transaction, ["T4", "T1", "T2", "T3", "T5", "T6", "T7", "T8", "T9", "T10", "T12", "S22", "L5", "L6", "L7"], Excluded;
+        Transaction, ["T4", "T1", "T2", "T3", "T5", "T6", "T7", "T8", "T9", "T10", "T12", "S22", "L5", "L6", "L7"], Excluded,
+        scenario "txn/TXN-25-coordinator-loses-its-states";
     /// No running replica is eligible, so producers retry and decided transactions wait for their
     /// markers, possibly forever (`TransactionMarkerChannelManager.addTxnMarkersToBrokerQueue`).
     NoLeaderCandidate: "a partition without a leader candidate",
-        Partition, ["L1", "L5", "L6"], Excluded;
+        Partition, ["L1", "L5", "L6"], Excluded,
+        scenario "election/ELE-03-no-eligible-leader";
 
     // ISR, ELR and the metadata quorum
     /// A leader receives metadata for a partition epoch that it already learned from an
@@ -179,9 +184,11 @@ exemptions! {
     /// The log start offset is checkpointed once a minute (`LogManager.checkpointLogStartOffsets`),
     /// but the leader epoch cache immediately. A follower truncates only to the start of its cache
     /// (`LeaderEpochFileCache.endOffsetFor`), so deleted records of a divergent history can remain.
-    /// Offsets below a replica's highest log start offset are not compared.
+    /// Offsets below a replica's highest log start offset are not compared. If such a follower is
+    /// elected with an older epoch after a newer one, its own followers may never catch up.
     RestoredRecords: "deleted records that a crash restored",
-        Replica, ["S12", "S1", "S2", "S3"], Excluded;
+        Replica, ["S12", "S1", "S2", "S3", "L2", "L3", "L9"], Excluded,
+        scenario "log/LOG-17-follower-truncates-forever";
     /// A leader that deleted an epoch returns its log start offset as that epoch's end
     /// (`LeaderEpochFileCache.endOffsetFor`). The follower keeps its divergent records, and can
     /// join the ISR (`Partition.isFollowerInSync`) and be elected before it deletes them.
@@ -230,7 +237,7 @@ exemptions! {
     /// the state if it is reloaded after the producer's records were deleted
     /// (`ProducerStateManager.truncateAndReload`), or compacted and then truncated.
     NoProducerState: "a log without state for a producer",
-        Batch, ["P2", "P1", "P3", "T9", "T10"], Counted,
+        Batch, ["P2", "P1", "P3", "T8", "T9", "T10"], Counted,
         scenario "idempotence/IDM-10-retry-without-producer-state";
     /// A producer snapshot has only ongoing transactions (`ProducerStateManager.loadFromSnapshot`).
     /// After a restart or a truncation, a transaction counts as stable although its marker is above

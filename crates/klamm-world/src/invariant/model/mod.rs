@@ -53,7 +53,7 @@ pub(super) use self::partition::{Ack, Partition, Retention};
 #[cfg(test)]
 pub(super) use self::replica::EpochHistory;
 pub(super) use self::replica::Replica;
-pub(super) use self::transactions::{CompletedTxn, OpenTxn, Tag, TxnState, Txns};
+pub(super) use self::transactions::{CompletedTxn, Marker, OpenTxn, Tag, TxnState, Txns};
 
 /// The internal topic that stores groups and their offsets.
 pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";

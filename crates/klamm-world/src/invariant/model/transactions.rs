@@ -28,6 +28,14 @@ pub(crate) struct CompletedTxn {
     pub(crate) commit: bool,
 }
 
+/// A committed transaction marker.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Marker {
+    pub(crate) offset: i64,
+    pub(crate) producer_epoch: i16,
+    pub(crate) coordinator_epoch: i32,
+}
+
 /// The transactions in the committed part of one partition's log.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Txns {
@@ -43,8 +51,8 @@ pub(crate) struct Txns {
     pub(crate) last_batches: SortedMap<i64, Entry>,
     /// Ordered by marker offset.
     pub(crate) completed: Vec<CompletedTxn>,
-    /// For each producer, the producer epoch and coordinator epoch of its last marker.
-    pub(crate) markers: SortedMap<i64, (i16, i32)>,
+    /// Each producer's last marker.
+    pub(crate) markers: SortedMap<i64, Marker>,
 }
 
 /// The state of the transaction that a batch belongs to.

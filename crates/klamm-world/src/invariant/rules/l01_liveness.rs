@@ -73,14 +73,14 @@ pub(crate) fn check(partition: &Partition, stays_open: Option<Exemption>, report
         }
         return;
     }
-    let stuck: Vec<NodeId> = registration
-        .replicas
-        .iter()
-        .filter(|id| live(id) && ends_inside_a_batch(partition, **id))
-        .copied()
-        .collect();
-    if !stuck.is_empty() {
-        report.exempt(Exemption::TruncationIntoBatch, &partition.name);
+    let mut stuck = Vec::new();
+    for id in &registration.replicas {
+        if live(id)
+            && let Some(exemption) = cannot_catch_up(partition, *id)
+        {
+            report.exempt(exemption, &partition.name);
+            stuck.push(*id);
+        }
     }
     if let Some(out) = registration
         .replicas
@@ -134,7 +134,7 @@ pub(crate) fn check_without_controller(partition: &Partition, report: &mut Repor
     };
     let is_fetching = |id: &NodeId| {
         partition.replicas.get(id).is_some_and(|replica| replica.running && follows(*id, replica))
-            && !ends_inside_a_batch(partition, *id)
+            && cannot_catch_up(partition, *id).is_none()
     };
     let mut maximal_isr = view.leading.iter().flat_map(|leading| &leading.maximal_isr);
     if view.isr.len() >= view.effective_min_isr && maximal_isr.all(is_fetching) {
@@ -166,7 +166,7 @@ fn check_followers(
     for (id, replica) in partition
         .replicas
         .iter()
-        .filter(|(id, r)| r.running && follows(**id, r) && !ends_inside_a_batch(partition, **id))
+        .filter(|(id, r)| r.running && follows(**id, r) && cannot_catch_up(partition, **id).is_none())
     {
         let offsets = (replica.view.log_end, replica.view.high_watermark);
         if offsets != (view.log_end, view.high_watermark) {
@@ -180,6 +180,28 @@ fn check_followers(
     }
 }
 
+/// Returns the reason why Kafka may never let a follower catch up, if any.
+fn cannot_catch_up(partition: &Partition, node: NodeId) -> Option<Exemption> {
+    let (_, leader) = partition.current_leader()?;
+    let follower = partition.replicas.get(&node)?;
+    if ends_inside_a_batch(follower, leader) {
+        Some(Exemption::TruncationIntoBatch)
+    } else if must_pass_forgotten_epoch(follower, leader) {
+        Some(Exemption::RestoredRecords)
+    } else {
+        None
+    }
+}
+
+/// Returns `true` if a follower has yet to fetch a batch that has an older epoch than the one
+/// before it. The leader removed the newer epoch from its cache when it appended that batch
+/// (`LeaderEpochFileCache.maybeTruncateNonMonotonicEntries`), so it makes a follower whose log ends
+/// in that epoch truncate (`Partition.readRecords`).
+fn must_pass_forgotten_epoch(follower: &Replica, leader: &Replica) -> bool {
+    let mut neighbors = leader.log.entries().windows(2);
+    neighbors.any(|pair| pair[1].epoch < pair[0].epoch && pair[1].base >= follower.view.log_end)
+}
+
 /// Returns `true` if a follower is stuck inside one of its leader's batches. It fetches an offset
 /// inside the batch and keeps receiving the whole batch, which it cannot append
 /// (`UnexpectedAppendOffsetException`).
@@ -187,9 +209,8 @@ fn check_followers(
 /// This happens when the follower was truncated to the middle of a batch, at an offset where
 /// records had been deleted or an epoch had started (`LocalLog.truncateTo`). Kafka recovers only a
 /// follower whose log is empty (`Partition.appendRecordsToFollowerOrFutureReplica`).
-fn ends_inside_a_batch(partition: &Partition, node: NodeId) -> bool {
-    let Some((_, leader)) = partition.current_leader() else { return false };
-    let Some(view) = partition.replicas.get(&node).map(|replica| &replica.view) else { return false };
+fn ends_inside_a_batch(follower: &Replica, leader: &Replica) -> bool {
+    let view = &follower.view;
     let batch = leader.log.at(view.log_end);
     view.log_end > view.log_start && batch.is_some_and(|batch| batch.base < view.log_end)
 }
@@ -214,7 +235,7 @@ pub(crate) fn down(node: NodeId, report: &mut Report) {
 mod tests {
     use super::*;
     use crate::invariant::fixture::{
-        FOLLOWER, LEADER, OTHER, healthy, registration, replica_mut, violations,
+        FOLLOWER, LEADER, OTHER, healthy, log, registration, replica_mut, violations,
     };
 
     #[test]
@@ -260,6 +281,19 @@ mod tests {
         );
         assert_eq!(violations(|report| metadata(LEADER, 4, 5, report)), ["L4"]);
         assert_eq!(violations(|report| down(LEADER, report)), ["L4"]);
+    }
+
+    #[test]
+    fn follower_may_stay_behind_only_before_an_older_epoch_in_the_leaders_log() {
+        for (epochs, log_end, expected) in
+            [([2, 0], 0, vec![]), ([2, 0], 10, vec!["L2"]), ([0, 2], 0, vec!["L2", "L3"])]
+        {
+            let mut partition = healthy();
+            replica_mut(&mut partition, LEADER).log = log(&[(0, 4, epochs[0]), (5, 9, epochs[1])]);
+            replica_mut(&mut partition, OTHER).view.log_end = log_end;
+            registration(&mut partition).isr.retain(|id| *id != OTHER);
+            assert_eq!(violations(|report| check(&partition, None, report)), expected);
+        }
     }
 
     #[test]

@@ -54,7 +54,7 @@ pub(crate) fn may_know(partition: &Partition, entry: &Entry, previous: i64) -> b
 /// Returns `true` if the broker that appended a batch has reloaded its producer state since it
 /// appended or replicated `offset`. Until then, deleting a producer's batches leaves its state
 /// intact (`ProducerStateManager.onLogStartOffsetIncremented`).
-fn reloaded_since(partition: &Partition, entry: &Entry, offset: i64) -> bool {
+pub(super) fn reloaded_since(partition: &Partition, entry: &Entry, offset: i64) -> bool {
     let writer = partition.writers.get(&entry.epoch).and_then(|id| partition.replicas.get(id));
     let writer = writer.or_else(|| partition.current_leader().map(|(_, leader)| leader));
     writer.is_some_and(|writer| writer.reloaded.is_none_or(|reloaded| reloaded > offset))

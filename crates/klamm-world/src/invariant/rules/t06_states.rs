@@ -174,9 +174,9 @@ impl States {
         let Some(state) = self.ids.get(id) else { return false };
         let rejects_marker = |partition: &Partition| {
             let marker = partition.txns.markers.get(&state.producer_id);
-            marker.is_some_and(|(epoch, _)| {
-                *epoch > state.producer_epoch
-                    && self.uncommitted_decision(state.producer_id, *epoch, false).is_some()
+            marker.is_some_and(|marker| {
+                marker.producer_epoch > state.producer_epoch
+                    && self.uncommitted_decision(state.producer_id, marker.producer_epoch, false).is_some()
             })
         };
         matches!(state.status, PREPARE_COMMIT | PREPARE_ABORT)
@@ -333,6 +333,7 @@ pub(crate) const fn name(status: i8) -> &'static str {
 pub(crate) mod tests {
     use super::*;
     use crate::invariant::fixture::{entry, healthy, violations};
+    use crate::invariant::model::Marker;
 
     fn id() -> StrBytes {
         StrBytes::from_static_str("id")
@@ -377,7 +378,8 @@ pub(crate) mod tests {
             all.appended(&[(id(), Some(State { producer_epoch: 4, ..state(PREPARE_ABORT) }))]);
             let mut partition = healthy();
             partition.name = TopicPartition::new("t", if is_in_transaction { 0 } else { 1 });
-            partition.txns.markers.insert(7, (marker_epoch, 0));
+            let marker = Marker { offset: 0, producer_epoch: marker_epoch, coordinator_epoch: 0 };
+            partition.txns.markers.insert(7, marker);
             all.is_fenced_by_lost_abort(&id(), &[partition])
         };
         assert!(is_fenced(&[ONGOING, PREPARE_COMMIT], 4, true));

@@ -19,7 +19,7 @@ pub(super) struct RepeatedMarkers(SortedSet<(i64, i16, i32, bool)>);
 
 impl RepeatedMarkers {
     /// Adds the transactions whose completion an unregistered leader of a `__transaction_state`
-    /// partition committed in its epoch, and no longer has. `states` returns a batch's content.
+    /// partition had in its epoch, and no longer has. `states` returns a batch's content.
     pub(super) fn update<'a>(
         &mut self,
         partition: &Partition,
@@ -30,7 +30,7 @@ impl RepeatedMarkers {
         for view in leaders.map(|leader| &leader.view).filter(|view| view.log_end < partition.committed_end) {
             let lost = partition.committed.range(view.log_end, partition.committed_end);
             let mut seen = SortedSet::new();
-            for (id, state) in lost.iter().filter(|entry| entry.epoch == view.leader_epoch).flat_map(&states)
+            for (id, state) in lost.iter().filter(|entry| entry.epoch <= view.leader_epoch).flat_map(&states)
             {
                 // Only the first lost state of an id follows the one that the coordinator loaded.
                 if seen.insert(id)
@@ -75,10 +75,11 @@ mod tests {
     }
 
     #[test]
-    fn marker_is_repeated_only_if_the_coordinator_lost_its_own_completion() {
+    fn marker_is_repeated_only_if_the_coordinator_lost_the_completion() {
         assert!(may_repeat(5, 0, &[COMPLETE_COMMIT, ONGOING]));
         assert!(!may_repeat(10, 0, &[COMPLETE_COMMIT]), "the log is complete");
-        assert!(!may_repeat(5, 1, &[COMPLETE_COMMIT]), "another leader wrote the record");
+        assert!(may_repeat(5, 1, &[COMPLETE_COMMIT]), "it had replicated the record");
+        assert!(!may_repeat(5, -1, &[COMPLETE_COMMIT]), "a later leader wrote the record");
         assert!(!may_repeat(5, 0, &[COMPLETE_ABORT]));
         assert!(!may_repeat(5, 0, &[ONGOING, COMPLETE_COMMIT]), "the decision is lost too");
     }

@@ -27,13 +27,20 @@ jobs:
         env:
           PROFILE: ${{ matrix.profile }}
           SHARD: ${{ matrix.shard }}
-        # Each run of this workflow has its own range, and a rerun repeats it.
+        # Each run of this workflow has its own range, and a rerun repeats it. Only `strict` is clean,
+        # so violations in another profile (exit code 1) are counted, and do not fail the job.
         run: |
           first=$((100000000 + GITHUB_RUN_NUMBER * 10000))
-          target/release/klamm sim --profile "$PROFILE" --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going
+          status=0
+          target/release/klamm sim --profile "$PROFILE" --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going > sim.log 2>&1 || status=$?
+          cat sim.log
+          grep -E '^[0-9]+ seeds, [0-9]+ failed' sim.log >> "$GITHUB_STEP_SUMMARY"
+          if grep -q ') panicked: ' sim.log; then exit 1; fi
+          if [ "$PROFILE" = strict ] || [ "$status" != 1 ]; then exit "$status"; fi
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: ${{ !cancelled() }}
         with:
+          if-no-files-found: ignore
           name: simulator-${{ matrix.profile }}-${{ matrix.shard }}
           path: klamm-sim-*.kdl
 

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_common::EventId;
-use klamm_history::{DecodedPayloads, History};
+use klamm_report_data::{DecodedPayloads, History};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -30,7 +30,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-scenario",
     "klamm-sim",
     "klamm-findings",
-    "klamm-history",
+    "klamm-report-data",
     "klamm-json",
     "klamm-wasm",
 ];

@@ -6,7 +6,7 @@ mod timeline;
 use std::io::Cursor;
 use std::sync::Arc;
 
-use klamm_history::{History, LastLog, MAX_INSTANTS, fidelity_note};
+use klamm_report_data::{History, LastLog, MAX_INSTANTS, fidelity_note};
 use klamm_scenario::report::{LogState, Report, State};
 use klamm_scenario::{Timeline, records_per_log};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};

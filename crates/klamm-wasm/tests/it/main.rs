@@ -4,7 +4,7 @@
 mod errors;
 mod messages;
 mod recorded;
-#[path = "../../../klamm-history/tests/it/recorder.rs"]
+#[path = "../../../klamm-report-data/tests/it/recorder.rs"]
 mod recorder;
 mod scripts;
 mod session;

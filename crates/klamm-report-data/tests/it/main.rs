@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::{EventId, NodeId};
-use klamm_history::{DecodedPayloads, History};
+use klamm_report_data::{DecodedPayloads, History};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::{
     FindCoordinatorRequest, GroupId, HeartbeatRequest, InitProducerIdRequest, MetadataRequest,

@@ -193,6 +193,22 @@ pub(crate) fn die_with_parent(command: &mut Command) {
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn die_with_parent(_command: &mut Command) {}
 
+/// Gives the child the default actions for SIGINT and SIGHUP. `nohup` and a shell's background
+/// jobs ignore those, and their children inherit that.
+#[cfg(unix)]
+pub fn reset_signals(command: &mut Command) {
+    use std::os::unix::process::CommandExt as _;
+    // SAFETY: between fork and exec only `signal` is called, which is async-signal-safe and
+    // allocates nothing.
+    unsafe {
+        command.pre_exec(|| {
+            libc::signal(libc::SIGINT, libc::SIG_DFL);
+            libc::signal(libc::SIGHUP, libc::SIG_DFL);
+            Ok(())
+        });
+    }
+}
+
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
 /// Makes Ctrl-C and SIGTERM end every wait for a [`Running`] process, instead of ending this

@@ -448,6 +448,7 @@ fn signal_exploration(signal: &str) -> (String, Option<i32>, TempDir) {
     );
     let explore = r#"exec "$KLAMM" explore --jobs 1 --topic t --faults lose-response,retriable-error -- sh -c "$0" 3>&2"#;
     let mut command = Command::new("sh");
+    klamm_tests::process::reset_signals(&mut command);
     command
         .args(["-c", explore, &script])
         .env("KLAMM", KLAMM)

@@ -1,10 +1,13 @@
 //! Cross-compiles the `klamm` binary.
 
 use std::fs;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::ensure;
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use sha2::{Digest as _, Sha256};
 
 use super::{Platform, call, checksums, tools};
@@ -17,8 +20,9 @@ const FLAGS: &str = "-C strip=symbols";
 /// The oldest version of macOS that the binaries run on.
 pub(super) const OLDEST_MACOS: &str = "11.0";
 
-/// The maximum binary size, in bytes.
-const MAX_SIZE: u64 = 32_000_000;
+/// The maximum size of a compressed binary, in bytes. Every CI job without a cache downloads one
+/// with its package, and this takes two seconds at 100 Mbit/s.
+const MAX_DOWNLOAD_SIZE: usize = 25_000_000;
 
 /// Builds the binaries with the engine in `engine`. One call of Cargo builds them all, because the
 /// link-time optimization of each takes minutes on a single core.
@@ -50,7 +54,13 @@ pub(super) fn path(root: &Path, platform: Platform) -> PathBuf {
 }
 
 pub(super) fn check_size(binary: &Path) -> anyhow::Result<()> {
-    let size = fs::metadata(binary)?.len();
-    ensure!(size <= MAX_SIZE, "{} is {size} bytes, over the limit of {MAX_SIZE}", binary.display());
+    let mut compressed = GzEncoder::new(Vec::new(), Compression::default());
+    compressed.write_all(&fs::read(binary)?)?;
+    let size = compressed.finish()?.len();
+    ensure!(
+        size <= MAX_DOWNLOAD_SIZE,
+        "{} is {size} bytes when compressed, over the limit of {MAX_DOWNLOAD_SIZE}",
+        binary.display()
+    );
     Ok(())
 }

@@ -58,9 +58,12 @@ impl<'a> Role<'a> {
     /// init container can have the same variables.
     pub(crate) fn may_start_node(&self) -> bool {
         let Report { ref problems, calls_tools, mentions_start, .. } = self.report;
-        mentions_start && self.image != Image::Other
-            || configures_node(&self.script.variables)
-                && (mentions_start || !problems.is_empty() && !calls_tools)
+        let has_node_variables = configures_node(&self.script.variables);
+        if mentions_start {
+            return has_node_variables || self.image != Image::Other;
+        }
+        let has_unknown_purpose = !problems.is_empty() && !calls_tools;
+        has_node_variables && has_unknown_purpose
     }
 
     /// Returns whether the command has effects or warnings that concern the cluster.

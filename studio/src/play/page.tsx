@@ -10,7 +10,6 @@ import { activePartition, changes } from "../model/changes";
 import { compareBranches } from "../model/compare";
 import { nextMarked } from "../model/marks";
 import { explanation, visibleText } from "../model/prose";
-import { type Quiz, quiz } from "../model/questions";
 import { type Run, runName, runTitle } from "../model/report";
 import { NEW_CLUSTER } from "../model/text";
 import type { Store } from "../studio";
@@ -26,6 +25,7 @@ import { Subject } from "../view/subject";
 import { TextDialog } from "../view/text";
 import { Actions } from "./actions";
 import { Details } from "./details";
+import { usePrediction } from "./prediction";
 import { stepText } from "./steps";
 
 /** The time for which a step stays on the screen after its animation, in milliseconds. */
@@ -69,10 +69,6 @@ export function PlayPage(props: Props) {
   );
 }
 
-/** A question is tied to the state in which it was asked, and an answer to its branch. */
-type Asked = { quiz: Quiz; studio: Studio };
-type Guessed = { quiz: Quiz; guesses: Guesses | null; branch: Branch; from: number };
-
 function Player({
   store,
   studio,
@@ -83,33 +79,24 @@ function Player({
 }: Props & { studio: Studio; branch: Branch; run: Run }) {
   const { at } = studio;
   const last = run.steps.length - 1;
-  const [wantsToPredict, setPredicting] = useState(false);
-  const canPredict = run.steps.some(({ kind }) => kind === "expectation");
-  const isPredicting = wantsToPredict && canPredict;
-  const [question, setQuestion] = useState<Asked | null>(null);
-  const [guessed, setGuessed] = useState<Guessed | null>(null);
-  const asked = question?.studio === studio ? question.quiz : null;
+  const prediction = usePrediction(studio, branch, run);
+  const { pending, answer } = prediction;
   const [isPlaying, setPlaying] = useState(false);
   const [isExporting, setExporting] = useState(false);
   const [chosen, setChosen] = useState<string | null>(null);
   const [clockError, setClockError] = useState<string | null>(null);
 
   const go = (to: number) => {
-    setQuestion(null);
+    prediction.dismiss();
     store.show({ at: to });
   };
-  // After a prediction, show every step up to the expectation without asking again.
-  const isAnswered = guessed?.branch === branch && at > guessed.from && at < guessed.quiz.entry;
   const next = () => {
-    const found = isPredicting && !asked && !isAnswered ? quiz(run, at) : null;
-    if (found) {
-      setQuestion({ quiz: found, studio });
-      setPlaying(false);
-    } else if (!asked) go(at + 1);
+    if (pending) return;
+    if (prediction.ask()) setPlaying(false);
+    else go(at + 1);
   };
-  const answer = (guesses: Guesses | null) => {
-    if (!asked) return;
-    setGuessed({ quiz: asked, guesses, branch, from: at });
+  const submit = (guesses: Guesses | null) => {
+    prediction.submit(guesses);
     go(at + 1);
   };
   const nextMarker = nextMarked(run, at);
@@ -158,8 +145,8 @@ function Player({
   };
   const loadDetails = async () => ticked ?? store.stepDetails(at);
   // The author of a scenario with expectations needs its lines.
-  const describe = canPredict ? undefined : (text: string) => stepText(text, state);
-  const announced = isPredicting && entry.kind === "note" ? visibleText(run, at, at) : entry.text;
+  const describe = prediction.isPossible ? undefined : (text: string) => stepText(text, state);
+  const announced = prediction.isOn && entry.kind === "note" ? visibleText(run, at, at) : entry.text;
   return (
     <main class="course-chapter play" aria-busy={store.busy}>
       <div class="course-bar">
@@ -172,13 +159,8 @@ function Player({
               {isRunning ? "Pause time" : "Resume time"}
             </button>
           )}
-          {canPredict && (
-            <button
-              type="button"
-              class="small"
-              aria-pressed={isPredicting}
-              onClick={() => setPredicting(!isPredicting)}
-            >
+          {prediction.isPossible && (
+            <button type="button" class="small" aria-pressed={prediction.isOn} onClick={prediction.toggle}>
               Predict
             </button>
           )}
@@ -208,12 +190,12 @@ function Player({
             <ErrorBanner error={{ message: clockError, diagnostics: [] }} onDismiss={() => setClockError(null)} />
           )}
           <div class="play-top">
-            {asked && <Predict key={`${studio.branch}-${asked.entry}`} quiz={asked} onAnswer={answer} />}
-            {guessed?.guesses && guessed.branch === branch && guessed.quiz.entry === at && (
-              <Verdict quiz={guessed.quiz} guesses={guessed.guesses} why={explanation(run, at)} />
+            {pending && <Predict key={`${studio.branch}-${pending.entry}`} quiz={pending} onAnswer={submit} />}
+            {answer?.guesses && answer.quiz.entry === at && (
+              <Verdict quiz={answer.quiz} guesses={answer.guesses} why={explanation(run, at)} />
             )}
-            {guessed?.guesses && isAnswered && <PendingVerdict steps={guessed.quiz.entry - at} />}
-            {hasCluster && studio.source.canAct && !isPredicting && (
+            {answer?.guesses && prediction.isAwaitingResult && <PendingVerdict steps={answer.quiz.entry - at} />}
+            {hasCluster && studio.source.canAct && !prediction.isOn && (
               <Actions engine={store.engine} act={act} run={run} at={at} text={branch.text} partition={partition} />
             )}
             {hasCluster && !hasEngine() && (
@@ -227,7 +209,7 @@ function Player({
             studio={studio}
             run={run}
             partition={partition}
-            isHiding={isPredicting}
+            isHiding={prediction.isOn}
             describe={describe}
             loadDetails={loadDetails}
             onGo={go}

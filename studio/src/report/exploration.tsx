@@ -125,7 +125,7 @@ function Faults({ runs }: { runs: Run[] }) {
   );
 }
 
-/** Returns a sentence about the end of a run, unless its outcome says it all. */
+/** Returns a sentence about the end of a run, unless its outcome implies that. */
 function endingOf({ verdict, ending }: Run): string {
   if (verdict === "passed" || verdict === "skipped") return "";
   return sentence(verdict === "never-fired" ? ending : `then ${ending}`);

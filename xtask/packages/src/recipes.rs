@@ -126,7 +126,14 @@ fn go_method(recipe: &Recipe) -> String {
 fn java_methods(recipe: &Recipe) -> String {
     let (name, mut out) = (java::camel(recipe.keyword.name), String::new());
     let argument = recipe.arguments("topic + \"-\" + partition", java::camel).join(", ");
-    for option in recipe.count().is_none().then_some(None).into_iter().chain(recipe.option.map(Some)) {
+    let mut overloads = Vec::new();
+    if recipe.count().is_none() {
+        overloads.push(None);
+    }
+    if recipe.option.is_some() {
+        overloads.push(recipe.option);
+    }
+    for option in overloads {
         let parameters = recipe.parameters(option, |name, kind| {
             format!("{} {}", java::narrow_types(kind)[0].0, java::camel(name))
         });

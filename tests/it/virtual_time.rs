@@ -75,3 +75,21 @@ fn default_timeouts_of_other_clients_expire() {
     let java = clients::extra_command("java", "JavaTimeouts", BOOTSTRAP).unwrap();
     assert_timeouts("java", &Vec::from_iter(["--".as_ref()].into_iter().chain(words(&java))), 45.0, 120.0);
 }
+
+#[test]
+fn service_whose_fetch_session_survives_a_recreated_topic_is_not_stuck() {
+    if toolchain::skip("a service in virtual time", &["python3"]) {
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join("orders"), "1\n2\n3\n4\n5\n6\n").unwrap();
+    let relay = clients::extra_command("kafka-python", "kafka_python_relay.py", "").unwrap();
+    let service = Vec::from_iter(words(&relay).map(|word| format!("'{}'", word.display()))).join(" ");
+    let mut klamm = Command::new(serve::binary().unwrap());
+    klamm.args(["explore", "--brokers=1", "--topic=in:1:1", "--topic=out:1:1", "--records=in=orders"]);
+    klamm.args(["--replay=long-recreate-topic@Fetch:relay:in:0:0", "--service", &service]);
+    klamm.current_dir(dir.path()).env("KLAMM_REPORT", "0");
+    let running = Running::start("recreated-topic", klamm, &workspace::cache().join("logs")).unwrap();
+    let finished = running.finish(DEADLINE).unwrap();
+    assert!(finished.stdout.starts_with("PASSED under"), "{}{}", finished.stdout, finished.stderr);
+}

@@ -47,6 +47,8 @@ const SLOW_TESTS: &[&str] = &[
     "streams::word_count_runs_over_tls",
     "virtual_time::default_timeouts_of_other_clients_expire",
     "virtual_time::every_client_program_passes",
+    // This waits for 20 minutes of virtual time, in which a Python client polls.
+    "virtual_time::service_whose_fetch_session_survives",
     // These keep a real client busy during a minute of mixed faults. The default run has each of
     // the faults with real clients, in `faults_clients::` and `failover::`.
     "history::java_history_has_no_anomalies",

@@ -24,13 +24,17 @@ pub(super) fn run(
         session.fetched_partitions().is_superset(&expectation.listened)
             && (has_feed_command || is_ready(session, &expectation.timing))
     };
-    if !wait_for_start(session, &mut startup, expectation, is_started)? {
+    let deletes = first.map(Action::base) == Some(Action::RecreateTopic);
+    // A fetch session does not repeat an offset that stays the same, so a service can listen to a
+    // recreated topic without a sign of it. Only the next records show whether it is stuck.
+    let may_listen_unseen = |session: &Session<'_>| deletes && session.has_fired();
+    let has_started = wait_for_start(session, &mut startup, expectation, is_started)?;
+    if !has_started && !may_listen_unseen(session) {
         return Ok(());
     }
     session.observe_initial_state()?;
 
     // The records that are in a topic when it is deleted are lost through no fault of the service.
-    let deletes = first.map(Action::base) == Some(Action::RecreateTopic);
     session.feed(0, |session, _| (!deletes || !session.has_fired()).then_some(Duration::ZERO))?;
     let has_accepted =
         |session: &Session<'_>| !has_feed_command || session.has_fired() || !session.state.inputs.is_empty();
@@ -51,9 +55,8 @@ pub(super) fn run(
     while session.state.has_active_fault && !session.state.is_overdue {
         session.tick(duration)?;
     }
-    let is_listening = |session: &Session<'_>| is_ready(session, &expectation.timing);
-    if deletes && session.has_fired() && !wait_for_start(session, &mut None, expectation, is_listening)? {
-        return Ok(());
+    if has_started && may_listen_unseen(session) {
+        wait_for_start(session, &mut None, expectation, |session| is_ready(session, &expectation.timing))?;
     }
 
     session.observe();

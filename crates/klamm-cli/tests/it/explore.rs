@@ -268,7 +268,7 @@ fn service_output_is_compared_whatever_its_topic_is_called() {
     let filter = r#"echo >>count; echo "$record $(wc -l <count | xargs)""#;
     let explore = |options: &'static [&str]| move || explore_filter(filter, "_out-changelog", options);
     let (changed, ignored) = std::thread::scope(|scope| {
-        let ignored = scope.spawn(explore(&["--ignore-field", "value#2"]));
+        let ignored = scope.spawn(explore(&["--ignore-field", "value#2", "--json"]));
         (explore(&[])(), ignored.join().unwrap())
     });
     let expected = "_out-changelog had a 2 instead of a 1 and 2 more.\n   Pass --ignore-field '_out-changelog=value#2' if";

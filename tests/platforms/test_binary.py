@@ -7,8 +7,10 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import socket
 import subprocess
+import sys
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
@@ -23,6 +25,8 @@ from confluent_kafka.admin import AdminClient
 BINARY = str(Path(os.environ["KLAMM"]).resolve())
 KLAMM = [*os.environ.get("KLAMM_EMULATOR", "").split(), BINARY]
 IS_WINDOWS = BINARY.endswith(".exe")
+# These are the magic number and the machine in the header of an ELF file for x86-64.
+HAS_VIRTUAL_TIME = re.match(rb"\x7fELF.{14}\x3e\x00", Path(BINARY).read_bytes(), re.DOTALL) is not None
 SCENARIOS = Path(__file__).parents[2] / "scenarios"
 # Emulation is slow.
 TIMEOUT = 120
@@ -218,6 +222,25 @@ def test_run_returns_exit_code_and_ends_leftover_processes() -> None:
         command = ["sh", "-c", script, "sh", *KLAMM]
     assert klamm("run", "--brokers=1", "--", *command).returncode == 7
     assert is_refused(json.loads(Path("ready").read_text())["bootstrap"])
+
+
+@pytest.mark.skipif(not HAS_VIRTUAL_TIME, reason="virtual time requires Linux on x86-64")
+def test_hour_passes_for_the_command_and_the_cluster_in_virtual_time() -> None:
+    script = (
+        "import os, time, urllib.request; time.sleep(3600);"
+        "print(urllib.request.urlopen(os.environ['KLAMM_HTTP_URL'] + '/v1/clock').read().decode())"
+    )
+    result = klamm("run", "--virtual-time", "--http=0", "--", sys.executable, "-c", script)
+    assert result.returncode == 0
+    assert json.loads(result.stdout)["elapsed_ms"] >= 3_600_000
+
+
+@pytest.mark.skipif(HAS_VIRTUAL_TIME, reason="this platform has virtual time")
+def test_virtual_time_falls_back_to_real_time() -> None:
+    command = [*KLAMM, "run", "--virtual-time", "--brokers=1", "--", BINARY, "--version"]
+    result = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=TIMEOUT, check=True)
+    assert result.stdout.startswith("klamm ")
+    assert result.stderr.count("running in real time, because virtual time is unavailable") == 1
 
 
 def test_cluster_stops_when_its_parent_is_killed() -> None:

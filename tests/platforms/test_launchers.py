@@ -1,11 +1,13 @@
 """Installs each language's package from the release in `KLAMM_DIST`, and runs a short program.
 
 Each program starts a cluster with the data directory `data`, fails a partition over, and stops it.
+It also sleeps for `SLEEP_SECONDS`, and checks that this time has passed in the cluster.
 """
 
 from __future__ import annotations
 
 import os
+import platform
 import shutil
 import subprocess
 import sys
@@ -16,12 +18,23 @@ import pytest
 
 DIST = Path(os.environ["KLAMM_DIST"]).resolve()
 HERE = Path(__file__).parent
+BINARY = Path(os.environ["KLAMM"]).resolve()
+HAS_VIRTUAL_TIME = sys.platform == "linux" and platform.machine() == "x86_64"
 
 
 def run(program: str | Path, *arguments: str | Path) -> str:
     found = shutil.which(program)
     assert found, f"{program} is not installed"
     return subprocess.check_output([found, *arguments], encoding="utf-8", timeout=600)
+
+
+def launch(program: str | Path, *arguments: str | Path, klamm: Path = BINARY) -> None:
+    """Run a program in real time and, where the platform allows, for an hour of virtual time."""
+    run(program, *arguments)
+    if HAS_VIRTUAL_TIME:
+        shutil.rmtree("data")
+        virtual_time = ["run", "--virtual-time", "--no-cluster", "--"]
+        run(klamm, *virtual_time, "env", "SLEEP_SECONDS=3600", program, *arguments)
 
 
 @pytest.fixture(autouse=True)
@@ -41,20 +54,20 @@ def test_python() -> None:
     python = scripts / f"python{suffix}"
     run(python, "-m", "pip", "install", "--no-index", "--only-binary=klamm", "-f", DIST, "klamm")
     assert run(scripts / f"klamm{suffix}", "--version").startswith("klamm ")
-    run(python, "launch.py")
+    launch(python, "launch.py", klamm=scripts / "klamm")
 
 
 def test_javascript() -> None:
-    platform = run("node", "--print", "process.platform + '-' + process.arch").strip()
-    packages = [*DIST.glob("klamm-[0-9]*.tgz"), *DIST.glob(f"klamm-{platform}-*.tgz")]
+    target = run("node", "--print", "process.platform + '-' + process.arch").strip()
+    packages = [*DIST.glob("klamm-[0-9]*.tgz"), *DIST.glob(f"klamm-{target}-*.tgz")]
     Path("package.json").write_text("{}")
     run("npm", "install", "--offline", "--no-audit", *packages)
-    run("node", "launch.mjs")
+    launch("node", "launch.mjs")
 
 
 def test_java() -> None:
     (directory,) = DIST.glob("maven/klamm/klamm-junit5/[0-9]*")
-    run("java", "-cp", directory / f"klamm-junit5-{directory.name}.jar", "Launch.java")
+    launch("java", "-cp", directory / f"klamm-junit5-{directory.name}.jar", "Launch.java")
 
 
 def test_go(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -62,4 +75,4 @@ def test_go(monkeypatch: pytest.MonkeyPatch) -> None:
     module = HERE.parents[1] / "packages/go"
     run("go", "mod", "init", "launch")
     run("go", "mod", "edit", "-require=klamm@v0.0.0", f"-replace=klamm={module}")
-    run("go", "test", "-count=1")
+    launch("go", "test", "-count=1", "-timeout=2h")

@@ -2,7 +2,10 @@
 package launch
 
 import (
+	"os"
+	"strconv"
 	"testing"
+	"time"
 
 	"klamm"
 )
@@ -10,4 +13,10 @@ import (
 func TestFailOver(t *testing.T) {
 	cluster := klamm.Start(t, klamm.Topic("orders", 1, 3), klamm.DataDir("data"))
 	cluster.FailOver("orders", 0)
+	seconds, _ := strconv.Atoi(os.Getenv("SLEEP_SECONDS"))
+	duration := time.Duration(seconds) * time.Second
+	time.Sleep(duration)
+	if elapsed := cluster.Clock().Elapsed(); elapsed < duration {
+		t.Errorf("the cluster's clock is behind: %v", elapsed)
+	}
 }

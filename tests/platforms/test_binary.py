@@ -179,9 +179,10 @@ def test_generated_configuration_connects_by_host_name_with_tls() -> None:
         it.stop()
 
 
-def test_web_ui_has_the_engine() -> None:
-    with serve() as cluster, urllib.request.urlopen(cluster.ready["http"], None, TIMEOUT) as page:
-        assert b'<script type="text/plain" id="engine">' in page.read()
+def test_html_file_has_the_engine() -> None:
+    Path("example.kdl").write_text('scenario "A-1" title="an example"\ntopic orders replicas="1,2,3"\n')
+    assert klamm("view", "example.kdl", "--output=page.html").returncode == 0
+    assert b'<script type="text/plain" id="engine">' in Path("page.html").read_bytes()
 
 
 def test_downloaded_recording_replays() -> None:

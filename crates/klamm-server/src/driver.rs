@@ -209,6 +209,7 @@ impl Driver {
                 while let Some(input) = state.waits.pop_due(state.clock.now()) {
                     state.input(input);
                 }
+                state.explored_tick();
                 if let Some(recorder) = &mut state.recorder {
                     recorder.flush();
                 }

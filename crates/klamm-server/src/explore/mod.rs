@@ -35,6 +35,9 @@ use crate::topics;
 const CONSUMER_SESSION_TIMEOUT: Duration = Duration::from_secs(45);
 /// The time by which a suspension exceeds the session timeout.
 const PAST_SESSION: Duration = Duration::from_secs(3);
+/// The time after which the broker of a failover restarts without a further request. A client that
+/// knows only this broker cannot send one.
+const MAX_DOWNTIME: Duration = Duration::from_secs(1);
 
 /// The source of a plan. The plans are independent, so a test that replays a fault can be explored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,6 +131,7 @@ pub(crate) struct Explorer {
     services: Services,
     /// The number of requests so far.
     requests: u64,
+    last_request_at: Timestamp,
     /// The number of requests to the Schema Registry so far, for each user, kind and subject.
     #[cfg(feature = "schema-registry")]
     registry_requests: BTreeMap<klamm_points::Point, i64>,
@@ -219,6 +223,7 @@ impl Explorer {
 
     fn before_request(&mut self, state: &mut State, request: &mut ClientRequest) {
         self.requests += 1;
+        self.last_request_at = state.clock.now();
         self.restart_brokers(state);
         if let Some(progress) = self.plans.get_mut(&Source::Command)
             && let Some(enlargement) = progress.dir.as_ref().and_then(|dir| dir.enlargement)
@@ -287,6 +292,16 @@ impl State {
         self.explorer = Some(explorer);
         self.request(connection, request);
         self.flush_explored_recording();
+    }
+
+    /// Restarts the brokers that a failover has crashed, once no request has arrived for
+    /// [`MAX_DOWNTIME`].
+    pub(crate) fn explored_tick(&mut self) {
+        let Some(mut explorer) = self.explorer.take() else { return };
+        if self.clock.now() >= explorer.last_request_at + MAX_DOWNTIME {
+            explorer.restart_brokers(self);
+        }
+        self.explorer = Some(explorer);
     }
 
     /// Flushes the recording of an explored cluster. Tests kill their clusters, so buffered inputs

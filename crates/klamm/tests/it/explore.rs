@@ -74,6 +74,19 @@ fn replayed_fault_must_fire() {
 }
 
 #[test]
+fn failed_over_broker_restarts_without_a_further_request() {
+    let cluster = Cluster::builder().topic("t", 1, 3).report(false).start_blocking().unwrap();
+    cluster.replay_fault("failover@Produce:test:t:0:0").unwrap();
+    let first = cluster.partition("t", 0).unwrap().leader.unwrap();
+    let broker = cluster.broker(first).unwrap();
+    // A client that knows only this broker cannot send anything else until it is back.
+    Client::connect(broker.address()).produce("t", 0, &["a"], 1).unwrap();
+    cluster.wait_until(|world| world.partition("t", 0).unwrap().leader != Some(first)).unwrap();
+    cluster.wait_until(|world| world.partition("t", 0).unwrap().isr.contains(&first)).unwrap();
+    Client::connect(broker.address()).api_versions();
+}
+
+#[test]
 fn allowed_class_does_not_fail_the_exploration() {
     let exploration = builder().explore().as_configured().faults("retriable-error");
     exploration.allow("lost").allow("error").run(|cluster| store(cluster, 1)).unwrap();

@@ -436,3 +436,8 @@ fn consumer_advances_past_an_empty_batch() {
 fn partition_that_is_removed_twice_during_one_fetch_leaves_the_session() {
     assert_passes_without_exemption(include_str!("plans/partition-left-in-fetch-session.kdl"));
 }
+
+#[test]
+fn coordinator_that_missed_an_isr_expansion_cannot_expire_members() {
+    assert_passes_without_exemption(include_str!("plans/coordinator-misses-isr-expansion.kdl"));
+}

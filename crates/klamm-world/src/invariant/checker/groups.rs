@@ -184,10 +184,11 @@ impl Checker {
 
     /// Returns `true` if a coordinator is paused, held by a breakpoint, or unable to write.
     fn is_coordinator_blocked(&self, world: &World, node: NodeId, group: &StrBytes) -> bool {
-        let cannot_write = self.offsets_partition(group).is_none_or(|(index, _)| {
-            let partition = &self.partitions[index];
-            partition.registration.as_ref().is_none_or(|r| r.isr.len() < partition.min_isr)
-        });
+        let replica =
+            self.offsets_partition(group).and_then(|(index, _)| self.partitions[index].replicas.get(&node));
+        // A leader rejects appends based on the ISR that it knows, which can lag the controller's.
+        let cannot_write =
+            replica.is_none_or(|replica| replica.view.isr.len() < replica.view.effective_min_isr);
         world.is_paused(node) || cannot_write || self.waiting.is_held(node)
     }
 

@@ -181,7 +181,9 @@ impl Guide {
                     ensure!(has_passed, "`{command}` did not pass the example:\n{}", process::tail(&output));
                 }
                 Instruction::Compare(shown) => {
-                    ensure!(output.ends_with(shown), "the page shows\n{shown}but the output is\n{output}");
+                    // A code block does not show the blank lines that end an output.
+                    let matches = output.trim_end().ends_with(shown.trim_end());
+                    ensure!(matches, "the page shows\n{shown}but the output is\n{output}");
                 }
             }
         }

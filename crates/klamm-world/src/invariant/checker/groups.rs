@@ -8,7 +8,7 @@ use klamm_wire::StrBytes;
 
 use super::Checker;
 use crate::invariant::exemption::Exemption;
-use crate::invariant::model::{GroupChange, Incarnation, OFFSETS_TOPIC, Partition, STATE_TOPIC};
+use crate::invariant::model::{GroupChange, Incarnation, OFFSETS_TOPIC, Partition, Replica, STATE_TOPIC};
 use crate::invariant::report::Report;
 use crate::invariant::rules::{l06_transactions, l08_groups};
 use crate::world::World;
@@ -18,6 +18,12 @@ impl Checker {
     /// group.
     fn offsets_partition(&self, group: &StrBytes) -> Option<(usize, i32)> {
         self.partition_of(OFFSETS_TOPIC, group)
+    }
+
+    /// Returns the replica on `node` of the `__consumer_offsets` partition that stores a group.
+    fn offsets_replica(&self, node: NodeId, group: &StrBytes) -> Option<&Replica> {
+        let (index, _) = self.offsets_partition(group)?;
+        self.partitions[index].replicas.get(&node)
     }
 
     /// Returns the index and partition number of the partition of an internal topic that `name`
@@ -71,9 +77,7 @@ impl Checker {
     /// Returns the leader epoch in which `node` leads the group's `__consumer_offsets` partition,
     /// or -1 if it is not the leader.
     pub(super) fn coordinator(&self, node: NodeId, group: &StrBytes) -> i32 {
-        let index = self.offsets_partition(group).map(|(index, _)| index);
-        let replica = index.and_then(|index| self.partitions[index].replicas.get(&node));
-        replica
+        self.offsets_replica(node, group)
             .filter(|replica| replica.view.leading.is_some())
             .map_or(-1, |replica| replica.view.leader_epoch)
     }
@@ -94,8 +98,7 @@ impl Checker {
 
     /// Returns the incarnation of a group in the log of `node`.
     pub(super) fn incarnation(&self, node: NodeId, group: &StrBytes) -> Incarnation {
-        let replica =
-            self.offsets_partition(group).and_then(|(index, _)| self.partitions[index].replicas.get(&node));
+        let replica = self.offsets_replica(node, group);
         replica.map_or(0, |replica| self.coordinators.deletions.incarnation(group, &replica.log))
     }
 
@@ -184,11 +187,10 @@ impl Checker {
 
     /// Returns `true` if a coordinator is paused, held by a breakpoint, or unable to write.
     fn is_coordinator_blocked(&self, world: &World, node: NodeId, group: &StrBytes) -> bool {
-        let replica =
-            self.offsets_partition(group).and_then(|(index, _)| self.partitions[index].replicas.get(&node));
+        let replica = self.offsets_replica(node, group);
         // A leader rejects appends based on the ISR that it knows, which can lag the controller's.
         let cannot_write =
-            replica.is_none_or(|replica| replica.view.isr.len() < replica.view.effective_min_isr);
+            replica.is_some_and(|replica| replica.view.isr.len() < replica.view.effective_min_isr);
         world.is_paused(node) || cannot_write || self.waiting.is_held(node)
     }
 

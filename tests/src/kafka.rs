@@ -3,13 +3,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 
+use crate::ports::ReservedPorts;
 use crate::process::{self, Running};
 use crate::{java, probe, wait_until};
 
@@ -78,7 +78,12 @@ impl ApacheKafka {
         };
         std::fs::create_dir_all(&dir)?;
         let class_path = java::classpath()?;
-        let ports = free_ports(settings.brokers)?;
+        // Until the nodes listen, the system could assign their ports to another test.
+        let mut reserved = ReservedPorts::default();
+        let mut ports = Vec::new();
+        for _ in 0..settings.brokers {
+            ports.push(Ports::reserve(&mut reserved)?);
+        }
         for node in 1..=settings.brokers {
             std::fs::write(properties_file(&dir, node), properties(settings, &dir, node, &ports))?;
         }
@@ -179,15 +184,10 @@ struct Ports {
     sasl: u16,
 }
 
-/// Allocates distinct ports for all nodes, by keeping each bound until all are known.
-fn free_ports(nodes: u16) -> Result<Vec<Ports>> {
-    let bind = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
-    let listeners = (0..nodes).map(|_| Ok([bind()?, bind()?, bind()?])).collect::<Result<Vec<_>>>()?;
-    let port = |listener: &TcpListener| anyhow::Ok(listener.local_addr()?.port());
-    let ports = |[clients, controller, sasl]: &[TcpListener; 3]| {
-        Ok(Ports { clients: port(clients)?, controller: port(controller)?, sasl: port(sasl)? })
-    };
-    listeners.iter().map(ports).collect()
+impl Ports {
+    fn reserve(reserved: &mut ReservedPorts) -> Result<Self> {
+        Ok(Self { clients: reserved.reserve()?, controller: reserved.reserve()?, sasl: reserved.reserve()? })
+    }
 }
 
 /// Returns whether a SASL listener is configured.

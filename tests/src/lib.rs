@@ -13,6 +13,7 @@ pub mod install;
 pub mod java;
 pub mod kafka;
 pub mod packages;
+pub mod ports;
 pub mod probe;
 pub mod process;
 pub mod serve;

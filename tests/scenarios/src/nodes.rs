@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use klamm_common::NodeId;
 use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 use klamm_scenario::ClusterSpec;
 use klamm_tests::kafka::copy_bootstrap;
+use klamm_tests::ports::ReservedPorts;
 use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, java};
 use klamm_wire::KafkaVersion;
-use socket2::{Domain, Socket, Type};
 
 use crate::data_dir::DataDir;
 use crate::network_faults::NetworkFaults;
@@ -45,7 +45,7 @@ pub(crate) struct Nodes {
     started: u32,
     /// The end of the output of the last node that was found to have exited.
     pub(crate) last_exit: String,
-    _reserved: Vec<Socket>,
+    _reserved: ReservedPorts,
 }
 
 /// A node's listener ports, and the proxy ports that it advertises.
@@ -74,14 +74,14 @@ impl Nodes {
         };
         let controllers: Vec<_> = (0..cluster.controllers).map(|at| NodeId(100 + at)).collect();
         let brokers: Vec<_> = (1..=cluster.brokers).map(NodeId).collect();
-        let (mut ports, mut reserved) = (BTreeMap::new(), Vec::new());
+        let (mut ports, mut reserved) = (BTreeMap::new(), ReservedPorts::default());
         for node in controllers.iter().chain(&brokers) {
-            let (listens, internal_port) = (reserve_port(&mut reserved)?, reserve_port(&mut reserved)?);
+            let (listens, internal_port) = (reserved.reserve()?, reserved.reserve()?);
             let (proxy_port, internal_proxy_port) =
                 (proxy::open(faults, *node, listens)?, proxy::open(faults, *node, internal_port)?);
             let sasl = match cluster.sasl_listener && brokers.contains(node) {
                 true => {
-                    let listens = reserve_port(&mut reserved)?;
+                    let listens = reserved.reserve()?;
                     Some((listens, proxy::open(faults, *node, listens)?))
                 }
                 false => None,
@@ -248,17 +248,6 @@ pub(crate) fn has_jars(version: KafkaVersion) -> bool {
     version == KafkaVersion::NEWEST || release(version).is_some()
 }
 
-/// Returns a free port, and adds a socket to `reserved` that keeps the system from assigning it
-/// again while a JVM starts. Only Linux lets a node listen on a port that is reserved in this way.
-fn reserve_port(reserved: &mut Vec<Socket>) -> Result<u16> {
-    let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
-    socket.set_reuse_address(true)?;
-    socket.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, 0)).into())?;
-    let port = socket.local_addr()?.as_socket().context("the socket has no IP address")?.port();
-    reserved.extend(cfg!(target_os = "linux").then_some(socket));
-    Ok(port)
-}
-
 fn properties_file(dir: &Path, node: NodeId) -> PathBuf {
     dir.join(format!("node-{node}.properties"))
 }
@@ -388,17 +377,4 @@ fn format_storage(
         }
     }
     Ok(())
-}
-
-#[cfg(all(test, target_os = "linux"))]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn reserved_ports_are_distinct_and_a_node_can_listen_on_them() {
-        let mut reserved = Vec::new();
-        let ports = BTreeSet::from_iter((0..500).map(|_| reserve_port(&mut reserved).unwrap()));
-        assert_eq!(ports.len(), 500);
-        std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, *ports.first().unwrap())).unwrap();
-    }
 }

@@ -1,6 +1,8 @@
 //! `cargo xtask bench`: builds klamm and the load generator with release optimizations, and runs
 //! the benchmarks.
 
+use std::process::Command;
+
 use anyhow::{Context, Result, ensure};
 
 /// The Cargo profile: release settings, with symbols.
@@ -16,14 +18,14 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let root = klamm_tests::workspace::root();
+    let target = root.join("target");
     let mut build = klamm_tests::workspace::cargo();
     build.args(["build", "--profile", PROFILE, "--bin", "klamm", "--bin", "klamm-bench"]).current_dir(&root);
-    build.args(["-p", "klamm-cli", "-p", "klamm-bench"]);
+    build.args(["-p", "klamm-cli", "-p", "klamm-bench"]).env("CARGO_TARGET_DIR", &target);
     ensure!(build.status().context("cannot run cargo")?.success(), "klamm does not build");
-    let mut bench = klamm_tests::workspace::cargo();
-    bench
-        .args(["run", "--profile", PROFILE, "--quiet", "-p", "klamm-bench", "--"])
-        .args(&arguments.arguments);
-    ensure!(bench.current_dir(&root).status()?.success(), "the benchmark failed");
+    // `cargo run` would select the features of one package only, and so compile it all again.
+    let mut bench = Command::new(target.join(PROFILE).join("klamm-bench"));
+    bench.args(&arguments.arguments).current_dir(&root);
+    ensure!(bench.status().context("cannot run klamm-bench")?.success(), "the benchmark failed");
     Ok(())
 }

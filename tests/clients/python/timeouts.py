@@ -49,6 +49,8 @@ def kafka_python(role):
             producer.send(TOPIC, b"a").add_callback(lambda _: say(None)).add_errback(say)
             input()
     consumer = kafka.KafkaConsumer(TOPIC, bootstrap_servers=servers, group_id=GROUP)
+    # This client never completes a rejoin for new metadata if a poll times out during it.
+    consumer.partitions_for_topic(TOPIC)
     while True:
         consumer.poll(100)
         if consumer.assignment():

@@ -104,9 +104,10 @@ def copy_with_kafka_python(fixed):
     )
     writer = KafkaProducer(**servers)
     while True:
+        # This client never completes a rejoin for new metadata if a poll times out during it.
         results = [
             writer.send("out", record.value)
-            for records in reader.poll(100).values()
+            for records in reader.poll(DEADLINE * 1000).values()
             for record in records
         ]
         if fixed and results:

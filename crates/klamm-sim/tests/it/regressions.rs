@@ -1,6 +1,8 @@
 //! Shrunk plans that once violated an invariant. Each file names that invariant.
 
-use klamm_sim::{Exemption, Outcome, PlanFile, run};
+use klamm_common::Timestamp;
+use klamm_common::trace::{GroupEvent, TraceKind};
+use klamm_sim::{Exemption, Outcome, PlanFile, run, run_with_full_trace};
 
 fn run_without_violation(plan: &str) -> Outcome {
     let outcome = run(&PlanFile::parse(plan).expect("a valid plan file").plan);
@@ -439,5 +441,14 @@ fn partition_that_is_removed_twice_during_one_fetch_leaves_the_session() {
 
 #[test]
 fn coordinator_that_missed_an_isr_expansion_cannot_expire_members() {
-    assert_passes_without_exemption(include_str!("plans/coordinator-misses-isr-expansion.kdl"));
+    let plan = PlanFile::parse(include_str!("plans/coordinator-misses-isr-expansion.kdl")).unwrap().plan;
+    let outcome = run_with_full_trace(&plan);
+    assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
+    assert_eq!(outcome.exemptions, []);
+    // The session ends after 41 s, but the controller is unreachable until 65 s.
+    let mut events = outcome.trace.iter();
+    let removal =
+        events.find(|event| matches!(event.kind, TraceKind::Group(GroupEvent::MemberRemoved { .. })));
+    let removed_at = removal.expect("the member expires").at;
+    assert!(removed_at > Timestamp::from_millis(64_000), "the coordinator could write at {removed_at}");
 }

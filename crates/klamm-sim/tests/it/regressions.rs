@@ -444,6 +444,7 @@ fn coordinator_that_missed_an_isr_expansion_cannot_expire_members() {
     let plan = PlanFile::parse(include_str!("plans/coordinator-misses-isr-expansion.kdl")).unwrap().plan;
     let outcome = run_with_full_trace(&plan);
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
+    assert!(!outcome.truncated, "{} events", outcome.events);
     assert_eq!(outcome.exemptions, []);
     // The session ends after 41 s, but the controller is unreachable until 65 s.
     let mut events = outcome.trace.iter();

@@ -18,7 +18,7 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let root = klamm_tests::workspace::root();
-    let target = root.join("target");
+    let target = root.join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()));
     let mut build = klamm_tests::workspace::cargo();
     build.args(["build", "--profile", PROFILE, "--bin", "klamm", "--bin", "klamm-bench"]).current_dir(&root);
     build.args(["-p", "klamm-cli", "-p", "klamm-bench"]).env("CARGO_TARGET_DIR", &target);

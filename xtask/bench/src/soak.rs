@@ -10,7 +10,7 @@ use klamm_tests::serve::Serve;
 
 use crate::memory;
 
-/// The number of times that the memory is measured, after equal numbers of cycles.
+/// The number of equal parts of a run, each of which has its own peak.
 const PHASES: u32 = 4;
 /// The cluster time between two cycles. What a cycle leaves behind expires after Kafka's default of
 /// seven days, which is less than a phase.
@@ -81,9 +81,9 @@ fn five_times(cycle: u32, steps: fn(&str) -> String) -> String {
 /// Fails if a workload's memory still grows in the second half of its run.
 pub(crate) fn measure(klamm: &Path, quick: bool) -> Result<String> {
     let cycles_per_phase = if quick { 40 } else { 400 };
-    let mut table = "| Private memory in MiB, after this many cycles |".to_owned();
-    for phase in 0..=PHASES {
-        write!(table, " {} |", phase * cycles_per_phase)?;
+    let mut table = "| Peak private memory in MiB | At the start |".to_owned();
+    for phase in 0..PHASES {
+        write!(table, " Cycles {}–{} |", phase * cycles_per_phase + 1, (phase + 1) * cycles_per_phase)?;
     }
     writeln!(table, "\n|---|{}", "--:|".repeat(PHASES as usize + 1))?;
     let mut growing = Vec::new();
@@ -109,7 +109,8 @@ pub(crate) fn measure(klamm: &Path, quick: bool) -> Result<String> {
     Ok(table)
 }
 
-/// Returns the private memory at the start and after each phase, in KiB.
+/// Returns the private memory at the start and its peak in each phase, in KiB. Single samples cannot
+/// be compared, because the memory often drops by 10 MiB and rises again.
 fn run(klamm: &Path, workload: &Workload, cycles_per_phase: u32) -> Result<Vec<u64>> {
     let cluster = Serve::start_binary(klamm, &[], &["--http=0", "--topic=orders:50:3"])?;
     let address = cluster.http().context("the cluster has no control API")?.trim_start_matches("http://");
@@ -120,12 +121,15 @@ fn run(klamm: &Path, workload: &Workload, cycles_per_phase: u32) -> Result<Vec<u
         Ok(())
     };
     let mut sizes = vec![memory::private_kib(cluster.pid())?];
+    let mut peak = 0;
     for cycle in 1..=PHASES * cycles_per_phase {
         post("/v1/steps", &(workload.steps)(cycle))?;
         post("/v1/restore", "")?;
         post("/v1/steps", &format!("advance {CYCLE_TIME}"))?;
+        peak = peak.max(memory::private_kib(cluster.pid())?);
         if cycle % cycles_per_phase == 0 {
-            sizes.push(memory::private_kib(cluster.pid())?);
+            sizes.push(peak);
+            peak = 0;
         }
     }
     Ok(sizes)

@@ -109,8 +109,8 @@ pub(crate) fn measure(klamm: &Path, quick: bool) -> Result<String> {
     Ok(table)
 }
 
-/// Returns the private memory at the start and its peak in each phase, in KiB. Single samples cannot
-/// be compared, because the memory often drops by 10 MiB and rises again.
+/// Returns the private memory at the start and its peak in each phase, in KiB. Single samples
+/// cannot be compared, because the memory often drops by 10 MiB and rises again.
 fn run(klamm: &Path, workload: &Workload, cycles_per_phase: u32) -> Result<Vec<u64>> {
     let cluster = Serve::start_binary(klamm, &[], &["--http=0", "--topic=orders:50:3"])?;
     let address = cluster.http().context("the cluster has no control API")?.trim_start_matches("http://");

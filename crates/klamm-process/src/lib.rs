@@ -3,11 +3,11 @@
 //!
 //! The `klamm` crate runs the cluster inside the test process, and takes minutes to compile. This
 //! crate starts the binary and drives it through its [control API], and compiles in seconds. The
-//! features that both crates have use the same names, so a test can switch between them with one
-//! line in `Cargo.toml`:
+//! features that both crates have use the same names, so a test can switch between them by
+//! renaming the dependency:
 //!
-//! ```toml
-//! klamm = { package = "klamm-process", version = "0.2" }
+//! ```sh
+//! cargo add --dev klamm-process --rename klamm
 //! ```
 //!
 //! # Example

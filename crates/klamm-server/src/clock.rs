@@ -1,8 +1,8 @@
 //! The clock of a live cluster: real time, unless it is paused, scaled or advanced.
 
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use klamm_common::Timestamp;
+use klamm_common::{Timestamp, WallTime};
 
 /// A controllable clock.
 #[derive(Debug)]
@@ -21,6 +21,18 @@ pub(crate) struct Clock {
 impl Clock {
     pub(crate) fn start() -> Self {
         Self { base: Timestamp::ZERO, since: Instant::now(), rate: 1.0, scale: 1.0, awaits_resume: false }
+    }
+
+    /// Starts a clock, and returns it with the wall-clock time of its time zero.
+    ///
+    /// Their sum is never behind the system's clock, or brokers would reject a new OAuth token as
+    /// issued in the future. So the clock starts at the fraction of a millisecond that the
+    /// [`WallTime`] omits.
+    pub(crate) fn start_with_wall_epoch() -> (Self, WallTime) {
+        let mut clock = Self::start();
+        let wall = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        clock.advance(Duration::from_nanos(u64::from(wall.subsec_nanos() % 1_000_000)));
+        (clock, WallTime(i64::try_from(wall.as_millis()).unwrap_or(i64::MAX)))
     }
 
     pub(crate) fn now(&self) -> Timestamp {

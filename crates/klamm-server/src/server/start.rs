@@ -3,9 +3,8 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use klamm_common::{Address, NodeId, WallTime};
+use klamm_common::{Address, NodeId};
 use klamm_world::{Command, World, WorldSettings};
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
@@ -153,6 +152,7 @@ impl Server {
         let listeners_config = extra.iter().map(|(listener, _)| listener).collect::<Vec<_>>();
         let listeners_config =
             endpoint::listeners_config(&settings.listener_name, &endpoints, &listeners_config);
+        let (clock, wall_epoch) = Clock::start_with_wall_epoch();
         let world_settings = WorldSettings {
             seed: seeds.world,
             cluster_id: Some(match (&data_dir, &settings.cluster_id) {
@@ -169,7 +169,7 @@ impl Server {
             kafka_version,
             eras: legacy,
             link: settings.link,
-            wall_epoch: settings.wall_epoch.unwrap_or_else(wall_now),
+            wall_epoch: settings.wall_epoch.unwrap_or(wall_epoch),
             trace_capacity: settings.trace_capacity,
             deferred_flush: data_dir.is_some(),
             ..WorldSettings::default()
@@ -203,9 +203,7 @@ impl Server {
             state.explorer = run_dir.map(Explorer::for_run);
             state.waits = Waits::new(mode);
             state.disk_errors = disk_errors;
-            if settings.paused {
-                state.clock = Clock::paused();
-            }
+            state.clock = if settings.paused { Clock::paused() } else { clock };
         });
         #[cfg(feature = "oauth")]
         {
@@ -357,10 +355,4 @@ async fn until_ready(driver: &Arc<Driver>, settings: &ServerSettings) -> Result<
             Err(StartError::NotReady { after: settings.start_timeout, state })
         }),
     }
-}
-
-/// Returns the current wall-clock time.
-fn wall_now() -> WallTime {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    WallTime(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
 }

@@ -15,3 +15,4 @@ mod pipelining;
 mod recording;
 mod tls;
 mod tls_errors;
+mod wall_clock;

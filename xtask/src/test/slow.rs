@@ -47,8 +47,19 @@ const SLOW_TESTS: &[&str] = &[
     "streams::word_count_runs_over_tls",
     "virtual_time::default_timeouts_of_other_clients_expire",
     "virtual_time::every_client_program_passes",
-    // This waits for 20 minutes of virtual time, in which a Python client polls.
+    // These wait for minutes of virtual time, in which a client or a script polls.
+    "services::service_may_start_after_the_feed_command",
+    "services::service_that_connects_and_never_writes",
+    "virtual_time::long_outage_outlasts",
     "virtual_time::service_whose_fetch_session_survives",
+    // These wait for real consumers to close or to be evicted.
+    "fast::only_the_member_that_was_never_closed",
+    "fast::slow_closes_cause_one_hint",
+    // This waits for the tests of the Java package, which use the same Maven build. The default run
+    // opens the reports of the other languages.
+    "reports::java_failure_writes_report",
+    // This spends the whole budget of several init scripts, in an unoptimized interpreter.
+    "scripts::script_that_exceeds_a_limit",
     // These keep a real client busy during a minute of mixed faults. The default run has each of
     // the faults with real clients, in `faults_clients::` and `failover::`.
     "history::java_history_has_no_anomalies",
@@ -67,7 +78,9 @@ const SLOW_TESTS: &[&str] = &[
     "doctor::commands::commands_",
     "dump_coordinators::kafka_dump_log",
     "quorum::kafka_metadata_quorum_changes_voters",
-    // These check long paths through the console in a browser. The default run opens it too.
+    // These check long paths through the console and reports in a browser. The default run opens
+    // them too.
+    "reports::report_names_the_record_and_the_cause",
     "studio::console_and_report_show_schemas",
     "studio::console_works_with_real_clients",
     // The same for the course, free play and branches.

@@ -7,7 +7,7 @@
 //! renaming the dependency:
 //!
 //! ```sh
-//! cargo add --dev klamm-process --rename klamm
+//! cargo add --dev klamm-process --rename klamm --path /path/to/klamm/crates/klamm-process
 //! ```
 //!
 //! # Example

@@ -453,3 +453,8 @@ fn coordinator_that_missed_an_isr_expansion_cannot_expire_members() {
     let removed_at = removal.expect("the member expires").at;
     assert!(removed_at > Timestamp::from_millis(64_000), "the coordinator could write at {removed_at}");
 }
+
+#[test]
+fn delayed_produce_response_may_acknowledge_compacted_records() {
+    assert_passes_without_exemption(include_str!("plans/acknowledgement-after-compaction.kdl"));
+}

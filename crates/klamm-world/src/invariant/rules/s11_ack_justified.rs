@@ -4,8 +4,7 @@ use klamm_broker::ReplicaView;
 use klamm_common::NodeId;
 use klamm_wire::ErrorCode;
 
-use crate::invariant::model::Entry;
-use crate::invariant::model::Partition;
+use crate::invariant::model::{Entry, Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
 
 pub(crate) const S11: Invariant = Invariant {
@@ -61,6 +60,7 @@ pub(crate) fn check(
             }
             match replica.log.at(base_offset) {
                 Some(entry) if entry.is_same_send(&sent) => {}
+                _ if was_compacted(partition, replica, base_offset, &sent) => {}
                 Some(_) => {
                     let detail = format!(
                         "broker {by} returned offset {base_offset}, but the log has other records \
@@ -110,10 +110,20 @@ pub(crate) fn check(
     }
 }
 
+/// Returns `true` if `sent` was committed at `offset`, and the replica has since compacted it.
+/// Kafka completes a delayed Produce request without looking at its records again
+/// (`Partition.checkEnoughReplicasReachOffset`).
+fn was_compacted(partition: &Partition, replica: &Replica, offset: i64, sent: &Entry) -> bool {
+    let Some(committed) = partition.committed.at(offset) else { return false };
+    let is_cleanable = replica.view.compacted && committed.last < replica.view.high_watermark;
+    let is_replaced = replica.log.at(offset).is_some_and(|kept| !kept.may_be_compacted_form_of(committed));
+    committed.is_same_send(sent) && is_cleanable && !is_replaced
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{LEADER, entry, healthy, replica_mut, violations};
+    use crate::invariant::fixture::{LEADER, entry, healthy, log, replica_mut, violations};
     use crate::invariant::model::Ack;
 
     fn success(level: i16, base_offset: i64, sent: Entry) -> ProduceResult {
@@ -142,6 +152,29 @@ mod tests {
             violations(|report| check(&partition, &success(1, 0, entry(5, 9, 0)), None, report)),
             ["P4"]
         );
+    }
+
+    #[test]
+    fn compaction_explains_only_the_change_or_removal_of_the_committed_batch() {
+        let sent = entry(0, 4, 0);
+        let violated = |stored: Option<Entry>, sent: Entry, compacted: bool, high_watermark: i64| {
+            let mut partition = healthy();
+            let leader = replica_mut(&mut partition, LEADER);
+            leader.log = log(&[]);
+            for batch in stored.into_iter().chain([entry(5, 9, 0)]) {
+                leader.log.push(batch);
+            }
+            (leader.view.compacted, leader.view.high_watermark) = (compacted, high_watermark);
+            violations(|report| check(&partition, &success(1, 0, sent), None, report))
+        };
+        let smaller = Entry { crc: 1, size: 70, ..sent };
+        for (stored, invariant) in [(None, "S11"), (Some(smaller), "P4")] {
+            assert!(violated(stored, sent, true, 10).is_empty());
+            assert_eq!(violated(stored, sent, false, 10), [invariant], "the topic is not compacted");
+            assert_eq!(violated(stored, sent, true, 0), [invariant], "above the high watermark");
+            assert_eq!(violated(stored, Entry { crc: 2, ..sent }, true, 10), [invariant], "not committed");
+        }
+        assert_eq!(violated(Some(Entry { epoch: 1, ..smaller }), sent, true, 10), ["P4"], "replaced");
     }
 
     #[test]

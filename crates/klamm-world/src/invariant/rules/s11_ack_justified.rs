@@ -110,7 +110,7 @@ pub(crate) fn check(
     }
 }
 
-/// Returns `true` if `sent` was committed at `offset`, and the replica has since compacted it.
+/// Returns `true` if `sent` was committed at `offset`, and the replica may have compacted it since.
 /// Kafka completes a delayed Produce request without looking at its records again
 /// (`Partition.checkEnoughReplicasReachOffset`).
 fn was_compacted(partition: &Partition, replica: &Replica, offset: i64, sent: &Entry) -> bool {

@@ -60,7 +60,7 @@ pub(crate) fn check(
             }
             match replica.log.at(base_offset) {
                 Some(entry) if entry.is_same_send(&sent) => {}
-                _ if was_compacted(partition, replica, base_offset, &sent) => {}
+                _ if may_be_compacted(partition, replica, base_offset, &sent) => {}
                 Some(_) => {
                     let detail = format!(
                         "broker {by} returned offset {base_offset}, but the log has other records \
@@ -113,7 +113,7 @@ pub(crate) fn check(
 /// Returns `true` if `sent` was committed at `offset`, and the replica may have compacted it since.
 /// Kafka completes a delayed Produce request without looking at its records again
 /// (`Partition.checkEnoughReplicasReachOffset`).
-fn was_compacted(partition: &Partition, replica: &Replica, offset: i64, sent: &Entry) -> bool {
+fn may_be_compacted(partition: &Partition, replica: &Replica, offset: i64, sent: &Entry) -> bool {
     let Some(committed) = partition.committed.at(offset) else { return false };
     let is_cleanable = replica.view.compacted && committed.last < replica.view.high_watermark;
     let is_replaced = replica.log.at(offset).is_some_and(|kept| !kept.may_be_compacted_form_of(committed));

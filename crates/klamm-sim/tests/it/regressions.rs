@@ -1,7 +1,7 @@
 //! Shrunk plans that once violated an invariant. Each file names that invariant.
 
-use klamm_common::Timestamp;
 use klamm_common::trace::{GroupEvent, TraceKind};
+use klamm_common::{NodeId, Timestamp};
 use klamm_sim::{Exemption, Outcome, PlanFile, run, run_with_full_trace};
 
 fn run_without_violation(plan: &str) -> Outcome {
@@ -456,5 +456,18 @@ fn coordinator_that_missed_an_isr_expansion_cannot_expire_members() {
 
 #[test]
 fn delayed_produce_response_may_acknowledge_compacted_records() {
-    assert_passes_without_exemption(include_str!("plans/acknowledgement-after-compaction.kdl"));
+    let plan = PlanFile::parse(include_str!("plans/acknowledgement-after-compaction.kdl")).unwrap().plan;
+    let outcome = run_with_full_trace(&plan);
+    assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
+    assert!(!outcome.truncated, "{} events", outcome.events);
+    assert_eq!(outcome.exemptions, []);
+    // The breakpoint delays the responses of broker 5 from when it fires until 38.419 s.
+    let compacted_during_delay = outcome
+        .trace
+        .iter()
+        .skip_while(|event| !matches!(event.kind, TraceKind::FaultFired { .. }))
+        .take_while(|event| event.at < Timestamp::from_millis(38_419))
+        .filter(|event| event.node == Some(NodeId(5)))
+        .any(|event| matches!(&event.kind, TraceKind::LogCompacted { partition, .. } if &*partition.topic == "t1"));
+    assert!(compacted_during_delay, "the plan no longer compacts the records before the response");
 }

@@ -13,6 +13,7 @@ use klamm::blocking::Cluster;
 use klamm_wire::messages::{MetadataRequest, ResponseKind, SaslAuthenticateRequest, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, Request};
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
+use socket2::{Domain, Socket, Type};
 
 use crate::client::Client;
 
@@ -97,8 +98,7 @@ struct JwksEndpoint {
 }
 
 impl JwksEndpoint {
-    fn open(address: &str, keys: &str) -> Self {
-        let listener = TcpListener::bind(address).unwrap();
+    fn open(listener: TcpListener, keys: &str) -> Self {
         let address = listener.local_addr().unwrap();
         let (response, request_count) =
             (Arc::new(Mutex::new(keys.to_owned())), Arc::new(AtomicUsize::new(0)));
@@ -141,7 +141,7 @@ fn jwks_file_is_reloaded_when_it_changes() {
 #[test]
 fn unknown_key_id_triggers_jwks_refresh() {
     let (old, new) = (Key::new("old"), Key::new("new"));
-    let endpoint = JwksEndpoint::open("127.0.0.1:0", &old.jwks());
+    let endpoint = JwksEndpoint::open(TcpListener::bind("127.0.0.1:0").unwrap(), &old.jwks());
     let cluster = start(&endpoint.url()).unwrap();
     assert!(authenticate(&cluster, &old.sign()));
     assert_eq!(endpoint.request_count.load(Ordering::Relaxed), 1);
@@ -164,12 +164,15 @@ fn unknown_key_id_triggers_jwks_refresh() {
 #[test]
 fn cluster_runs_while_jwks_endpoint_is_unavailable() {
     let key = Key::new("one");
-    // Nothing listens on this address until the endpoint is opened below.
-    let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    // The socket refuses connections until it listens, and no other socket can take its port.
+    let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+    socket.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
+    let address = socket.local_addr().unwrap().as_socket().unwrap();
     let cluster = start(&format!("http://{address}/keys")).unwrap();
     assert!(!authenticate(&cluster, &key.sign()));
     cluster.create_topic("t", 1, 1).unwrap();
-    let _endpoint = JwksEndpoint::open(&address.to_string(), &key.jwks());
+    socket.listen(16).unwrap();
+    let _endpoint = JwksEndpoint::open(socket.into(), &key.jwks());
     wait_for("the JWKS to be fetched", || authenticate(&cluster, &key.sign()));
 
     // An endpoint that accepts the connection but never responds.

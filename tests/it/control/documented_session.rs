@@ -1,8 +1,8 @@
 //! Runs the example session in `docs/reference/control-api.md` as written.
 
-use std::net::TcpListener;
 use std::process::Command;
 
+use klamm_tests::ports::ReservedPorts;
 use klamm_tests::serve::binary;
 use klamm_tests::{TIMEOUT, process, toolchain, workspace};
 
@@ -15,7 +15,8 @@ fn documented_session_runs_as_written() {
     let session = page.split("## A session").nth(1).unwrap().split("```sh\n").nth(1).unwrap();
     let session = session.split("```").next().unwrap();
     // Use free ports, because other tests run clusters concurrently.
-    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let mut reserved = ReservedPorts::default();
+    let free = reserved.reserve().unwrap();
     let session = session
         .replace("klamm serve", "klamm serve --port 0 --exit-with-parent")
         .replace("8080", &free.to_string());

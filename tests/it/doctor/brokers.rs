@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm::blocking::Cluster;
 use klamm_doctor::{CollectOptions, Severity, Thresholds, collect, findings};
+use klamm_tests::ports::ReservedPorts;
 use klamm_tests::serve::Serve;
 
 use super::{diagnose, find, find_with, healthy, kinds, limits, names};
@@ -116,9 +117,10 @@ fn bad_advertised_addresses_are_reported() {
 
 /// Starts a broker that advertises `address`. Also returns the address that it really listens on.
 fn start_advertising(address: &str) -> (Serve, String) {
-    let free = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let mut reserved = ReservedPorts::default();
+    let free = format!("127.0.0.1:{}", reserved.reserve().unwrap());
     let served = Serve::start(&["--brokers", "1", "--listener", &format!("out={free}@{address}")]);
-    (served.unwrap(), free.to_string())
+    (served.unwrap(), free)
 }
 
 #[test]

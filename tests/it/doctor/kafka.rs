@@ -5,6 +5,7 @@ use std::time::Duration;
 use klamm_doctor::client::Cluster;
 use klamm_doctor::{collect_groups, findings};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
+use klamm_tests::ports::ReservedPorts;
 use klamm_tests::{TIMEOUT, toolchain, wait_until};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::{CreateTopicsRequest, TopicName};
@@ -66,7 +67,8 @@ fn unreachable_advertised_listener_of_kafka_is_reported() {
     if toolchain::skip("doctor-kafka-address", &["java", "javac", "mvn"]) {
         return;
     }
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let mut reserved = ReservedPorts::default();
+    let port = reserved.reserve().unwrap();
     let properties = [("advertised.listeners", format!("PLAINTEXT://127.0.0.1:{port}"))];
     let properties = properties.map(|(key, value)| (key.to_owned(), value)).into();
     let settings = KafkaSettings { brokers: 1, properties, ..KafkaSettings::default() };

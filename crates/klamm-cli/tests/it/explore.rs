@@ -6,6 +6,7 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Command, Stdio};
 
+use klamm_tests::ports::ReservedPorts;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -167,7 +168,8 @@ fn service_is_killed_at_its_request_and_started_again() {
 
 #[test]
 fn service_with_a_fixed_address_is_explored() {
-    let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let mut reserved = ReservedPorts::default();
+    let port = reserved.reserve().unwrap();
     let service = format!(
         r#"{CLIENTS} KLAMM_BOOTSTRAP_SERVERS=127.0.0.1:{port}; produce --acks 1; touch "$KLAMM_RUN_DIR/done"; sleep 1000"#
     );

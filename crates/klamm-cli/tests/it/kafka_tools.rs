@@ -1,10 +1,11 @@
 //! Tests of the commands of Kafka's container images. The expected output is that of Kafka 4.4.
 
 use std::io::Write as _;
-use std::net::TcpListener;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, Stdio};
+
+use klamm_tests::ports::ReservedPorts;
 
 use crate::process::{KlammProcess, klamm, klamm_ok};
 
@@ -56,10 +57,6 @@ fn empty_properties(dir: &Path) -> String {
     let file = dir.join("server.properties");
     std::fs::write(&file, "").unwrap();
     file.display().to_string()
-}
-
-fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
 #[test]
@@ -189,7 +186,8 @@ fn consume_reports_the_log_append_time() {
 
 #[test]
 fn broker_advertises_a_mapped_port_and_keeps_its_data() {
-    let (dir, port) = (tempfile::tempdir().unwrap(), free_port());
+    let mut reserved = ReservedPorts::default();
+    let (dir, port) = (tempfile::tempdir().unwrap(), reserved.reserve().unwrap());
     let listeners = format!("PLAINTEXT://127.0.0.1:{port}");
     let variables = [
         ("KAFKA_LISTENERS", &*listeners),
@@ -214,7 +212,8 @@ fn broker_advertises_a_mapped_port_and_keeps_its_data() {
 
 #[test]
 fn scram_users_come_from_storage_format_and_kafka_configs() {
-    let (dir, port) = (tempfile::tempdir().unwrap(), free_port());
+    let mut reserved = ReservedPorts::default();
+    let (dir, port) = (tempfile::tempdir().unwrap(), reserved.reserve().unwrap());
     let logs = [("KAFKA_LOG_DIRS", dir.path().to_str().unwrap())];
     let (id, file) = (stdout("kafka-storage random-uuid"), empty_properties(dir.path()));
     let format = format!("kafka-storage format -t {id} -c {file} -S SCRAM-SHA-512=[name=ann,password=one]");

@@ -1,7 +1,9 @@
 //! Tests of `klamm proxy`, from startup to shutdown.
 
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
+
+use klamm_tests::ports::ReservedPorts;
 
 use crate::process::{KlammProcess, klamm, klamm_ok};
 
@@ -68,7 +70,8 @@ fn startup_errors_are_reported_in_one_line() {
         no_address.starts_with("klamm: --upstream: invalid address \"kafka\": expected HOST:PORT"),
         "{no_address}"
     );
-    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let mut reserved = ReservedPorts::default();
+    let free = format!("127.0.0.1:{}", reserved.reserve().unwrap());
     let unreachable = error_line(&["--upstream", &free], 1);
     assert!(
         unreachable.starts_with(&format!("klamm: cannot connect to a Kafka broker at {free}: ")),

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use klamm_http::ControlServer;
 use klamm_server::{ServerSettings, TopicSpec};
+use klamm_tests::ports::ReservedPorts;
 use klamm_tests::process::{self, Running};
 use klamm_tests::{TIMEOUT, toolchain, wait_until, workspace};
 use serde_json::Value;
@@ -243,6 +244,7 @@ fn each_alert_fires_only_for_its_fault() {
 /// A Prometheus process that scrapes a cluster every second.
 struct Prometheus {
     _process: Running,
+    _reserved: ReservedPorts,
     address: SocketAddr,
 }
 
@@ -256,14 +258,15 @@ impl Prometheus {
         );
         let file = dir.join("prometheus.yml");
         std::fs::write(&file, config).unwrap();
-        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        let mut reserved = ReservedPorts::default();
+        let address = SocketAddr::from(([127, 0, 0, 1], reserved.reserve().unwrap()));
         let mut command = Command::new("prometheus");
         command
             .arg(format!("--config.file={}", file.display()))
             .arg(format!("--storage.tsdb.path={}", dir.join("data").display()))
             .arg(format!("--web.listen-address={address}"));
         let process = Running::start("prometheus", command, &workspace::cache().join("logs")).unwrap();
-        Self { _process: process, address }
+        Self { _process: process, _reserved: reserved, address }
     }
 
     /// Evaluates a PromQL expression and returns the value of `label` for each resulting series.

@@ -461,13 +461,19 @@ fn delayed_produce_response_may_acknowledge_compacted_records() {
     assert!(outcome.violations.is_empty(), "{}", outcome.violations[0]);
     assert!(!outcome.truncated, "{} events", outcome.events);
     assert_eq!(outcome.exemptions, []);
-    // The breakpoint delays the responses of broker 5 from when it fires until 38.419 s.
-    let compacted_during_delay = outcome
-        .trace
-        .iter()
-        .skip_while(|event| !matches!(event.kind, TraceKind::FaultFired { .. }))
-        .take_while(|event| event.at < Timestamp::from_millis(38_419))
-        .filter(|event| event.node == Some(NodeId(5)))
-        .any(|event| matches!(&event.kind, TraceKind::LogCompacted { partition, .. } if &*partition.topic == "t1"));
+    // The breakpoint delays the responses of broker 5 from when it fires until it ends.
+    let breakpoint_end = Timestamp::from_millis(13_419 + 25_000);
+    let mut has_fired = false;
+    let mut compacted_during_delay = false;
+    for event in &outcome.trace {
+        let is_delayed = has_fired && event.at < breakpoint_end && event.node == Some(NodeId(5));
+        match &event.kind {
+            TraceKind::FaultFired { .. } => has_fired = true,
+            TraceKind::LogCompacted { partition, .. } if is_delayed && &*partition.topic == "t1" => {
+                compacted_during_delay = true;
+            }
+            _ => {}
+        }
+    }
     assert!(compacted_during_delay, "the plan no longer compacts the records before the response");
 }

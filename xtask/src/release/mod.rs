@@ -171,11 +171,12 @@ fn check(release: &Release, arguments: &Arguments, progress: &mut Progress) -> a
         });
     }
     if arguments.check == Some(Check::All) {
+        // A fix restarts every check, so the one that covers the most code comes first.
+        progress.check("the slow tests", crate::test::run_slow);
         progress.check("the check of the images", || image::check(release));
         progress.check("the check of the crates", || crates::verify(release));
         install::everything(&release.dist, |(name, install)| progress.check(name, install));
         progress.check("the replication fast path", || test_fast_path(&release.root));
-        progress.check("the slow tests", crate::test::run_slow);
     }
     progress.finish()
 }

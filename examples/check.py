@@ -135,7 +135,10 @@ def explore_test(service: str, bug: str, faults: str) -> Result:
 
 
 def explore_service(service: str, bug: str, faults: str) -> Result:
-    options = [f"--faults={faults}", "--topic=in:2:3", "--topic=out:2:3"]
+    # Only a later write to the same partition shows that the producer gave up an expired record.
+    # The partitioner is random, so with two partitions a run may have none, and a more general fix.
+    partitions = 1 if bug == "drops-expired-writes" else 2
+    options = [f"--faults={faults}", "--topic=in:2:3", f"--topic=out:{partitions}:3"]
     options += SERVICE_OPTIONS[service]
     return explore([*options, "--service", shlex.join([sys.executable, f"{service}.py"])], bug)
 

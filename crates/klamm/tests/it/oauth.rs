@@ -164,7 +164,7 @@ fn unknown_key_id_triggers_jwks_refresh() {
 #[test]
 fn cluster_runs_while_jwks_endpoint_is_unavailable() {
     let key = Key::new("one");
-    // The socket refuses connections until it listens, and no other socket can take its port.
+    // The socket rejects connections until it listens, and no other socket can take its port.
     let socket = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
     socket.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
     let address = socket.local_addr().unwrap().as_socket().unwrap();

@@ -60,7 +60,7 @@ fn compile(variant: BuildVariant) -> Result<PathBuf> {
     add_target()?;
     let mut cargo = workspace::cargo();
     // The crate is a `cdylib` only here. Elsewhere it is a regular library.
-    cargo.args(["rustc", "--locked", "--package", "klamm-wasm", "--lib", "--crate-type", "cdylib"]);
+    cargo.args(["rustc", "--locked", "--package", "klamm-studio-engine", "--lib", "--crate-type", "cdylib"]);
     cargo.args([
         "--target",
         TARGET,
@@ -71,7 +71,7 @@ fn compile(variant: BuildVariant) -> Result<PathBuf> {
     // Without this the linker pads relocations, which take up a fifteenth of the module.
     cargo.args(["--", "-C", "link-arg=--compress-relocations"]);
     let built = cargo.stderr(Stdio::inherit()).output().context("cargo")?;
-    ensure!(built.status.success(), "klamm-wasm does not build for {TARGET}");
+    ensure!(built.status.success(), "klamm-studio-engine does not build for {TARGET}");
     let module = String::from_utf8(built.stdout)?.lines().rev().find_map(|line| {
         let message: serde_json::Value = serde_json::from_str(line).ok()?;
         let files = message["filenames"].as_array()?.iter().filter_map(|file| file.as_str());

@@ -6,7 +6,7 @@ use std::io::Write as _;
 use anyhow::{Context as _, bail};
 use clap::Args;
 use kafka_protocol::protocol::StrBytes;
-use klamm_records::record::to_json;
+use klamm_server::records::record::to_json;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::fetch_response::PartitionData;
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::sync::mpsc;
 
 use klamm_http::EngineCommand;
-use klamm_wasm::Engine;
+use klamm_studio_engine::Engine;
 use serde_json::json;
 
 use crate::{platform, serve};

@@ -9,9 +9,9 @@ use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use klamm_report::{Page, PageError, StartData, TestReport};
 use klamm_scenario::report::json;
 use klamm_scenario::{Options, ScenarioErrors};
-use klamm_studio_assets::{Page, PageError, StartData, TestReport};
 use klamm_world::recording::RecordingReader;
 use serde_json::Value;
 

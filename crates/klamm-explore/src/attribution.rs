@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use klamm_points::{Api, Journal, Point};
+use klamm_explore_plan::{Api, Journal, Point};
 
 use crate::discovery::Test;
 use crate::runner::TestCase;

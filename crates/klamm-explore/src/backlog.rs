@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use klamm_explore_plan::{Api, Name, Point};
 use klamm_findings::{Finding, FindingKind, Severity};
-use klamm_points::{Api, Name, Point};
 
 use crate::run::Run;
 
@@ -171,7 +171,7 @@ fn counterpart<'a>(wanted: &Flow<'_>, actual: &'a Flows<'_>, expected: &Flows<'_
 
 #[cfg(test)]
 mod tests {
-    use klamm_points::{Entry, Sighting, Step, Tracker};
+    use klamm_explore_plan::{Entry, Sighting, Step, Tracker};
 
     use super::*;
     use crate::runner::TestCase;

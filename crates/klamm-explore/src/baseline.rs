@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 use std::str::FromStr;
 
-use klamm_points::{Name, Plan, Step};
+use klamm_explore_plan::{Name, Plan, Step};
 
 use crate::class::Class;
 use crate::discovery::Test;

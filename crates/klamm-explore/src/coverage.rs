@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use klamm_points::{Api, Plan};
+use klamm_explore_plan::{Api, Plan};
 
 use crate::discovery::{Test, Unexplored};
 use crate::explanation;

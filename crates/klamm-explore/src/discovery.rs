@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_points::{Api, Plan};
+use klamm_explore_plan::{Api, Plan};
 
 use crate::attribution::{Attribution, Request};
 use crate::executor::{Executor, Halt, Setup};

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use klamm_explore_plan::{Api, Name, Point, Sighting, matches_glob};
 use klamm_findings::{Finding, FindingKind};
-use klamm_points::{Api, Name, Point, Sighting, matches_glob};
 
 /// What a client does with a topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -170,7 +170,7 @@ impl<'a> IgnoredClients<'a> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_points::{Step, Tracker};
+    use klamm_explore_plan::{Step, Tracker};
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_points::{Action, Api, Sighting};
+use klamm_explore_plan::{Action, Api, Sighting};
 
 use crate::discovery::Test;
 use crate::ignored_clients::{IgnoredClients, Subject};

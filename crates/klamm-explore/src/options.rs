@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_findings::Guarantee;
-use klamm_points::run_dir::DEFAULT_FAULT_DURATION;
 
 use crate::baseline::Baseline;
 use crate::class::Allowance;

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use klamm_explore_plan::{Api, Name, Sighting};
 use klamm_findings::{Finding, Guarantee};
-use klamm_points::{Api, Name, Sighting};
 
 use crate::discovery::Test;
 use crate::explanation::Suggestion;
@@ -241,8 +241,9 @@ fn name_pattern(name: &Name, later: Vec<&Name>, test: &Test) -> String {
         .find(|other| other.text == name.text)
         .or_else(|| later.iter().find(|other| other.order == name.order));
     let pattern = other.map_or_else(|| name.text.clone(), |other| common_words(&name.text, &other.text));
-    let matches =
-        BTreeSet::from_iter(later.iter().filter(|other| klamm_points::matches_glob(&pattern, &other.text)));
+    let matches = BTreeSet::from_iter(
+        later.iter().filter(|other| klamm_explore_plan::matches_glob(&pattern, &other.text)),
+    );
     let is_specific = matches.len() <= 1 && pattern.contains(char::is_alphanumeric);
     let is_lasting = !is_generated || pattern.contains('*');
     match name.order {
@@ -316,7 +317,7 @@ impl<'a> Traffic<'a> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_points::Point;
+    use klamm_explore_plan::Point;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Runs a test once with the faults of a token.
 
-use klamm_points::Plan;
+use klamm_explore_plan::Plan;
 
 use crate::executor::{Executor, Halt, Setup};
 use crate::options::Options;

@@ -4,8 +4,8 @@
 //! processed or stored, so the fixes here follow from the fault and the class instead.
 //! `examples/check.py` checks each with a service that fails without it.
 
+use klamm_explore_plan::{Action, Api, Step};
 use klamm_findings::{Finding, FindingKind};
-use klamm_points::{Action, Api, Step};
 
 use crate::class::Class;
 use crate::explanation::shows;

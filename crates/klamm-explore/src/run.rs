@@ -7,8 +7,8 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use klamm_explore_plan::{Api, Journal, Name, Plan, Step, run_dir};
 use klamm_findings::{Analysis, Finding, Severity};
-use klamm_points::{Api, Journal, Name, Plan, Step, run_dir};
 
 use crate::class::Class;
 use crate::discovery::Test;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_points::{Plan, Step};
+use klamm_explore_plan::{Plan, Step};
 
 use crate::discovery::{self, Discovered, Test, Unexplored};
 use crate::executor::{Executor, Halt};

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use klamm_points::{ANY_PARTITION, Action, ActionSet, Api, Name, Point, RANKING, Sighting, Step, Traits};
+use klamm_explore_plan::{
+    ANY_PARTITION, Action, ActionSet, Api, Name, Point, RANKING, Sighting, Step, Traits,
+};
 
 use crate::ignored_clients::IgnoredClients;
 use crate::own_clients::OwnClients;

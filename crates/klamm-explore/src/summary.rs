@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
+use klamm_explore_plan::Plan;
 use klamm_findings::{Finding, FindingKind};
-use klamm_points::Plan;
 
 use crate::class::{Allowance, Class};
 use crate::coverage::{self, Coverage};

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use klamm_points::Plan;
+use klamm_explore_plan::Plan;
 
 use crate::class::Class;
 use crate::discovery::Test;

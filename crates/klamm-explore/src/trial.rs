@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_points::{Action, Api, Plan, Step};
+use klamm_explore_plan::{Action, Api, Plan, Step};
 use klamm_wire::ErrorCode;
 
 use crate::class::Class;

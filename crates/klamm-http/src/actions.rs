@@ -1,7 +1,7 @@
 //! The requests with which a test controls the cluster, as its report shows them.
 
+use klamm_report::{RunPosition, SourceLine};
 use klamm_server::Server;
-use klamm_studio_assets::{RunPosition, SourceLine};
 use serde::Deserialize;
 
 use crate::request::ApiRequest;

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use klamm_common::EventId;
+use klamm_report::ActionLog;
 use klamm_scenario::Session;
 use klamm_scenario_live::AttachedBackend;
 use klamm_server::{Server, ServerSettings, block_on};
-use klamm_studio_assets::ActionLog;
 use klamm_world::Command;
 use parking_lot::{Mutex, RwLock};
 

@@ -4,9 +4,9 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use klamm_report::ActionLog;
 use klamm_scenario_live::{AttachedBackend, StepQueue};
 use klamm_server::Server;
-use klamm_studio_assets::ActionLog;
 use parking_lot::Mutex;
 
 pub(crate) struct Instance {

@@ -172,7 +172,7 @@ impl Api {
 
 /// Adds a line of the test to a request, for the report.
 fn with_source(request: Request, file: &str, line: u32) -> Request {
-    let code = klamm_test_report::source_code(file, line).unwrap_or_default();
+    let code = klamm_test_support::source_code(file, line).unwrap_or_default();
     let code: String = code.trim().chars().take(MAX_CODE_CHARS).collect();
     request.with_header(
         "Klamm-Source",

@@ -3,7 +3,7 @@
 use std::ops::Deref;
 use std::time::Duration;
 
-use klamm_test_report::{ProducerRecord, RecordMetadata};
+use klamm_test_support::{ProducerRecord, RecordMetadata};
 
 use crate::cluster;
 use crate::error::Error;

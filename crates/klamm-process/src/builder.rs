@@ -5,7 +5,7 @@ use std::fmt::Display;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_test_report::Report;
+use klamm_test_support::Report;
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -348,7 +348,7 @@ impl Builder {
 
     /// Creates the report for the current thread's test, if reports are enabled.
     fn report_for_current_test(&self) -> Option<Report> {
-        (!self.is_proxy && klamm_test_report::is_enabled(self.report)).then(Report::for_current_test)
+        (!self.is_proxy && klamm_test_support::is_enabled(self.report)).then(Report::for_current_test)
     }
 
     /// Starts the klamm process and creates the remaining topics, which it also returns.
@@ -362,7 +362,7 @@ impl Builder {
         if !self.has_port {
             self = self.with_flag("port", 0);
         }
-        if !self.is_proxy && klamm_test_report::is_recorded(self.report) {
+        if !self.is_proxy && klamm_test_support::is_recorded(self.report) {
             self.arguments.push("--report".into());
         }
         self.arguments.insert(0, if self.is_proxy { "proxy" } else { "serve" }.into());

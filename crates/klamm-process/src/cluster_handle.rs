@@ -4,7 +4,7 @@ use std::panic::Location;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use klamm_test_report::{RETURN_TYPE_HINT, Report};
+use klamm_test_support::{RETURN_TYPE_HINT, Report};
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -197,13 +197,13 @@ impl ClusterHandle {
             report::write(&self.api, self.report.as_ref(), None);
             return Ok(());
         }
-        if let Some(error) = klamm_test_report::returned_error() {
+        if let Some(error) = klamm_test_support::returned_error() {
             report::write(&self.api, self.report.as_ref(), Some(error));
             return if self.faults_must_fire { self.end_session() } else { Ok(()) };
         }
         self.check_faults()?;
         // The test may be returning an error of another type. If not, this output is discarded.
-        if klamm_test_report::is_output_shown_only_on_failure() {
+        if klamm_test_support::is_output_shown_only_on_failure() {
             crate::findings::print_summary(&self.api, Some(RETURN_TYPE_HINT));
         }
         Ok(())
@@ -215,7 +215,7 @@ impl Drop for ClusterHandle {
         let ended = self.report_outcome();
         self.api.process.stop_and_print_log();
         if let Err(error) = ended {
-            klamm_test_report::fail_test(&error.to_string());
+            klamm_test_support::fail_test(&error.to_string());
         }
     }
 }

@@ -269,7 +269,7 @@ impl Cluster {
 pub(crate) fn print_summary(api: &Api, hint: Option<&str>) {
     match api.get("/v1/findings") {
         Ok(response) => {
-            klamm_test_report::print_findings(&response.at("explanation").string_or_empty(), hint)
+            klamm_test_support::print_findings(&response.at("explanation").string_or_empty(), hint)
         }
         Err(Error::Refused { name, message }) if name == "FINDINGS_UNAVAILABLE" => {
             eprintln!("klamm: {message}")

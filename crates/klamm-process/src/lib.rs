@@ -81,7 +81,7 @@ pub use error::Error;
 #[doc(inline)]
 pub use fault::names_generated::{ApiKey, ErrorCode};
 pub use ids::{BrokerId, NodeId, TopicPartition};
-pub use klamm_test_report::{ProducerRecord, RecordMetadata, TestError, TestResult};
+pub use klamm_test_support::{ProducerRecord, RecordMetadata, TestError, TestResult};
 pub use node::{Broker, Controller};
 pub use scenario::run_scenario;
 pub use topic::TopicSpec;

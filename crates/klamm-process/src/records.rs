@@ -1,6 +1,6 @@
 //! Produces and reads records without a client.
 
-use klamm_test_report::{ProducerRecord, RecordMetadata};
+use klamm_test_support::{ProducerRecord, RecordMetadata};
 use tinyjson::JsonValue;
 
 use crate::api::{Api, path_segment};

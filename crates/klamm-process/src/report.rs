@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use klamm_test_report::{ENABLE_REPORT_HINT, Report};
+use klamm_test_support::{ENABLE_REPORT_HINT, Report};
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -18,7 +18,7 @@ const MAX_MESSAGE_CHARS: usize = 20_000;
 pub(crate) fn write(api: &Api, report: Option<&Report>, failure_message: Option<String>) {
     crate::findings::print_summary(api, report.is_none().then_some(ENABLE_REPORT_HINT));
     let Some(report) = report else { return };
-    let failure_message = failure_message.or_else(klamm_test_report::last_panic);
+    let failure_message = failure_message.or_else(klamm_test_support::last_panic);
     // A second panic that unwinds out of a destructor aborts the process.
     let _ = catch_unwind(AssertUnwindSafe(|| match save(api, report, failure_message) {
         Ok(line) => eprintln!("klamm: {line}"),
@@ -27,7 +27,7 @@ pub(crate) fn write(api: &Api, report: Option<&Report>, failure_message: Option<
 }
 
 fn save(api: &Api, report: &Report, failure_message: Option<String>) -> Result<String, String> {
-    let failed_at = failure_message.as_deref().and_then(klamm_test_report::panic_location);
+    let failed_at = failure_message.as_deref().and_then(klamm_test_support::panic_location);
     let failure_message = failure_message
         .as_ref()
         .map(|failure_message| failure_message.chars().take(MAX_MESSAGE_CHARS).collect::<String>());

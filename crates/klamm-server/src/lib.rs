@@ -17,6 +17,7 @@ mod net;
 mod os_error;
 mod platform;
 mod recording;
+pub mod records;
 mod remote_control;
 mod runtime;
 #[cfg(feature = "schema-registry")]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_common::NodeId;
 use klamm_metadata::Acl;
 use klamm_server::{TopicSpec, block_on};
-use klamm_test_report::{ProducerRecord, RecordMetadata};
+use klamm_test_support::{ProducerRecord, RecordMetadata};
 use klamm_world::World;
 
 use crate::cluster::{self, BrokerId};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_records::file::{self, RecordsFile, RecordsOption};
+use klamm_server::records::file::{self, RecordsFile, RecordsOption};
 use klamm_server::{
     ClientSettings, Properties, SecurityProtocol, Server, ServerSettings, StartError, TopicSpec,
     TopologyOverrides, User,
@@ -376,8 +376,8 @@ impl Builder {
     /// `ServerHandle`.
     fn prepare(self) -> Result<(ServerSettings, impl FnOnce(Server) -> ServerHandle), StartError> {
         let faults_must_fire = self.faults_must_fire;
-        let report_enabled = klamm_test_report::is_enabled(self.report);
-        let is_recorded = klamm_test_report::is_recorded(self.report);
+        let report_enabled = klamm_test_support::is_enabled(self.report);
+        let is_recorded = klamm_test_support::is_recorded(self.report);
         let (mut settings, clients) = self.settings()?;
         settings.keep_recording = is_recorded;
         let report = report_enabled.then(Report::for_current_test);

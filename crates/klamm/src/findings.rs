@@ -87,6 +87,6 @@ pub(crate) fn print_summary(server: &Server, max_bytes: usize, hint: Option<&str
             },
         };
         let summary = format!("{findings}\n{}", seed_hint(server.seed()));
-        klamm_test_report::print_findings(summary.trim_start(), hint);
+        klamm_test_support::print_findings(summary.trim_start(), hint);
     }));
 }

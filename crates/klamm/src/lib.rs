@@ -89,7 +89,7 @@ pub use error::Error;
 pub use explore::Exploration;
 pub use klamm_common::{NodeId, TopicPartition};
 pub use klamm_server::{NodeError, StartError, TopicSpec};
-pub use klamm_test_report::{ProducerRecord, RecordMetadata, TestError, TestResult};
+pub use klamm_test_support::{ProducerRecord, RecordMetadata, TestError, TestResult};
 pub use klamm_wire::{ApiKey, ErrorCode};
 #[cfg(feature = "scenarios")]
 pub use steps::run_scenario;

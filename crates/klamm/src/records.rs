@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use klamm_common::NodeId;
 use klamm_server::{RecordBatch, StartError};
-use klamm_test_report::{ProducerRecord, RecordMetadata};
+use klamm_test_support::{ProducerRecord, RecordMetadata};
 use klamm_wire::{BatchBuilder, partition_for_key};
 use klamm_world::{FaultError, LogRecord, World};
 

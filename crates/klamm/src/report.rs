@@ -5,9 +5,9 @@ use std::collections::VecDeque;
 use std::io;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
 
+use klamm_report::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
 use klamm_server::{NoRecording, Server};
-use klamm_studio_assets::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
-use klamm_test_report::{last_panic, panic_location, source_code};
+use klamm_test_support::{last_panic, panic_location, source_code};
 use parking_lot::Mutex;
 
 /// The maximum number of actions to keep. It exceeds the number that a report shows.
@@ -16,7 +16,7 @@ const MAX_ACTIONS: usize = 10_000;
 /// The report to write for a cluster if its test fails.
 #[derive(Debug)]
 pub(crate) struct Report {
-    file: klamm_test_report::Report,
+    file: klamm_test_support::Report,
     actions: Mutex<VecDeque<Action>>,
 }
 
@@ -36,7 +36,7 @@ fn source_line(file: &str, line: u32) -> SourceLine {
 impl Report {
     /// Creates the report for a cluster started by the current thread's test.
     pub(crate) fn for_current_test() -> Self {
-        Self { file: klamm_test_report::Report::for_current_test(), actions: Mutex::default() }
+        Self { file: klamm_test_support::Report::for_current_test(), actions: Mutex::default() }
     }
 
     /// Adds an action of the test.

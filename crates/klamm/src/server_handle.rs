@@ -6,9 +6,9 @@ use std::panic::Location;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 
+use klamm_report::RunPosition;
 use klamm_server::{ClientSettings, Server, ServerSettings, StartError};
-use klamm_studio_assets::RunPosition;
-use klamm_test_report::{ENABLE_REPORT_HINT, RETURN_TYPE_HINT};
+use klamm_test_support::{ENABLE_REPORT_HINT, RETURN_TYPE_HINT};
 use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
 use parking_lot::Mutex;
 
@@ -201,14 +201,14 @@ impl ServerHandle {
             self.report(None);
             return None;
         }
-        if let Some(error) = klamm_test_report::returned_error() {
+        if let Some(error) = klamm_test_support::returned_error() {
             self.report(Some(error));
             return self.end_test();
         }
         let unfired = self.check_faults();
         // The test may be returning an error of another type. If not, this output is discarded.
         let is_explored = self.settings.explore_dir.is_some();
-        if unfired.is_none() && !is_explored && klamm_test_report::is_output_shown_only_on_failure() {
+        if unfired.is_none() && !is_explored && klamm_test_support::is_output_shown_only_on_failure() {
             print_summary(&self.server, MAX_SPECULATIVE_ANALYSIS, Some(RETURN_TYPE_HINT));
         }
         unfired
@@ -236,7 +236,7 @@ impl Drop for ServerHandle {
         // The steps' thread may still have a reference to the server.
         self.server.close();
         if let Some(unfired) = unfired {
-            klamm_test_report::fail_test(&unfired);
+            klamm_test_support::fail_test(&unfired);
         }
     }
 }

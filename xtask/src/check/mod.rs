@@ -30,9 +30,9 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-scenario",
     "klamm-sim",
     "klamm-findings",
-    "klamm-report-data",
-    "klamm-json",
-    "klamm-wasm",
+    "klamm-report",
+    "klamm-views",
+    "klamm-studio-engine",
 ];
 
 /// Crates that would bring in a runtime, a clock or ambient randomness.

@@ -7,10 +7,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_explore::{Allowance, Baseline, Comparison, FieldPattern, Language, Options, Selection};
+use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
+use klamm_explore_plan::{Action, ActionSet, Plan};
 use klamm_findings::Guarantee;
-use klamm_points::run_dir::DEFAULT_FAULT_DURATION;
-use klamm_points::{Action, ActionSet, Plan};
-use klamm_records::file::RecordsOption;
+use klamm_server::records::file::RecordsOption;
 
 use super::framework::Framework;
 use super::named_command::NamedCommand;

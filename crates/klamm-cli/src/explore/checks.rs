@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use klamm_points::{Action, Step};
+use klamm_explore_plan::{Action, Step};
 
 use super::{Arguments, ports};
 use crate::errors::UsageError;

@@ -8,7 +8,7 @@ use std::process::{Child, Command, ExitCode, Stdio};
 use std::sync::mpsc::TryRecvError;
 
 use anyhow::{Context as _, anyhow, bail};
-use klamm_points::run_dir;
+use klamm_explore_plan::run_dir;
 
 use super::wakeup::{Channel, Wakeup};
 use super::workload::Feeder;

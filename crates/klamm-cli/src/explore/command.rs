@@ -5,8 +5,8 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use klamm_explore::{Ending, Job, TestResult};
-use klamm_points::run_dir;
-use klamm_records::record;
+use klamm_explore_plan::run_dir;
+use klamm_server::records::record;
 
 use super::cluster::Variables;
 use super::context::Context;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_explore::Error;
-use klamm_points::{Action, Step};
+use klamm_explore_plan::{Action, Step};
 
 use super::guard::Guard;
 use super::instance::Instance;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use klamm_explore::{Job, TestResult};
-use klamm_points::{Action, Api, Journal, Sighting, describe_service, run_dir};
+use klamm_explore_plan::{Action, Api, Journal, Sighting, describe_service, run_dir};
 use shared_child::SharedChild;
 
 use super::cluster::{ClusterProcess, Variables};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use klamm_explore::{Files, Options, Run, Summary, Verdict};
-use klamm_points::Plan;
-use klamm_studio_assets::TestReport;
+use klamm_explore_plan::Plan;
+use klamm_report::TestReport;
 
 use super::{Arguments, reproduce, service_log};
 use crate::run::report;
@@ -35,7 +35,7 @@ impl<'a> Reports<'a> {
         };
         // Inside a test, the same setting applies as for the test's other reports.
         let is_enabled = if arguments.runner.is_some() {
-            klamm_test_report::is_enabled(None)
+            klamm_test_support::is_enabled(None)
         } else {
             report::is_enabled()
         };

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use klamm_records::record::now;
+use klamm_server::records::record::now;
 
 use super::deployment::read_tail;
 use super::excerpt;

@@ -11,7 +11,7 @@ use std::process::ExitCode;
 use anyhow::{Context as _, bail};
 use klamm_explore::text::{self, Layout};
 use klamm_explore::{Ending, Line, Options, Replay, Results, Runner, Style, Summary, Workspace};
-use klamm_points::Plan;
+use klamm_explore_plan::Plan;
 use serde_json::{Value, json};
 
 use crate::errors;

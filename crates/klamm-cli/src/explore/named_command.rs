@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::str::FromStr;
 
-use klamm_points::is_process_name;
+use klamm_explore_plan::is_process_name;
 
 /// A shell command, which may follow `NAME: ` as in a Procfile.
 #[derive(Debug, Clone, PartialEq, Eq)]

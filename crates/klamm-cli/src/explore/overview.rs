@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use klamm_explore::{Failure, Summary, Verdict, text};
-use klamm_studio_assets::{Page, StartData};
+use klamm_report::{Page, StartData};
 use serde_json::{Value, json};
 
 use super::files::Reports;

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use klamm_explore::Language;
 use klamm_explore::text::quote;
-use klamm_points::Plan;
+use klamm_explore_plan::Plan;
 
 use super::arguments::SEARCH_OPTIONS;
 use super::framework::program;

@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use klamm_explore::{Ending, Error, Event, Job, Runner, ServiceFailure, TestResult};
-use klamm_points::{describe_service, run_dir};
+use klamm_explore_plan::{describe_service, run_dir};
 
 use super::arguments::cpus;
 use super::command::CommandRunner;

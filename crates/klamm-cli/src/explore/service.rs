@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use klamm_explore::ServiceFailure;
-use klamm_points::{Action, Step, run_dir};
+use klamm_explore_plan::{Action, Step, run_dir};
 
 use super::guard::Guard;
 use super::instance::Instance;

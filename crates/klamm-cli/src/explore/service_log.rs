@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use klamm_studio_assets::ActionLog;
+use klamm_report::ActionLog;
 use klamm_world::recording::RecordingReader;
 
 /// The file in a run's directory. Each line has milliseconds since the Unix epoch, and a sentence.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, bail};
 use clap::Parser;
-use klamm_records::format::Format;
+use klamm_server::records::format::Format;
 use klamm_wire::Compression;
 
 use super::admin;

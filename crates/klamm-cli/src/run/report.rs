@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use klamm_studio_assets::{Page, TestReport};
-use klamm_test_report::Report;
+use klamm_report::{Page, TestReport};
+use klamm_test_support::Report;
 
 /// Returns `true` unless `KLAMM_REPORT` disables reports.
 pub(crate) fn is_enabled() -> bool {
     std::env::var_os("KLAMM_REPORT").is_none_or(|value| value.is_empty())
-        || klamm_test_report::is_enabled(None)
+        || klamm_test_support::is_enabled(None)
 }
 
 /// Writes the report of `program`. Returns a message with its path, or with the reason why there is

@@ -1,8 +1,8 @@
 //! The HTML report of `klamm scenario run --html`.
 
+use klamm_report::{Page, StartData};
 use klamm_scenario::report::json;
 use klamm_scenario::{Report, syntax};
-use klamm_studio_assets::{Page, StartData};
 
 use super::{NamedText, Run};
 use crate::errors::UsageError;

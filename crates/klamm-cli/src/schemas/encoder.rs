@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use klamm_records::{Encoder, Encoders, Field};
+use klamm_server::records::{Encoder, Encoders, Field};
 
 use super::loader::{LoadError, Loader};
 use super::{RegistryOptions, URL_VARIABLE};

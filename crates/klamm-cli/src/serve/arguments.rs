@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Arg, Args};
 use klamm_compose::ContainerAccess;
-use klamm_records::file::RecordsOption;
+use klamm_server::records::file::RecordsOption;
 use klamm_server::{
     ListenerSpec, Properties, SecurityProtocol, ServerSettings, StartError, TopologyOverrides, User,
 };
@@ -329,7 +329,7 @@ impl Arguments {
         settings.on_journal_entry = self.on_journal_entry;
         if !self.records.is_empty() && !self.feeds_records {
             let files = self.records.iter().map(records::read).collect::<Result<_, _>>()?;
-            settings.records = Some(klamm_records::file::initial(files));
+            settings.records = Some(klamm_server::records::file::initial(files));
         }
         // `--user` implies SASL if no listener is configured for it.
         let implies_sasl = !settings.users.is_empty() && settings.is_unauthenticated();

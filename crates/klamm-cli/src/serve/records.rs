@@ -1,6 +1,6 @@
 //! The files of `--records`.
 
-use klamm_records::file::{RecordsFile, RecordsOption};
+use klamm_server::records::file::{RecordsFile, RecordsOption};
 
 use crate::errors::UsageError;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use klamm_points::describe_service;
+use klamm_explore_plan::describe_service;
 
 use super::progress::{Lag, Reading};
 use super::{Delivery, Output, ServiceEvidence, ServiceState, Timing};

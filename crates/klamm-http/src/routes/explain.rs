@@ -1,8 +1,8 @@
 //! The endpoint that explains the cluster's state in plain sentences.
 
 use klamm_common::{EventId, NarrativeEvent, NodeId, narrate};
-use klamm_json::{About, Sentence, Why, partition};
 use klamm_server::Server;
+use klamm_views::{About, Sentence, Why, partition};
 use klamm_wire::StrBytes;
 use klamm_world::Question;
 use schemars::JsonSchema;

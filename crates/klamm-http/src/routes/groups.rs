@@ -1,6 +1,6 @@
 //! Endpoints for groups, as seen by their coordinators.
 
-use klamm_json::groups;
+use klamm_views::groups;
 
 use crate::error::ApiError;
 use crate::route::{Route, get};

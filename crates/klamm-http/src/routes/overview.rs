@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_json::Cluster;
+use klamm_views::Cluster;
 use klamm_wire::StrBytes;
 use klamm_world::{GroupStatus, MetricValue, NodeRole, NodeStatus, World};
 use schemars::JsonSchema;

@@ -1,7 +1,7 @@
 //! The endpoint that reads a replica's log.
 
 use klamm_common::NodeId;
-use klamm_json::FullRecord;
+use klamm_views::FullRecord;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -1,7 +1,7 @@
 //! Endpoints for the failure report, an HTML file with the cluster's history.
 
+use klamm_report::{Page, ReducedReport, SourceLine, TestReport};
 use klamm_server::NoRecording;
-use klamm_studio_assets::{Page, ReducedReport, SourceLine, TestReport};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_json::{Partition, Topic, topics};
 use klamm_scenario::syntax::nearest;
 use klamm_server::{FailOverError, StartError, TopicSpec, block_on};
+use klamm_views::{Partition, Topic, topics};
 use klamm_wire::ErrorCode;
 use klamm_world::{FaultError, World};
 use schemars::JsonSchema;

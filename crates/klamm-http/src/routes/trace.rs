@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_common::TraceEvent;
-use klamm_json::Event;
+use klamm_views::Event;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
-use klamm_points::{Action, Sighting};
+use klamm_explore_plan::{Action, Sighting};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{ApiKey, BatchIter, ErrorCode, Request, StrBytes};

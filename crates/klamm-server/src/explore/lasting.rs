@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_points::{Action, Entry, Step};
+use klamm_explore_plan::{Action, Entry, Step};
 use klamm_world::fault::{ClusterFault, Link, NetworkFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 use tokio::sync::mpsc;
@@ -68,7 +68,7 @@ async fn wait(driver: &Arc<Driver>, lasting: &Lasting) -> Result<(), StartError>
             // The records that are deleted before they are consumed would count as lost.
             sleep(PAUSE).await;
             let consumed = driver.wait_for("explore", |state| is_committed(&state.world, name).then_some(()));
-            let _ = timeout(klamm_points::run_dir::DEFAULT_FAULT_DURATION, consumed).await;
+            let _ = timeout(klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION, consumed).await;
             topics::delete(driver, name, OPERATION_TIMEOUT).await?;
             sleep(PAUSE).await;
         }

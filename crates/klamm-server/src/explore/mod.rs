@@ -17,8 +17,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use klamm_common::{ConnectionId, NodeId, Timestamp};
-use klamm_points::run_dir::DEFAULT_FAULT_DURATION;
-use klamm_points::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
+use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
+use klamm_explore_plan::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
 use klamm_wire::Request;
 use klamm_world::{ClientRequest, Command, FaultError};
 
@@ -134,7 +134,7 @@ pub(crate) struct Explorer {
     last_request_at: Timestamp,
     /// The number of requests to the Schema Registry so far, for each user, kind and subject.
     #[cfg(feature = "schema-registry")]
-    registry_requests: BTreeMap<klamm_points::Point, i64>,
+    registry_requests: BTreeMap<klamm_explore_plan::Point, i64>,
     /// The brokers that a failover takes down, until they are started again.
     crashed: Vec<NodeId>,
     /// The end of an [`Action::Delay`], and the connections that already wait for it.

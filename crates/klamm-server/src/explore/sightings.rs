@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_common::{ConnectionId, TopicPartition};
+use klamm_explore_plan::{Api, Point, Sighting, Traits};
 use klamm_metadata::ConfigResource;
-use klamm_points::{Api, Point, Sighting, Traits};
 use klamm_wire::messages::{FetchRequest, ProduceRequest};
 use klamm_wire::{BatchIter, Request, StrBytes, Uuid};
 use klamm_world::{ClientRequest, World};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use klamm_common::host_port;
-use klamm_points::run_dir::SERVICE_LISTENER;
+use klamm_explore_plan::run_dir::SERVICE_LISTENER;
 use klamm_schema_registry::Request;
 use klamm_sorted::SortedMap;
 use klamm_world::{DriverInput, SchemaRegistryInput};

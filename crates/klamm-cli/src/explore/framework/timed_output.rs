@@ -6,7 +6,7 @@ use std::process::Command;
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
-use klamm_records::record::now;
+use klamm_server::records::record::now;
 
 use crate::explore::excerpt;
 

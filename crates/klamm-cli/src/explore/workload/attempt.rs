@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_explore::service::{Expectation, Timing, Watch};
-use klamm_points::{Action, Api, Plan};
+use klamm_explore_plan::{Action, Api, Plan};
 
 use super::Startup;
 use super::session::{JOIN_TIME, Session, Stop};

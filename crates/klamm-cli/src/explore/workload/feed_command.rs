@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use klamm_explore::service::{Delivery, Input, Record, Refusal};
-use klamm_records::file::RecordsOption;
+use klamm_server::records::file::RecordsOption;
 
 use super::PARTS;
 use super::status::STEPS;

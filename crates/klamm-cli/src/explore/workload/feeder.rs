@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_explore::service::{Delivery, Input, Output, PartitionState};
-use klamm_records::file::{Entry, RecordsFile, partition_count};
+use klamm_server::records::file::{Entry, RecordsFile, partition_count};
 use klamm_server::{Server, block_on};
 use klamm_wire::BatchBuilder;
 use klamm_world::World;

@@ -23,8 +23,8 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
 use klamm_explore::service::{OBSERVED, Refusal};
 use klamm_explore::{Ending, Error, Job, TestResult};
-use klamm_points::{Api, Plan, run_dir};
-use klamm_records::record::now;
+use klamm_explore_plan::{Api, Plan, run_dir};
+use klamm_server::records::record::now;
 
 use self::feed_command::Line;
 pub(super) use self::feeder::Feeder;

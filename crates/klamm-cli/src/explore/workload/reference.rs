@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_explore::service::{OBSERVED, Refusal, ServiceState, Silence, Timing};
-use klamm_records::record::now;
+use klamm_server::records::record::now;
 
 use super::session::{JOIN_TIME, Session, Stop};
 use super::{PARTS, Startup};

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use klamm_explore::Job;
 use klamm_explore::service::{OBSERVED, PartitionState, Record, ServiceState, TopicOutput};
-use klamm_points::{Api, Point, Sighting};
+use klamm_explore_plan::{Api, Point, Sighting};
 
 use super::PARTS;
 use super::feed_command::{FeedCommand, Line};

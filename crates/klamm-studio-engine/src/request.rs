@@ -1,0 +1,104 @@
+//! The requests of the engine.
+
+use klamm_scenario::{OpenOptions, Options};
+use klamm_views::About;
+use serde::Deserialize;
+
+#[derive(Debug, Deserialize)]
+#[serde(tag = "op", rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum Request {
+    /// Runs a scenario.
+    Run { name: String, text: String, seed: Option<u64> },
+    /// Validates a scenario.
+    Check { name: String, text: String },
+    /// Opens an interactive session.
+    Open(Open),
+    /// Runs steps in a session.
+    Play {
+        session: u32,
+        text: String,
+        #[serde(default)]
+        messages: bool,
+    },
+    /// Returns a snapshot of a session's cluster.
+    Look { session: u32 },
+    /// Returns a session's trace events.
+    Trace {
+        session: u32,
+        #[serde(default)]
+        after: u64,
+    },
+    /// Explains the state of a partition or group in a session.
+    Why {
+        session: u32,
+        partition: Option<String>,
+        #[serde(default)]
+        about: About,
+        group: Option<String>,
+    },
+    /// Returns the details of one step of a scenario run.
+    Moment {
+        #[serde(default = "name")]
+        name: String,
+        text: String,
+        seed: Option<u64>,
+        #[serde(default)]
+        run: usize,
+        step: usize,
+    },
+    /// Replays a recording.
+    Replay {
+        name: String,
+        recording: String,
+        /// The text of the final timeline entry.
+        #[serde(default = "ends")]
+        ends: String,
+    },
+    /// Opens a session at a timeline entry of the loaded recording.
+    Fork {
+        step: usize,
+        #[serde(default)]
+        messages: bool,
+    },
+    /// Opens a new session at an earlier state of an existing one.
+    Back { session: u32, to: usize },
+    /// Closes a session.
+    Close { session: u32 },
+    /// Returns the keywords of the scenario language.
+    Words,
+}
+
+/// The parameters for opening a session.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Open {
+    #[serde(default = "name")]
+    pub(crate) name: String,
+    pub(crate) text: String,
+    seed: Option<u64>,
+    #[serde(default)]
+    run: usize,
+    #[serde(default)]
+    steps: usize,
+    #[serde(default)]
+    pub(crate) messages: bool,
+}
+
+fn name() -> String {
+    "cluster".to_owned()
+}
+
+fn ends() -> String {
+    "End of recording".to_owned()
+}
+
+/// Returns the options that `klamm scenario run` uses for `--seed`.
+pub(crate) const fn options(seed: Option<u64>) -> Options {
+    Options { seed, vary: seed.is_some() }
+}
+
+impl Open {
+    pub(crate) const fn open_options(&self) -> OpenOptions {
+        OpenOptions { options: options(self.seed), run: self.run, steps: self.steps, last_messages: false }
+    }
+}

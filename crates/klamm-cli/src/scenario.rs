@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use klamm_common::trace::phrases::count;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
 use klamm_scenario::{Options, ScenarioErrors};
@@ -362,10 +363,6 @@ fn check_reachable(run: &Run, security: &ClientSecurityConfig) -> Result<(), Str
     Err(format!(
         "the scenario server at {scenario_server} controls the cluster at {served_bootstrap}, not {bootstrap}"
     ))
-}
-
-fn count(number: usize, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 fn print_line(text: &str) -> std::io::Result<()> {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+pub(crate) use klamm_common::trace::phrases::count;
 use klamm_explore_plan::Plan;
 
 use crate::class::Class;
@@ -313,10 +314,6 @@ pub fn files(Files { report, output, error }: &Files) -> Vec<Line> {
 fn relative(file: &Path) -> String {
     let inside = std::env::current_dir().ok().and_then(|dir| file.strip_prefix(dir).ok());
     inside.unwrap_or(file).display().to_string()
-}
-
-pub(crate) fn count(number: usize, noun: &str) -> String {
-    if number == 1 { format!("1 {noun}") } else { format!("{number} {noun}s") }
 }
 
 pub(crate) fn shorten(mut entries: Vec<String>) -> Vec<String> {

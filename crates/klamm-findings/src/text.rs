@@ -1,6 +1,7 @@
 //! Formatting of records, offsets and counts.
 
 use klamm_common::trace::phrases::List;
+pub(crate) use klamm_common::trace::phrases::count;
 
 use crate::logs::Entry;
 
@@ -53,11 +54,6 @@ pub(crate) fn field(bytes: &[u8]) -> String {
         }
     };
     if len < bytes.len() { format!("{start}... ({} bytes)", bytes.len()) } else { start }
-}
-
-/// Formats a count with its noun, such as `1 record` or `2 records`.
-pub(crate) fn count(number: usize, noun: &str) -> String {
-    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
 /// Formats the offsets of sorted records, such as `offset 1` or `offsets 1, 2 and 5-9`.

@@ -109,12 +109,6 @@ impl LeaderEpochCache {
         Some(EpochEndOffset { epoch: floor, end_offset: higher.start_offset })
     }
 
-    /// Returns the epoch in which `offset` was written.
-    pub fn epoch_for_offset(&self, offset: i64) -> Option<i32> {
-        let above = self.entries.partition_point(|e| e.start_offset <= offset);
-        above.checked_sub(1).map(|i| self.entries[i].epoch)
-    }
-
     /// Removes the entries that start at or after `end_offset`. Returns `false` if nothing changed.
     pub fn truncate_from_end(&mut self, end_offset: i64) -> bool {
         let keep = self.entries.partition_point(|e| e.start_offset < end_offset);

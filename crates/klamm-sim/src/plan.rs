@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_common::breakpoint::BreakpointKind;
+use klamm_common::trace::phrases::count;
 use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_world::WorldSettings;
 
@@ -165,15 +166,6 @@ impl Plan {
             count(partitions as usize, "partition"),
             count(self.options.brokers as usize, "broker"),
         )
-    }
-}
-
-/// Formats a count with its noun, such as `2 brokers`.
-fn count(count: usize, of: &str) -> String {
-    match count {
-        0 => format!("no {of}"),
-        1 => format!("1 {of}"),
-        _ => format!("{count} {of}s"),
     }
 }
 

@@ -92,15 +92,6 @@ fn frame_len(mut buffer: &[u8], max: usize) -> Result<Option<usize>, FrameError>
     }
 }
 
-/// Returns the API key and version from a frame's first bytes, for logging frames that cannot be
-/// decoded.
-pub fn peek_api(frame: &[u8]) -> Option<(Result<ApiKey, i16>, i16)> {
-    let (key, version) = (frame.get(..2)?, frame.get(2..4)?);
-    let key = i16::from_be_bytes([key[0], key[1]]);
-    let version = i16::from_be_bytes([version[0], version[1]]);
-    Some((ApiKey::try_from(key).map_err(|()| key), version))
-}
-
 /// Starts a response frame with a placeholder for the length, followed by the response header.
 pub(crate) fn put_response_header(out: &mut BytesMut, key: ApiKey, version: i16, correlation_id: i32) {
     out.put_i32(0);

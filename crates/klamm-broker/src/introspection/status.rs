@@ -118,11 +118,6 @@ impl Broker {
         self.components.replica_manager.sessions.len()
     }
 
-    /// Returns the number of open share sessions.
-    pub fn share_sessions(&self) -> usize {
-        self.components.share.sessions()
-    }
-
     /// Returns the broker's disk.
     pub fn disk(&self) -> &dyn Disk {
         &*self.components.services.storage.disk

@@ -123,11 +123,6 @@ impl SharePartitionManager {
         self.pending.len()
     }
 
-    /// Returns the number of open sessions.
-    pub(crate) fn sessions(&self) -> usize {
-        self.sessions.len()
-    }
-
     /// Runs one pending action of the current step. Returns `false` if there is none.
     pub(crate) fn run_next_action(
         &mut self,

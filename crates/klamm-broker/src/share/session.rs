@@ -128,10 +128,6 @@ impl ShareSessionCache {
         let from = (group.clone(), StrBytes::default());
         self.sessions.range(from..).next().is_some_and(|((found, _), _)| found == group)
     }
-
-    pub(crate) fn len(&self) -> usize {
-        self.sessions.len()
-    }
 }
 
 impl ShareSession {

@@ -13,6 +13,8 @@ mod transactions;
 
 use std::fmt::{self, Display};
 
+use klamm_common::trace::phrases::count;
+
 use crate::observed::Observed;
 use crate::shell::ToolCommand;
 use crate::thresholds::Thresholds;
@@ -188,11 +190,6 @@ pub fn findings(observed: &Observed, thresholds: &Thresholds) -> Vec<Finding> {
     let mut findings: Vec<_> = RULES.iter().filter_map(|rule| rule(context)).collect();
     findings.sort_by_key(|finding| finding.severity);
     findings
-}
-
-/// Formats a count, as in `1 group` or `3 groups`.
-fn count(number: usize, item: &str) -> String {
-    if number == 1 { format!("1 {item}") } else { format!("{number} {item}s") }
 }
 
 /// Formats a number of records.

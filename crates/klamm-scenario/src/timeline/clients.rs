@@ -1,6 +1,7 @@
 //! Summarizes client activity between two timeline entries.
 
 use bytes::Bytes;
+use klamm_common::trace::phrases;
 use klamm_common::{ClientTraceEvent, ConnectionId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
@@ -196,7 +197,7 @@ impl ClientActivity {
     pub(super) fn summary(&self) -> Option<String> {
         let mut parts = Vec::from_iter(self.errors.iter().take(1).map(error_line));
         if self.errors.len() > 1 {
-            parts.push(plural(self.errors.len() as u64 - 1, "other error"));
+            parts.push(phrases::count(self.errors.len() - 1, "other error"));
         }
         parts.extend(
             [Activity::Produced, Activity::Read].into_iter().filter_map(|activity| self.total(activity)),
@@ -216,7 +217,7 @@ impl ClientActivity {
         }
         let name = |names: &SortedSet<&String>, noun: &str| match names.len() {
             1 => names.iter().next().map(ToString::to_string),
-            count => (count > 0).then(|| plural(count as u64, noun)),
+            number => (number > 0).then(|| phrases::count(number, noun)),
         };
         Some(activity_line(&name(&clients, "client")?, wanted, &name(&partitions, "partition")?, records))
     }
@@ -243,16 +244,12 @@ impl ClientActivity {
     }
 }
 
-fn plural(count: u64, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}
-
 fn error_line((line, times): (&String, &u64)) -> String {
     if *times == 1 { line.clone() } else { format!("{line} ({times} times)") }
 }
 
 fn activity_line(client: &str, activity: Activity, partition: &str, records: u64) -> String {
-    let records = plural(records, "record");
+    let records = phrases::count(records as usize, "record");
     match activity {
         Activity::Produced => format!("{client} produced {records} to {partition}"),
         Activity::Read => format!("{client} read {records} from {partition}"),

@@ -45,11 +45,6 @@ impl Api {
         APIS.get(usize::from(index))
     }
 
-    /// Returns `true` if the version is supported.
-    pub const fn has_version(&self, version: i16) -> bool {
-        self.min <= version && version <= self.max
-    }
-
     /// Returns `true` if a broker lists the API in its ApiVersions response.
     pub const fn is_advertised_by_broker(&self) -> bool {
         self.served && !matches!(self.listeners, ListenerType::Controller)

@@ -36,7 +36,7 @@ pub fn replicas(ids: &[NodeId]) -> String {
 }
 
 /// Formats a count with its noun, such as `1 record` or `2 records`.
-pub(super) fn count(number: usize, noun: &str) -> String {
+pub fn count(number: usize, noun: &str) -> String {
     if number == 1 { format!("1 {noun}") } else { format!("{number} {noun}s") }
 }
 

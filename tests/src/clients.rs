@@ -85,7 +85,7 @@ pub fn find(name: &str) -> Result<Client> {
 }
 
 impl Client {
-    /// Returns the required programs and libraries, in the format of [`toolchain::has`].
+    /// Returns the required programs and libraries, in the format of [`toolchain::require`].
     pub fn toolchain(self) -> &'static [&'static str] {
         match self.language {
             Language::Go => &["go"],
@@ -103,9 +103,7 @@ impl Client {
     ///
     /// Fails if a toolchain is missing or an installation fails.
     pub fn prepare(self) -> Result<()> {
-        if let Some(program) = toolchain::missing(self.toolchain()) {
-            bail!("`{program}` is not installed");
-        }
+        toolchain::require(self.toolchain())?;
         workspace::once_per_run(self.language.home(), || match self.language {
             Language::Go => go(),
             Language::Java => java::compile(),

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 
 use crate::engine::{self, BuildVariant};
 use crate::{clients, process, toolchain, workspace};
@@ -28,9 +28,7 @@ fn run(name: &str, program: &str, arguments: &[&str]) -> Result<()> {
 
 /// Installs the build dependencies if needed.
 fn install() -> Result<()> {
-    if let Some(program) = toolchain::missing(&PROGRAMS) {
-        bail!("building the web UI requires `{program}`, which is not installed");
-    }
+    toolchain::require(&PROGRAMS).context("cannot build the web UI")?;
     let _lock = workspace::lock("studio")?;
     let pinned = ["package.json", "package-lock.json"].map(|name| directory().join(name));
     // The stamp is deleted together with the packages.

@@ -1,5 +1,6 @@
 //! The programs that the linters and the real-client tests need.
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 use klamm_tests::toolchain;
@@ -18,10 +19,13 @@ const PROGRAMS: &[(&str, &[&str])] = &[
     ("go", &["golang-go"]),
     ("chromium", &["chromium"]),
     ("prometheus", &["prometheus"]),
+    ("promtool", &["promtool"]),
+    ("ps", &["procps"]),
     ("curl", &["curl"]),
     ("pg_isready", &["postgresql"]),
     ("cc", &["build-essential"]),
     ("c++", &["build-essential"]),
+    ("make", &["build-essential"]),
     ("cmake", &["cmake"]),
     ("openssl.pc", &["libssl-dev", "pkg-config"]),
 ];
@@ -29,25 +33,26 @@ const PROGRAMS: &[(&str, &[&str])] = &[
 /// Reports missing toolchains, and installs them in CI when running as root on Debian. In CI, a
 /// test whose toolchain is still missing fails.
 pub(crate) fn install() -> anyhow::Result<()> {
-    let missing: Vec<_> = PROGRAMS.iter().filter(|(program, _)| !toolchain::has(program)).collect();
-    if missing.is_empty() {
+    let mut packages: BTreeSet<&str> = BTreeSet::new();
+    for &(program, its_packages) in PROGRAMS {
+        if let Err(error) = toolchain::require(&[program]) {
+            eprintln!("==> {error:#}");
+            packages.extend(its_packages);
+        }
+    }
+    if packages.is_empty() {
         return Ok(());
     }
-    let names: Vec<_> = missing.iter().map(|(program, _)| *program).collect();
-    eprintln!("==> not installed: {}", names.join(", "));
     if !toolchain::in_ci() {
         eprintln!("    the tests that need them are skipped; with CI=true they fail");
         return Ok(());
     }
     let root_on_debian = toolchain::find("apt-get").is_some() && is_root();
     if root_on_debian {
-        let mut packages: Vec<_> = missing.iter().flat_map(|(_, packages)| *packages).copied().collect();
-        packages.sort_unstable();
-        packages.dedup();
         call(Command::new("apt-get").args(["update", "-qq"]))?;
-        call(
-            Command::new("apt-get").args(["install", "-y", "-qq", "--no-install-recommends"]).args(packages),
-        )?;
+        let mut install = Command::new("apt-get");
+        install.args(["install", "-y", "-qq", "--no-install-recommends"]).args(packages);
+        call(install.env("DEBIAN_FRONTEND", "noninteractive"))?;
     }
     Ok(())
 }

@@ -21,9 +21,9 @@ const DEADLINE: Duration = Duration::from_mins(15);
 /// Returns whether a language's linters are skipped because a program is missing. In CI that is an
 /// error.
 fn skip(language: &str, programs: &[&str]) -> Result<bool> {
-    let Some(program) = toolchain::missing(programs) else { return Ok(false) };
-    ensure!(!toolchain::in_ci(), "`{program}` is not installed, and CI=true requires every toolchain");
-    skipped::record(&format!("{language} linters: `{program}` is not installed"));
+    let Err(error) = toolchain::require(programs) else { return Ok(false) };
+    ensure!(!toolchain::in_ci(), "CI=true requires every toolchain, but {error:#}");
+    skipped::record(&format!("{language} linters: {error:#}"));
     Ok(true)
 }
 

@@ -46,7 +46,7 @@ pub(super) fn test(release: &Release, platform: Platform, binary: &Path) -> anyh
 
 fn require(program: &str, package: &str) -> anyhow::Result<()> {
     ensure!(
-        toolchain::has(program),
+        toolchain::find(program).is_some(),
         "`{program}` is not installed; install Debian's {package} package, or omit the platform with --platform"
     );
     Ok(())

@@ -67,7 +67,7 @@ pub(super) fn check(release: &Release) -> anyhow::Result<()> {
         let emulator = format!("qemu-{}", platform.arch);
         let runtime = if platform.is_host() { "runc" } else { &emulator };
         ensure!(
-            toolchain::missing(&["skopeo", "umoci", "openssl", runtime]).is_none(),
+            toolchain::require(&["skopeo", "umoci", "openssl", runtime]).is_ok(),
             "testing the image requires skopeo, umoci, openssl and {runtime}; install Debian's packages"
         );
         let mut pytest =

@@ -1,5 +1,9 @@
 //! Child processes with a timeout and captured output.
 
+#[cfg_attr(unix, path = "process/unix.rs")]
+#[cfg_attr(windows, path = "process/windows.rs")]
+mod platform;
+
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
@@ -7,6 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+
+pub(crate) use self::platform::die_with_parent;
+pub use self::platform::{catch_interrupts, is_alive, lower_thread_priority, reset_signals};
 
 /// A process whose stdout and stderr go to files. Its process group is killed on drop, or when it
 /// exits.
@@ -36,11 +43,11 @@ impl Running {
     ///
     /// Fails if the program cannot be started or the files cannot be created.
     pub fn start(name: &str, mut command: Command, logs: &Path) -> Result<Self> {
-        use std::os::unix::process::CommandExt as _;
         std::fs::create_dir_all(logs).with_context(|| format!("cannot create {}", logs.display()))?;
         let out = logs.join(format!("{name}.out"));
         let err = logs.join(format!("{name}.err"));
-        command.stdin(Stdio::null()).stdout(File::create(&out)?).stderr(File::create(&err)?).process_group(0);
+        command.stdin(Stdio::null()).stdout(File::create(&out)?).stderr(File::create(&err)?);
+        platform::set_own_group(&mut command);
         die_with_parent(&mut command);
         let child = command.spawn().with_context(|| format!("cannot start {:?}", command.get_program()))?;
         Ok(Self { child, name: name.to_owned(), out, err })
@@ -67,10 +74,7 @@ impl Running {
     ///
     /// Fails if the exit status cannot be read.
     pub fn try_wait(&mut self) -> Result<Option<ExitStatus>> {
-        // The process group ID cannot be reused until the process is reaped.
-        if has_exited(self.child.id()) {
-            signal_group(self.child.id(), libc::SIGKILL);
-        }
+        platform::kill_group_if_exited(self.child.id());
         Ok(self.child.try_wait()?)
     }
 
@@ -93,13 +97,13 @@ impl Running {
     ///
     /// Fails if the exit status cannot be read.
     pub fn terminate(mut self, deadline: Duration) -> Result<Option<ExitStatus>> {
-        signal(self.child.id(), libc::SIGTERM);
+        platform::terminate(self.child.id());
         self.wait(deadline)
     }
 
     /// Sends SIGTERM without waiting.
     pub fn request_shutdown(&self) {
-        signal(self.child.id(), libc::SIGTERM);
+        platform::terminate(self.child.id());
     }
 
     /// Sends SIGKILL to the process group and waits.
@@ -108,19 +112,19 @@ impl Running {
     ///
     /// Fails if the exit status cannot be read.
     pub fn kill(mut self) -> Result<()> {
-        signal_group(self.child.id(), libc::SIGKILL);
+        platform::kill_group(self.child.id());
         self.child.wait()?;
         Ok(())
     }
 
     /// Pauses the process group (SIGSTOP).
     pub fn pause(&self) {
-        signal_group(self.child.id(), libc::SIGSTOP);
+        platform::pause_group(self.child.id());
     }
 
     /// Resumes the process group (SIGCONT).
     pub fn resume(&self) {
-        signal_group(self.child.id(), libc::SIGCONT);
+        platform::resume_group(self.child.id());
     }
 
     fn wait(&mut self, deadline: Duration) -> Result<Option<ExitStatus>> {
@@ -140,7 +144,7 @@ impl Running {
 impl Drop for Running {
     fn drop(&mut self) {
         if matches!(self.try_wait(), Ok(None)) {
-            signal_group(self.child.id(), libc::SIGKILL);
+            platform::kill_group(self.child.id());
             let _ = self.child.wait();
         }
     }
@@ -170,96 +174,11 @@ pub fn run(name: &str, command: Command, logs: &Path, deadline: Duration) -> Res
     Ok(Running::start(name, command, logs)?.finish(deadline)?.success(name)?.stdout)
 }
 
-/// Whether a process with this id exists.
-pub fn is_alive(pid: u32) -> bool {
-    signal(pid, 0)
-}
-
-/// Has the kernel kill the child when the spawning thread exits, so that a killed test run leaks no
-/// brokers.
-#[cfg(target_os = "linux")]
-pub(crate) fn die_with_parent(command: &mut Command) {
-    use std::os::unix::process::CommandExt as _;
-    // SAFETY: between fork and exec only `prctl` is called, which is async-signal-safe and
-    // allocates nothing.
-    unsafe {
-        command.pre_exec(|| {
-            libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL);
-            Ok(())
-        });
-    }
-}
-
-#[cfg(not(target_os = "linux"))]
-pub(crate) fn die_with_parent(_command: &mut Command) {}
-
-/// Gives the child the default actions for SIGINT and SIGHUP. `nohup` and a shell's background
-/// jobs ignore those, and their children inherit that.
-#[cfg(unix)]
-pub fn reset_signals(command: &mut Command) {
-    use std::os::unix::process::CommandExt as _;
-    // SAFETY: between fork and exec only `signal` is called, which is async-signal-safe and
-    // allocates nothing.
-    unsafe {
-        command.pre_exec(|| {
-            libc::signal(libc::SIGINT, libc::SIG_DFL);
-            libc::signal(libc::SIGHUP, libc::SIG_DFL);
-            Ok(())
-        });
-    }
-}
-
 static INTERRUPTED: AtomicBool = AtomicBool::new(false);
-
-/// Makes Ctrl-C and SIGTERM end every wait for a [`Running`] process, instead of ending this
-/// process. A terminal does not signal their process groups, which would be left behind.
-pub fn catch_interrupts() {
-    extern "C" fn note(_signal: i32) {
-        INTERRUPTED.store(true, Ordering::Relaxed);
-    }
-    for signal in [libc::SIGINT, libc::SIGTERM] {
-        // SAFETY: the handler only stores to an atomic, which is async-signal-safe.
-        unsafe { libc::signal(signal, note as extern "C" fn(i32) as libc::sighandler_t) };
-    }
-}
 
 /// Returns `true` after a signal that [`catch_interrupts`] has caught.
 pub fn is_interrupted() -> bool {
     INTERRUPTED.load(Ordering::Relaxed)
-}
-
-/// Gives the lowest CPU priority to the processes that this thread starts from now on. Outside of
-/// Linux it does nothing, because the priority would apply to all threads.
-pub fn lower_thread_priority() {
-    if cfg!(target_os = "linux") {
-        // SAFETY: `setpriority` takes three integers and touches no memory of this process.
-        unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, 19) };
-    }
-}
-
-fn signal(pid: u32, signal: i32) -> bool {
-    let Ok(pid) = i32::try_from(pid) else { return false };
-    // SAFETY: `kill` takes two integers and touches no memory of this process.
-    unsafe { libc::kill(pid, signal) == 0 }
-}
-
-fn signal_group(pid: u32, signal_number: i32) {
-    if let Ok(pid) = i32::try_from(pid) {
-        // SAFETY: as in `signal`; the negative id names the process group that `Running::start`
-        // made.
-        unsafe { libc::kill(-pid, signal_number) };
-    }
-}
-
-/// Returns whether a child has exited but is not reaped yet.
-fn has_exited(pid: u32) -> bool {
-    // SAFETY: all zeroes is a valid `siginfo_t`, which is plain data.
-    let mut info: libc::siginfo_t = unsafe { std::mem::zeroed() };
-    let options = libc::WEXITED | libc::WNOHANG | libc::WNOWAIT;
-    // SAFETY: `waitid` writes no more than the `siginfo_t` that it is given.
-    let result = unsafe { libc::waitid(libc::P_PID, pid, &raw mut info, options) };
-    // SAFETY: `waitid` filled in the fields of a child's end, or left zeroes.
-    result == 0 && unsafe { info.si_pid() } != 0
 }
 
 fn read_lossy(path: &Path) -> String {

@@ -86,7 +86,13 @@ impl Recipe {
 }
 
 /// Makes the temporary directory accessible to the image's user.
+#[cfg(unix)]
 fn open_to_all(root: &Path) -> Result<()> {
     use std::os::unix::fs::PermissionsExt as _;
     Ok(fs::set_permissions(root, fs::Permissions::from_mode(0o755))?)
+}
+
+#[cfg(windows)]
+fn open_to_all(_root: &Path) -> Result<()> {
+    bail!("Windows cannot run the image's files; run this check on Linux")
 }

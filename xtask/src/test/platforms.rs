@@ -1,4 +1,4 @@
-//! Type-checks the binary and `klamm-process` for Windows and macOS.
+//! Type-checks the binary, `klamm-process` and `xtask` for Windows and macOS.
 
 use anyhow::{Context as _, ensure};
 use klamm_tests::{toolchain, workspace};
@@ -14,7 +14,8 @@ const PLATFORMS: [Platform; 2] = [Platform::WINDOWS_X86_64, Platform::MACOS_AARC
 pub(crate) fn check() -> anyhow::Result<()> {
     let libraries = native_libraries()?;
     let mut check = cargo();
-    check.args(["check", "--locked", "--quiet", "--package", "klamm-cli", "--package", "klamm-process"]);
+    check.args(["check", "--locked", "--quiet"]);
+    check.args(["--package", "klamm-cli", "--package", "klamm-process", "--package", "xtask"]);
     for Platform { target, .. } in PLATFORMS {
         if let Err(error) = add_target(&workspace::root(), target) {
             ensure!(!toolchain::in_ci(), error);

@@ -109,7 +109,7 @@ fn can_follow_timerfds() -> bool {
 #[test]
 fn timerfd_expires_on_time_after_many_skips() {
     if !can_follow_timerfds() {
-        return eprintln!("skipped: timerfds: pidfd_getfd is not allowed");
+        return klamm_tests::toolchain::report_skip("timerfds", "pidfd_getfd is not allowed");
     }
     in_virtual_time(|| {
         thread::spawn(|| (0..1_000).for_each(|_| thread::sleep(Duration::from_secs(7))));

@@ -113,7 +113,7 @@ fn changed_settings_apply_or_log_a_warning() {
         &["--brokers", "1", "--topic", "spread:3:1"],
         &["not started: 2, 3; under-replicated partitions: 2; partitions without a leader: spread-"],
     );
-    again(&["--host", "127.0.0.2"], &[]);
+    again(&["--host", "localhost"], &[]);
     again(
         &["--config", "log.dirs=/other"],
         &["log.dirs omits /logs, which contains replicas: still using /logs"],

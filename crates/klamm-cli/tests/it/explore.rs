@@ -543,6 +543,9 @@ fn shards_divide_the_faults() {
 #[cfg(target_os = "linux")]
 #[test]
 fn progress_bar_is_shown_on_a_terminal() {
+    if klamm_tests::toolchain::skip("explore in a terminal", &["script"]) {
+        return;
+    }
     // `script` runs a command on a pseudo-terminal.
     let explore = r#""$KLAMM" explore --topic t:1:3 --faults lose-response -- sh -c "$TEST""#;
     let mut script = Command::new("script");

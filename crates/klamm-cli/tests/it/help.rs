@@ -17,6 +17,9 @@ fn help_fits_the_terminal() {
 #[test]
 #[cfg(target_os = "linux")]
 fn terminal_colors_respect_no_color() {
+    if klamm_tests::toolchain::skip("help in a terminal", &["script"]) {
+        return;
+    }
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("wrong.kdl");
     std::fs::write(&file, "scenario \"S\" title=\"a word that is none\"\nnonsense\n").unwrap();

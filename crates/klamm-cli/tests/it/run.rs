@@ -276,6 +276,9 @@ fn command_is_terminated_when_klamm_is_killed() {
 #[test]
 #[cfg(target_os = "linux")]
 fn command_reads_the_terminal_and_receives_ctrl_c() {
+    if klamm_tests::toolchain::skip("run in a terminal", &["script"]) {
+        return;
+    }
     for (clock, pipe) in [("", ""), ("", "| cat"), ("--virtual-time", ""), ("--virtual-time", "| cat")] {
         let shell = format!(
             r#""$KLAMM" run --brokers 1 {clock} -- sh -c 'trap "echo got-signal; exit" INT

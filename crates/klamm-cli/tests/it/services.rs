@@ -94,7 +94,9 @@ fn service_that_connects_and_never_writes_exits_with_2_and_its_output() {
     explore(&[service, SPOOL, "--records=lines"]).assert(2, &["the service wrote no record", "paused"]);
 }
 
+/// Without virtual time, this test would wait for minutes.
 #[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn record_that_the_service_sends_much_later_needs_max_delay() {
     let service = format!(
         r#"--service=cd "$KLAMM_RUN_DIR"; while sleep 1; do for f in line?; do [ -e $f ] || continue; mv $f taken$f; {PRODUCE} <taken$f || (sleep 100; {PRODUCE} <taken$f) & sleep 1; done; done"#

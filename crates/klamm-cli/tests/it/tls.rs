@@ -4,6 +4,7 @@
 use std::net::TcpListener;
 use std::sync::Arc;
 
+use klamm_tests::ports::ReservedPorts;
 use klamm_tls::{Stores, server_config};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tokio_rustls::TlsAcceptor;
@@ -60,7 +61,8 @@ impl Cluster {
     fn start(test_ca: &TestCa, client_auth: &str) -> Self {
         let front = TcpListener::bind("127.0.0.1:0").unwrap();
         let port = front.local_addr().unwrap().port();
-        let target = format!("127.0.0.2:{port}");
+        let mut ports = ReservedPorts::default();
+        let target = format!("127.0.0.1:{}", ports.reserve().unwrap());
         let served = KlammProcess::start(
             &[
                 &["--brokers", "1", "--user", "alice:secret", "--topic", "orders:1:1"][..],

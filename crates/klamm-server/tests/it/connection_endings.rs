@@ -118,8 +118,9 @@ fn silent_power_loss_leaves_clients_waiting_until_the_broker_starts() {
     assert_eq!(read(&mut stream), Err(ErrorKind::WouldBlock));
     assert_eq!(connect(), if cfg!(target_os = "linux") { Err(ErrorKind::TimedOut) } else { Ok(()) });
 
-    block_on(server.start_node(1)).unwrap();
+    // macOS rejects socket options after the connection is reset.
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    block_on(server.start_node(1)).unwrap();
     assert_eq!(read(&mut stream), Err(ErrorKind::ConnectionReset));
     server.advance_clock(Duration::from_secs(30));
     assert!(server.inspect(World::is_ready));

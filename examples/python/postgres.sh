@@ -5,8 +5,8 @@ PATH=$PATH:$(pg_config --bindir)
 data=$KLAMM_RUN_DIR/db
 as_owner=
 if [ "$(id -u)" = 0 ]; then
-    # PostgreSQL refuses to run as root.
-    as_owner="unshare --map-user=1 --map-group=1"
+    # PostgreSQL refuses to run as root. The capability lets another user enter root's KLAMM_RUN_DIR.
+    as_owner="setpriv --reuid=nobody --inh-caps=+dac_override --ambient-caps=+dac_override"
 fi
 if [ ! -d "$data" ]; then
     $as_owner initdb --no-sync --username=shop --no-locale "$data"

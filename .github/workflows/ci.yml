@@ -26,13 +26,15 @@ jobs:
         # Together, the first two jobs do what `.ci/run` does.
         include:
           - { name: check, task: check }
-          - { name: test, task: test --no-check }
+          - { name: test, task: test --clients }
           - { name: slow, task: test --slow }
     runs-on: ubuntu-24.04
     # On Debian, as root, `cargo xtask` installs the toolchains that it needs.
     container:
       image: rust:1.95.0-trixie
       options: --init --shm-size=1g
+      env:
+        LANG: C.UTF-8
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
@@ -42,6 +44,14 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt
+      - name: Install a newer Go than Debian's
+        uses: actions/setup-go@v5
+        with:
+          go-version: "1.26"
+          cache: false
+      - name: Install Docker Compose
+        if: matrix.name == 'slow'
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends docker-compose
       - uses: Swatinem/rust-cache@v2
         with:
           key: ${{ matrix.name }}
@@ -57,6 +67,8 @@ jobs:
             ~/go/pkg/mod
           key: clients-${{ matrix.name }}-${{ hashFiles('**/go.sum', '**/*pom.xml', '**/package-lock.json', '**/requirements*.txt') }}
           restore-keys: clients-${{ matrix.name }}-
+      - run: cargo test --locked
+        if: matrix.name == 'test'
       - run: cargo xtask ${{ matrix.task }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() && matrix.name != 'check' }}
@@ -64,8 +76,20 @@ jobs:
           name: durations-${{ matrix.name }}
           path: target/test-durations.tsv
 
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - run: cargo test --locked --no-fail-fast
+
   release:
-    # Pull requests only type-check Windows and macOS, in the slow job.
+    # Pull requests only type-check Windows, in the slow job.
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
@@ -78,10 +102,15 @@ jobs:
           node-version: "20"
       - uses: Swatinem/rust-cache@v2
       - name: Download the pinned Debian packages of the klamm-kafka image
+        env:
+          # A time at which Debian 12 had these versions. Its mirrors drop superseded packages.
+          SNAPSHOT: 20261226T000000Z
         run: |
           mkdir -p target/release-tools/debian
           mapfile -t packages < <(sed -E 's/.*  (.*)_(.*)_(.*)\.deb/\1:\3=\2/; s/%3a/:/' packages/image/kafka/debian-packages.sha256)
-          docker run --rm -v "$PWD/target/release-tools/debian:/debs" -w /debs debian:12 \
+          echo "deb [check-valid-until=no] http://snapshot.debian.org/archive/debian/$SNAPSHOT bookworm main" > "$RUNNER_TEMP/sources.list"
+          docker run --rm -v "$RUNNER_TEMP/sources.list:/etc/apt/sources.list:ro" \
+            -v "$PWD/target/release-tools/debian:/debs" -w /debs debian:12 \
             sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh "${packages[@]}"
       - name: Build the release for all platforms
         run: cargo xtask release

@@ -1,6 +1,7 @@
 """Adds the klamm binary to a wheel, and its Rust sources to a source distribution.
 
-The binary comes from the `KLAMM` environment variable or `src/klamm/_bin`, or is built with cargo.
+The binary comes from the `KLAMM` environment variable, `src/klamm/_bin` or, in a checkout, the
+PATH. Otherwise it is built with cargo.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ class Binary(BuildHookInterface[Any]):
         if self.target_name == "sdist":
             build_data["force_include"].update(sources(root.parent.parent))
         elif version != "editable":
-            binary = find(root)
+            binary = find(root, self.metadata.version)
             tag = platform_tag(binary)
             name = "klamm.exe" if tag.startswith("win") else "klamm"
             build_data["shared_scripts"][str(binary)] = name
@@ -59,7 +60,7 @@ def sources(repository: Path) -> dict[str, str]:
     return {str(repository / file): f"{WORKSPACE}/{file}" for file in files}
 
 
-def find(root: Path) -> Path:
+def find(root: Path, version: str) -> Path:
     """Finds the binary, or builds it."""
     if given := os.environ.get("KLAMM"):
         if not os.access(given, os.X_OK):
@@ -67,7 +68,26 @@ def find(root: Path) -> Path:
         return Path(given).resolve()
     if inside := next((root / "src/klamm/_bin").glob("klamm*"), None):
         return inside
-    return build(root / WORKSPACE if (root / WORKSPACE).is_dir() else root.parent.parent)
+    if (root / WORKSPACE).is_dir():
+        return build(root / WORKSPACE)
+    return installed(version) or build(root.parent.parent)
+
+
+def installed(version: str) -> Path | None:
+    """Returns the first klamm binary on the PATH that has this version."""
+    for directory in os.get_exec_path():
+        found = shutil.which("klamm", path=directory)
+        # A virtual environment has the copy from an earlier installation, which may be stale.
+        if found is None or (Path(directory).parent / "pyvenv.cfg").exists():
+            continue
+        with open(found, "rb") as file:
+            is_shim = file.read(2) == b"#!" or found.lower().endswith((".bat", ".cmd"))
+        if is_shim:
+            continue
+        output = subprocess.run([found, "--version"], capture_output=True, text=True, check=False)
+        if output.stdout.split()[:2] == ["klamm", version]:
+            return Path(found).resolve()
+    return None
 
 
 def build(repository: Path) -> Path:

@@ -9,8 +9,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-use klamm_tests::install::{Artifacts, Guide};
-use klamm_tests::{install, process, serve, toolchain, workspace};
+use klamm_tests::install::Guide;
+use klamm_tests::{install, java, process, serve, toolchain, workspace};
 
 /// The timeout for building a release. Most of it is for Maven's and pip's downloads.
 const DEADLINE: Duration = Duration::from_secs(900);
@@ -18,17 +18,7 @@ const DEADLINE: Duration = Duration::from_secs(900);
 /// The tools needed to build a release.
 const TOOLS: [&str; 6] = ["java", "javac", "mvn", "node", "npm", "python3"];
 
-/// Runs `install` on the release, which the first caller builds.
-fn installs(what: &str, tools: &[&str], install: impl FnOnce(&Path) -> Result<()>) {
-    if toolchain::skip(what, &TOOLS) || toolchain::skip(what, tools) {
-        return;
-    }
-    let dist = workspace::root().join("target/install/dist");
-    workspace::once_per_run("release", || write(&dist)).unwrap();
-    install(&dist).unwrap();
-}
-
-fn write(dist: &Path) -> Result<()> {
+fn write_release(dist: &Path) -> Result<()> {
     let mut cargo = workspace::cargo();
     cargo.args(["run", "--quiet", "--package", "xtask", "--", "release", "--skip-kafka-image"]);
     cargo.arg("--binary").arg(serve::binary()?);
@@ -38,12 +28,18 @@ fn write(dist: &Path) -> Result<()> {
 
 #[test]
 fn wheel_installs() {
-    installs("the wheel", &[], install::pip_wheel);
+    if !toolchain::skip("the wheel", &TOOLS) {
+        let dist = workspace::root().join("target/install/dist");
+        write_release(&dist).unwrap();
+        install::pip_wheel(&dist).unwrap();
+    }
 }
 
 #[test]
 fn python_package_installs_from_git() {
-    installs("the Python package", &["git"], |_| install::pip_git(Some(&serve::binary()?)));
+    if !toolchain::skip("the Python package", &["git", "python3"]) {
+        install::pip_git(Some(&serve::binary().unwrap())).unwrap();
+    }
 }
 
 #[test]
@@ -54,8 +50,8 @@ fn javascript_package_installs_from_git() {
 }
 
 /// Follows a guide, with the binary that the other tests use instead of a release build.
-fn follow(guide: Guide, dist: Option<&Path>) -> Result<()> {
-    guide.follow(Artifacts { dist, binary: Some(&serve::binary()?) })
+fn follow(guide: Guide) -> Result<()> {
+    guide.follow(Some(&serve::binary()?))
 }
 
 #[test]
@@ -63,29 +59,33 @@ fn command_line_quickstart_runs_as_written() {
     if !toolchain::in_ci() && TcpListener::bind("127.0.0.1:9092").is_err() {
         return toolchain::report_skip("the command-line quickstart", "port 9092 is in use");
     }
-    follow(Guide::COMMAND_LINE, None).unwrap();
+    follow(Guide::COMMAND_LINE).unwrap();
 }
 
 #[test]
 fn python_quickstart_runs_as_written() {
     if !toolchain::skip("the Python quickstart", &["python3"]) {
-        follow(Guide::PYTHON, None).unwrap();
+        follow(Guide::PYTHON).unwrap();
     }
 }
 
 #[test]
 fn javascript_quickstart_runs_as_written() {
-    installs("the JavaScript quickstart", &[], |dist| follow(Guide::JAVASCRIPT, Some(dist)));
+    if !toolchain::skip("the JavaScript quickstart", &["git", "node", "npm"]) {
+        follow(Guide::JAVASCRIPT).unwrap();
+    }
 }
 
 #[test]
 fn java_quickstart_runs_as_written() {
-    installs("the Java quickstart", &[], |dist| follow(Guide::JAVA, Some(dist)));
+    if !toolchain::skip("the Java quickstart", &java::PROGRAMS) {
+        follow(Guide::JAVA).unwrap();
+    }
 }
 
 #[test]
 fn go_quickstart_runs_as_written() {
     if !toolchain::skip("the Go quickstart", &["go"]) {
-        follow(Guide::GO, None).unwrap();
+        follow(Guide::GO).unwrap();
     }
 }

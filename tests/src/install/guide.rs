@@ -1,10 +1,12 @@
 //! Follows the README and the quickstarts as a new user would: runs every command and example as
 //! written, in an empty project.
 
+use std::path::Path;
+
 use anyhow::{Context as _, Result, ensure};
 
 use super::page::{self, Instruction};
-use super::project::{Artifacts, Project};
+use super::project::Project;
 use super::recipes::{self, Recipes};
 use crate::process;
 
@@ -80,11 +82,11 @@ impl Guide {
             "mypy --strict *.py",
         ],
     };
-    /// The Java quickstart. It needs [`Artifacts::dist`].
+    /// The Java quickstart.
     pub const JAVA: Self = Self {
         name: "java",
         page: "docs/guides/quickstart-java.md",
-        // Maven would reuse a cached jar of the same version.
+        // The jar of an earlier run must not hide a failed installation.
         init: &["rm -rf /path/to/klamm/target/install/maven/klamm"],
         test: "mvn test",
         passed: "Tests run: 1, Failures: 0, Errors: 0, Skipped: 0",
@@ -94,7 +96,7 @@ impl Guide {
         recipes: Some(recipes::JAVA),
         type_check: &[],
     };
-    /// The Quarkus guide. It needs [`Artifacts::dist`].
+    /// The Quarkus guide.
     pub const QUARKUS: Self = Self {
         name: "quarkus",
         page: "docs/guides/quarkus.md",
@@ -102,7 +104,7 @@ impl Guide {
         recipes: None,
         ..Self::JAVA
     };
-    /// The JavaScript quickstart. It needs [`Artifacts::dist`].
+    /// The JavaScript quickstart.
     pub const JAVASCRIPT: Self = Self {
         name: "javascript",
         page: "docs/guides/quickstart-javascript.md",
@@ -114,9 +116,9 @@ impl Guide {
         recipes: Some(recipes::TYPESCRIPT),
         type_check: &[
             "cp orders.test.mjs orders.mts",
-            // Building the release has installed the compiler.
-            "modules=/path/to/klamm/packages/javascript/node_modules; node $modules/typescript/bin/tsc \
-             --strict --noEmit --module nodenext --types node --typeRoots $modules/@types *.mts",
+            r#"npm install $(node -p 'Object.entries(require("/path/to/klamm/package.json").devDependencies)
+                .map((pinned) => pinned.join("@")).join(" ")')"#,
+            "node_modules/.bin/tsc --strict --noEmit --module nodenext --types node *.mts",
         ],
     };
     /// The Go quickstart.
@@ -157,14 +159,15 @@ impl Guide {
     ];
 
     /// Follows the page in an empty project, checks the project's types, and checks that the
-    /// example can fail.
+    /// example can fail. `binary` replaces the build in the commands that compile klamm. If it is
+    /// `None`, those commands run as written, too.
     ///
     /// # Errors
     ///
     /// Fails if the page has a code block that cannot be run, or a command's result is
     /// unexpected.
-    pub fn follow(&self, artifacts: Artifacts<'_>) -> Result<()> {
-        self.follow_in(&mut Project::new(self.name, artifacts)?).context(self.page)
+    pub fn follow(&self, binary: Option<&Path>) -> Result<()> {
+        self.follow_in(&mut Project::new(self.name, binary)?).context(self.page)
     }
 
     fn follow_in(&self, project: &mut Project<'_>) -> Result<()> {
@@ -172,9 +175,15 @@ impl Guide {
         ensure!(instructions.contains(&Instruction::Run(self.test.to_owned())), "no `{}` command", self.test);
         self.init.iter().try_for_each(|command| project.run(command).map(drop))?;
         let mut output = String::new();
+        let mut has_example = false;
         for instruction in &instructions {
             match instruction {
-                Instruction::Save { file, code } => project.save(file, code)?,
+                Instruction::Save { file, code } => {
+                    project.save(file, code)?;
+                    has_example = true;
+                }
+                // Before the page's first example, this command runs klamm's own tests.
+                Instruction::Run(command) if command == "cargo test" && !has_example => {}
                 Instruction::Run(command) => {
                     output = project.run(command)?;
                     let has_passed = command != self.test || output.contains(self.passed);
@@ -240,6 +249,15 @@ mod tests {
             let page = format!("docs/guides/{}", entry.unwrap().file_name().display());
             let is_followed = Guide::ALL.iter().any(|guide| guide.page == page);
             assert!(is_followed || !page.contains("quickstart"), "add {page} to Guide::ALL");
+        }
+    }
+
+    #[test]
+    fn language_guides_install_the_binary_and_need_no_release() {
+        let install = "cargo install --locked --path /path/to/klamm/crates/klamm-cli";
+        for guide in [Guide::PYTHON, Guide::JAVA, Guide::QUARKUS, Guide::JAVASCRIPT, Guide::GO] {
+            assert_eq!(instructions(&guide)[0], Instruction::Run(install.to_owned()), "{}", guide.page);
+            assert!(!page::read(guide.page).unwrap().contains("cargo xtask"), "{}", guide.page);
         }
     }
 

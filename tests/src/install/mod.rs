@@ -19,7 +19,6 @@ use anyhow::Result;
 pub use guide::Guide;
 pub use image::image;
 pub use javascript::npm_git;
-pub use project::Artifacts;
 pub use python::{pip_git, pip_sdist, pip_wheel};
 pub use rust::{cargo_add, cargo_install};
 
@@ -45,9 +44,8 @@ pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>)) {
         ("pip install of the source distribution", &|| pip_sdist(dist)),
     ];
     all.into_iter().for_each(&mut run);
-    let artifacts = Artifacts { dist: Some(dist), binary: None };
     for guide in Guide::ALL {
-        run((guide.page, &|| guide.follow(artifacts)));
+        run((guide.page, &|| guide.follow(None)));
     }
 }
 

@@ -10,32 +10,22 @@ use tempfile::TempDir;
 
 use super::DEADLINE;
 use crate::process::{self, Finished, Running};
-use crate::{wait_until, workspace};
+use crate::{java, wait_until, workspace};
 
 /// The placeholder that the pages use for the path of the checkout.
 const CHECKOUT: &str = "/path/to/klamm";
-/// The commands that run this test, so that running them here would recurse. The release that the
-/// others write is [`Artifacts::dist`].
-const CALLERS: [&str; 3] = ["cargo xtask test", "cargo xtask release", "cargo xtask release --platform host"];
-/// The command that builds and runs the binary in a checkout.
-const CARGO_RUN: &str = "cargo run --release --";
+/// The prefix of the commands that run this test, so that running them here would recurse.
+const XTASK_TEST: &str = "cargo xtask test";
+/// The prefix of the commands that build and run the binary in a checkout.
+const CARGO_RUN: &str = "cargo run ";
 /// The ports of `klamm serve` without options, which the client commands also use by default.
 const DEFAULT_PORTS: [u16; 3] = [9092, 9093, 9094];
-
-/// The files that a page's commands install.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct Artifacts<'a> {
-    /// The output of `cargo xtask release`, if the page needs it.
-    pub dist: Option<&'a Path>,
-    /// A binary that replaces the release build in the commands that compile klamm. If it is
-    /// `None`, those commands run as written, too.
-    pub binary: Option<&'a Path>,
-}
 
 /// A temporary project, with its own directory for installed binaries.
 pub(super) struct Project<'a> {
     name: &'a str,
-    artifacts: Artifacts<'a>,
+    /// The binary that replaces the build in the commands that compile klamm.
+    binary: Option<&'a Path>,
     /// The server that a command has started, and the lock on its ports.
     server: Option<(Running, File)>,
     home: TempDir,
@@ -43,8 +33,8 @@ pub(super) struct Project<'a> {
 
 impl<'a> Project<'a> {
     /// Creates an empty directory. `name` identifies the log files.
-    pub(super) fn new(name: &'a str, artifacts: Artifacts<'a>) -> Result<Self> {
-        let project = Self { name, artifacts, server: None, home: tempfile::tempdir()? };
+    pub(super) fn new(name: &'a str, binary: Option<&'a Path>) -> Result<Self> {
+        let project = Self { name, binary, server: None, home: tempfile::tempdir()? };
         fs::create_dir(project.directory())?;
         fs::create_dir(project.home.path().join("bin"))?;
         Ok(project)
@@ -54,42 +44,34 @@ impl<'a> Project<'a> {
         self.home.path().join("orders")
     }
 
-    /// Replaces the placeholder for the checkout.
-    fn resolve(&self, text: &str) -> String {
-        let root = workspace::root();
-        let dist = self.artifacts.dist.map_or_else(|| root.join("dist"), Path::to_owned);
-        text.replace(&format!("{CHECKOUT}/dist"), &dist.display().to_string())
-            .replace(CHECKOUT, &root.display().to_string())
-    }
-
     /// Writes a file in the project.
     pub(super) fn save(&self, file: &str, code: &str) -> Result<()> {
         let path = self.directory().join(file);
         fs::create_dir_all(path.parent().context("the file has no directory")?)?;
-        Ok(fs::write(path, self.resolve(code))?)
+        Ok(fs::write(path, resolve(code))?)
     }
 
     /// Runs a command of a page, and returns its stdout. A server keeps running until the project
     /// is dropped.
     pub(super) fn run(&mut self, line: &str) -> Result<String> {
-        if CALLERS.contains(&line) {
+        if line.starts_with(XTASK_TEST) {
             return Ok(String::new());
         }
         let mut line = line.to_owned();
-        if let Some(binary) = self.artifacts.binary {
+        if let Some(binary) = self.binary {
             let binary = binary.display();
             if line.starts_with("cargo install ") {
-                line = self.install_prebuilt(&line, &binary.to_string())?;
-            } else if line.starts_with("pip install ") {
-                // The package's build hook then bundles this binary.
-                line = format!("KLAMM={binary} {line}");
-            } else if let Some(arguments) = line.strip_prefix(CARGO_RUN) {
-                line = format!("{binary}{arguments}");
+                line = Self::install_prebuilt(&line, &binary.to_string())?;
+            } else if line.starts_with(CARGO_RUN) {
+                let (_, arguments) = line.split_once(" -- ").context("`cargo run` must have ` -- `")?;
+                line = format!("{binary} {arguments}");
             }
         }
         if line.split(' ').any(|word| word == "serve" || word == "studio") {
             return self.serve(&line);
         }
+        // Other tests use the build directory of the Java package too.
+        let _alone = line.starts_with("mvn install ").then(java::package).transpose()?;
         Ok(self.try_run(&line)?.success(&line)?.stdout)
     }
 
@@ -99,9 +81,9 @@ impl<'a> Project<'a> {
     }
 
     /// Returns a command that has the effect of a `cargo install` command, without the build.
-    fn install_prebuilt(&self, line: &str, binary: &str) -> Result<String> {
+    fn install_prebuilt(line: &str, binary: &str) -> Result<String> {
         let (_, package) = line.split_once(" --path ").context("`cargo install` must end with --path")?;
-        let package = workspace::root().join(self.resolve(package));
+        let package = workspace::root().join(resolve(package));
         ensure!(package == workspace::root().join("crates/klamm-cli"), "`{line}` does not install klamm-cli");
         Ok(format!("ln -sf {binary} \"$CARGO_INSTALL_ROOT/bin/klamm\""))
     }
@@ -135,7 +117,7 @@ impl<'a> Project<'a> {
             || line.starts_with("cargo xtask ")
             || line.contains("--path crates/");
         let mut bash = Command::new("bash");
-        bash.args(["-o", "pipefail", "-c", &self.resolve(line)]);
+        bash.args(["-o", "pipefail", "-c", &resolve(line)]);
         bash.current_dir(if is_for_checkout { root.clone() } else { self.directory() });
         // The project must use the binary that it installed. A virtual environment, if there is
         // one, is active.
@@ -148,4 +130,9 @@ impl<'a> Project<'a> {
         bash.env("MAVEN_OPTS", format!("-Dmaven.repo.local={}", root.join("target/install/maven").display()));
         Running::start(&format!("guide-{name}"), bash, &workspace::cache().join("logs"))
     }
+}
+
+/// Replaces the placeholder for the checkout.
+fn resolve(text: &str) -> String {
+    text.replace(CHECKOUT, &workspace::root().to_string_lossy())
 }

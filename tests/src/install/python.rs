@@ -26,7 +26,8 @@ pub fn pip_sdist(dist: &Path) -> Result<()> {
     pip(&[&dist.join(concat!("klamm-", env!("CARGO_PKG_VERSION"), ".tar.gz")).to_string_lossy()], None)
 }
 
-/// Runs `pip install` on the git URL. The package bundles `klamm` if given, or builds the binary.
+/// Runs `pip install` on the git URL. The package bundles `klamm` if given. Otherwise it uses an
+/// installed binary, or builds one.
 ///
 /// # Errors
 ///

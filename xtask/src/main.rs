@@ -31,7 +31,7 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Benchmark klamm against other Kafka implementations.
+    /// Benchmark klamm against other Kafka implementations, or its build times with `--build`.
     #[command(disable_help_flag = true)]
     Bench(bench::Arguments),
     /// Check formatting and conventions, and run the linters of all languages.
@@ -64,10 +64,6 @@ enum Task {
 }
 
 fn main() -> ExitCode {
-    if let Err(error) = test::rustc_wrapper::exec_if_called() {
-        eprintln!("xtask: cannot start rustc: {error}");
-        return ExitCode::FAILURE;
-    }
     let result = match Arguments::parse().task {
         Task::Bench(arguments) => bench::run(&arguments),
         Task::Check => check::run(),

@@ -15,7 +15,7 @@ const BANNED: &[(&str, &str, &str)] = &[
     ("unimple", "mented!(", "finish it"),
     ("TO", "DO", "do it, or open an issue"),
     ("FIX", "ME", "fix it, or open an issue"),
-    ("#[ig", "nore", "a test that does not run proves nothing"),
+    ("#[ig", "nore]", "give the `cargo xtask test` command that runs the test as the reason"),
     ("#[al", "low(", "use #[expect(…, reason = \"…\")]"),
     ("#![al", "low(", "use #![expect(…, reason = \"…\")]"),
 ];

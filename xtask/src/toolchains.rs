@@ -19,7 +19,7 @@ const PROGRAMS: &[(&str, &[&str])] = &[
     ("go", &["golang-go"]),
     ("chromium", &["chromium"]),
     ("prometheus", &["prometheus"]),
-    ("promtool", &["promtool"]),
+    ("promtool", &["prometheus"]),
     ("ps", &["procps"]),
     ("curl", &["curl"]),
     ("pg_isready", &["postgresql"]),

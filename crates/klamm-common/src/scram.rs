@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit, Mac};
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialUpsertion;
 use sha2::{Digest as _, Sha256, Sha512};
 
@@ -101,18 +101,13 @@ impl ScramMechanism {
     }
 }
 
-fn mac<M: hmac::Mac + hmac::digest::KeyInit>(key: &[u8], text: &[u8]) -> Vec<u8> {
-    let mac = <M as hmac::digest::KeyInit>::new_from_slice(key).expect("HMAC accepts keys of any length");
+fn mac<M: Mac + KeyInit>(key: &[u8], text: &[u8]) -> Vec<u8> {
+    let mac = M::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.chain_update(text).finalize().into_bytes().to_vec()
 }
 
-fn salted<M: hmac::Mac + hmac::digest::KeyInit + Clone>(
-    password: &[u8],
-    salt: &[u8],
-    iterations: i32,
-) -> Vec<u8> {
-    let keyed =
-        <M as hmac::digest::KeyInit>::new_from_slice(password).expect("HMAC accepts keys of any length");
+fn salted<M: Mac + KeyInit + Clone>(password: &[u8], salt: &[u8], iterations: i32) -> Vec<u8> {
+    let keyed = M::new_from_slice(password).expect("HMAC accepts keys of any length");
     let hash = |text: &[u8]| keyed.clone().chain_update(text).finalize().into_bytes();
     let mut last = hash(&[salt, &1_u32.to_be_bytes()].concat());
     let mut salted = last.to_vec();

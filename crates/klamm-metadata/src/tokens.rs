@@ -4,7 +4,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use hmac::{Hmac, Mac as _};
+use hmac::{Hmac, KeyInit as _, Mac as _};
 use klamm_common::Principal;
 use klamm_common::config::{BrokerConfig, broker};
 use klamm_wire::StrBytes;

@@ -59,6 +59,10 @@ struct Arguments {
     /// The git revision that `--instructions` compares with.
     #[arg(long, value_name = "REVISION", default_value = baseline::LAST_RELEASE, requires = "instructions")]
     baseline: String,
+    /// Existing binaries for `--instructions` to compare.
+    #[arg(long, num_args = 2, value_names = ["CURRENT", "BASELINE"], action = clap::ArgAction::Set)]
+    #[arg(requires = "instructions", conflicts_with = "write")]
+    binaries: Vec<PathBuf>,
     /// Analyze the cases where klamm is not the fastest.
     #[arg(long, conflicts_with_all = ["parts", "sim", "instructions", "write"])]
     gaps: bool,
@@ -90,6 +94,10 @@ fn main() -> Result<()> {
     }
     if arguments.sim {
         println!("{}", sim::measure(arguments.quick));
+        return Ok(());
+    }
+    if let [current, baseline] = arguments.binaries.as_slice() {
+        println!("{}", instructions::compare(current, baseline, &arguments.baseline)?);
         return Ok(());
     }
     let root = klamm_tests::workspace::root();

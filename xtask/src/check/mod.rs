@@ -1,5 +1,6 @@
 //! `cargo xtask check`: formatting, tidy and the linters of all languages.
 
+mod features;
 mod linters;
 
 use std::env::consts::EXE_SUFFIX;
@@ -43,6 +44,7 @@ pub(crate) const QUICK: &[Step] = &[
     ("formatting", formatting),
     ("tidy", || tidy::check(&workspace::root())),
     ("core crates are pure", purity),
+    ("`cargo run` and the tests share their build", features::check),
 ];
 
 /// The linters of the other languages.
@@ -85,11 +87,20 @@ fn clippy() -> anyhow::Result<()> {
     call(cargo().args(["clippy", "--locked", "--quiet", "--workspace", "--all-targets", "--", "-Dwarnings"]))
 }
 
+/// The variable that names the compiler for the workspace's crates.
+pub(crate) const WRAPPER_VAR: &str = "RUSTC_WORKSPACE_WRAPPER";
+
+/// Returns whether every build fails on clippy's warnings, as in `.ci/run`.
+pub(crate) fn clippy_is_the_compiler() -> bool {
+    let contains = |name, text| std::env::var(name).is_ok_and(|value| value.contains(text));
+    contains(WRAPPER_VAR, "clippy-driver") && contains("CLIPPY_ARGS", "-Dwarnings")
+}
+
 /// Makes a Cargo command compile the workspace with clippy, and fail on its warnings. The variables
 /// are those that `cargo clippy` sets.
-pub(crate) fn compile_with_clippy(cargo: &mut Command) {
+fn compile_with_clippy(cargo: &mut Command) {
     let driver = Path::new(cargo.get_program()).with_file_name(format!("clippy-driver{EXE_SUFFIX}"));
-    cargo.env("RUSTC_WORKSPACE_WRAPPER", driver).env("CLIPPY_ARGS", "-Dwarnings__CLIPPY_HACKERY__");
+    cargo.env(WRAPPER_VAR, driver).env("CLIPPY_ARGS", "-Dwarnings__CLIPPY_HACKERY__");
 }
 
 /// Checks for broken doc links, including in private items.

@@ -7,6 +7,9 @@ use anyhow::{Context as _, Result, ensure};
 use klamm_tests::workspace;
 use serde_json::Value;
 
+use super::slow;
+use crate::check;
+
 /// A test binary.
 pub(super) struct Binary {
     /// The name of its package.
@@ -14,6 +17,47 @@ pub(super) struct Binary {
     /// The package's directory, which Cargo uses as the working directory.
     home: PathBuf,
     file: PathBuf,
+}
+
+impl Binary {
+    /// Returns the names of the tests that the options select.
+    fn names(&self, options: &[&str]) -> Result<Vec<String>> {
+        let listed = Command::new(&self.file).args(["--list", "--format", "terse"]).args(options).output()?;
+        ensure!(listed.status.success(), "cannot list the tests of {}", self.file.display());
+        let lines = String::from_utf8(listed.stdout)?;
+        Ok(lines.lines().filter_map(|line| line.strip_suffix(": test")).map(str::to_owned).collect())
+    }
+}
+
+/// The command that runs a test in CI. Each test is in exactly one suite.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Suite {
+    /// `cargo test`
+    Cargo,
+    /// `cargo xtask test --clients`
+    Clients,
+    /// `cargo xtask test --slow`
+    Slow,
+}
+
+impl Suite {
+    fn of(package_directory: &Path, test: &str, is_ignored: bool) -> Self {
+        let is_default_member = package_directory.starts_with(workspace::root().join("crates"));
+        if is_default_member && !is_ignored {
+            Self::Cargo
+        } else if slow::is_slow(test) {
+            Self::Slow
+        } else {
+            Self::Clients
+        }
+    }
+}
+
+/// A test that a binary contains.
+pub(super) struct ListedTest<'a> {
+    pub(super) binary: &'a Binary,
+    pub(super) name: String,
+    pub(super) suite: Suite,
 }
 
 /// The result of building the tests.
@@ -37,7 +81,6 @@ impl Binaries {
     /// Builds the tests that a `cargo test` command selects.
     pub(super) fn build(mut build: Command) -> Result<Self> {
         build.args(["--all-targets", "--no-run", "--message-format=json-render-diagnostics"]);
-        super::rustc_wrapper::enable(&mut build)?;
         let built = build.stderr(Stdio::inherit()).output().context("cargo")?;
         ensure!(built.status.success(), "the tests do not build");
         let mut binaries = Self::default();
@@ -65,16 +108,15 @@ impl Binaries {
         Ok(binaries)
     }
 
-    /// Returns the binary and the name of each test.
-    pub(super) fn list(&self) -> Result<Vec<(&Binary, String)>> {
+    /// Returns all tests, including the ignored ones.
+    pub(super) fn list(&self) -> Result<Vec<ListedTest<'_>>> {
         let mut tests = Vec::new();
         for binary in &self.tests {
-            let listed = Command::new(&binary.file).args(["--list", "--format", "terse"]).output()?;
-            ensure!(listed.status.success(), "cannot list the tests of {}", binary.file.display());
-            let lines = String::from_utf8(listed.stdout)?;
-            tests.extend(
-                lines.lines().filter_map(|line| Some((binary, line.strip_suffix(": test")?.to_owned()))),
-            );
+            let ignored = binary.names(&["--ignored"])?;
+            for name in binary.names(&[])? {
+                let suite = Suite::of(&binary.home, &name, ignored.contains(&name));
+                tests.push(ListedTest { binary, name, suite });
+            }
         }
         Ok(tests)
     }
@@ -82,10 +124,13 @@ impl Binaries {
     /// Returns the command that runs one test.
     pub(super) fn command(&self, binary: &Binary, test: &str) -> Command {
         let mut command = Command::new(&binary.file);
-        command.args(["--exact", test]).current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
+        command.args(["--include-ignored", "--exact", test]);
+command.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
         command.env(workspace::RUN_VAR, workspace::run_id());
         command.envs(self.klamm.as_ref().map(|klamm| ("KLAMM_BINARY", klamm)));
         command.envs(proptest_seed(|name| std::env::var_os(name).is_some()));
+        // The projects that a test builds are not subject to this workspace's lints.
+        command.env_remove(check::WRAPPER_VAR);
         // Container images often set this variable. pip compiles nothing either, so each Python
         // process would compile pytest and the clients again.
         command.env_remove("PYTHONDONTWRITEBYTECODE");
@@ -107,6 +152,16 @@ fn proptest_seed(is_set: impl Fn(&str) -> bool) -> Option<(&'static str, &'stati
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn xtask_runs_the_tests_that_cargo_test_omits() {
+        let [member, other] = ["crates/klamm-cli", "tests"].map(|path| workspace::root().join(path));
+        assert_eq!(Suite::of(&member, "studio_engine::starts", false), Suite::Cargo);
+        assert_eq!(Suite::of(&member, "all_scenarios_pass_on_real_listeners", true), Suite::Slow);
+        assert_eq!(Suite::of(&member, "unlisted", true), Suite::Clients);
+        assert_eq!(Suite::of(&other, "engine::starts", false), Suite::Slow);
+        assert_eq!(Suite::of(&other, "unlisted", false), Suite::Clients);
+    }
 
     #[test]
     fn package_name_is_in_the_fragment_or_the_directory() {

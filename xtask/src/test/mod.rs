@@ -3,7 +3,6 @@
 mod binaries;
 mod platforms;
 mod runner;
-pub(crate) mod rustc_wrapper;
 mod slow;
 
 use std::process::Command;
@@ -12,7 +11,7 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use klamm_tests::{engine, process, toolchain, workspace};
 
-use self::binaries::Binaries;
+use self::binaries::{Binaries, ListedTest, Suite};
 use self::runner::Test;
 use crate::cargo::{call, cargo};
 use crate::steps::Step;
@@ -51,7 +50,11 @@ pub(crate) struct Arguments {
     /// targets and the binaries for Windows and macOS compile
     #[arg(long, conflicts_with_all = ["fast", "package", "filters"])]
     slow: bool,
-    /// Run all tests but the slow ones, without `cargo xtask check`
+    /// Omit the tests that plain `cargo test` runs. Most of the others use clients in other
+    /// languages
+    #[arg(long, conflicts_with_all = ["fast", "package", "filters", "slow"])]
+    clients: bool,
+    /// Omit `cargo xtask check`
     #[arg(long)]
     no_check: bool,
 }
@@ -66,9 +69,6 @@ impl Arguments {
             command.arg("--workspace").args(excluded.flat_map(|package| ["--exclude", package]));
         }
         command.args(self.package.iter().flat_map(|package| ["--package", package]));
-        if self.lints_while_building() {
-            check::compile_with_clippy(&mut command);
-        }
         command
     }
 
@@ -76,22 +76,24 @@ impl Arguments {
         self.selects_all() && !self.slow && !self.no_check
     }
 
-    /// Returns whether clippy compiles the tests, which saves checking every crate again. Outside
-    /// CI, that would not reuse the builds of other commands.
+    /// Returns whether clippy compiles the tests, which saves checking every crate again. 
     fn lints_while_building(&self) -> bool {
-        self.has_checks() && toolchain::in_ci()
+        self.has_checks() && check::clippy_is_the_compiler()
     }
 
-    /// Returns `true` unless packages or tests are left out, apart from the slow tests.
+    /// Returns `true` if whole suites are selected, not single packages or tests.
     fn selects_all(&self) -> bool {
         !self.fast && self.package.is_empty() && self.filters.is_empty()
     }
 
-    fn selects(&self, test: &str) -> bool {
-        if self.filters.is_empty() {
-            slow::is_slow(test) == self.slow
-        } else {
-            self.filters.iter().any(|filter| test.contains(filter))
+    fn selects(&self, test: &ListedTest<'_>) -> bool {
+        if !self.filters.is_empty() {
+            return self.filters.iter().any(|filter| test.name.contains(filter));
+        }
+        match test.suite {
+            Suite::Cargo => !self.slow && !self.clients,
+            Suite::Clients => !self.slow,
+            Suite::Slow => self.slow,
         }
     }
 }
@@ -164,10 +166,12 @@ struct Selection {
 fn select(arguments: &Arguments) -> Result<Selection> {
     let binaries = Binaries::build(arguments.cargo_test())?;
     let mut all = binaries.list()?;
+    let slow_tests = all.iter().filter(|test| test.suite == Suite::Slow);
+    let slow_names = Vec::from_iter(slow_tests.map(|test| test.name.as_str()));
     if arguments.selects_all() {
-        slow::check_filters(&Vec::from_iter(all.iter().map(|(_, name)| name.as_str())))?;
+        slow::check_filters(&slow_names)?;
     }
-    let omitted = all.iter().filter(|(_, name)| !arguments.selects(name)).count();
+    let omitted = slow_names.len();
     if omitted > 0 && arguments.filters.is_empty() && !arguments.slow {
         skipped::record(&format!("{omitted} slow tests, which `cargo xtask test --slow` runs"));
     }
@@ -177,18 +181,18 @@ fn select(arguments: &Arguments) -> Result<Selection> {
     if arguments.fast {
         skipped::record(&format!("{}: excluded by --fast", CLIENT_PACKAGES.join(", ")));
     }
-    all.retain(|(_, name)| arguments.selects(name));
+    all.retain(|test| arguments.selects(test));
     ensure!(!all.is_empty(), "no test matches; `cargo test -p PACKAGE -- --list` prints the names");
     // The tests with clients take longest, so they start first.
     let has_clients = |package: &str| CLIENT_PACKAGES.contains(&package);
-    all.sort_by_key(|(binary, _)| !has_clients(&binary.package));
-    let tests = all.into_iter().map(|(binary, name)| {
-        let (mut command, is_slow) = (binaries.command(binary, &name), slow::is_slow(&name));
+    all.sort_by_key(|test| !has_clients(&test.binary.package));
+    let tests = all.into_iter().map(|ListedTest { binary, name, suite }| {
+        let (mut command, is_slow) = (binaries.command(binary, &name), suite == Suite::Slow);
         command.envs((!is_slow).then_some(slow::FEWER_RECORDS));
         let timeout = if has_clients(&binary.package) || is_slow { CLIENT_TIMEOUT } else { TIMEOUT };
         Test { command, timeout, name: format!("{} {name}", binary.package) }
     });
-    let has_doc_tests = binaries.has_library && arguments.filters.is_empty() && !arguments.slow;
+    let has_doc_tests = binaries.has_library && arguments.filters.is_empty() && !arguments.slow && !arguments.clients;
     Ok(Selection { tests: tests.collect(), has_doc_tests })
 }
 

@@ -1,5 +1,6 @@
 //! The tests that take too long for every run. `cargo xtask test --slow` and
-//! `cargo xtask release --check` run them.
+//! `cargo xtask release --check` run them. A slow test in `crates/` also needs the `ignore`
+//! attribute, so that `cargo test` omits it.
 
 use anyhow::{Result, ensure};
 
@@ -119,7 +120,7 @@ pub(super) fn is_slow(test: &str) -> bool {
 pub(super) fn check_filters(tests: &[&str]) -> Result<()> {
     for filter in SLOW_TESTS {
         let is_used = tests.iter().any(|test| test.contains(filter));
-        ensure!(is_used, "no test matches `{filter}`; correct or remove it in {}", file!());
+        ensure!(is_used, "`{filter}` matches no test that `cargo test` omits; correct or remove it in {}", file!());
     }
     Ok(())
 }

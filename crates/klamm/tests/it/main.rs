@@ -24,6 +24,7 @@ mod report;
 mod reset;
 mod sasl;
 mod schema_registry;
+mod third_party_client;
 mod topics;
 mod trace;
 mod users;

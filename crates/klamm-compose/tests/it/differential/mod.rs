@@ -155,6 +155,7 @@ fn generated_scripts_match_bash_or_warn() {
 
 /// `KLAMM_SEED` sets the first seed.
 #[test]
+#[ignore = "run by `cargo xtask test --slow`"]
 fn five_thousand_scripts_match_bash_or_warn() {
     let first =
         std::env::var("KLAMM_SEED").map_or(100, |seed| seed.split("..").next().unwrap().parse().unwrap());

@@ -1,9 +1,12 @@
 //! `cargo xtask bench`: builds klamm and the load generator with release optimizations, and runs
 //! the benchmarks.
 
+mod build;
+
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
+use clap::Parser as _;
 
 /// The Cargo profile: release settings, with symbols.
 const PROFILE: &str = "measured";
@@ -17,6 +20,10 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    if arguments.arguments.iter().any(|argument| argument == "--build") {
+        let options = arguments.arguments.iter().filter(|argument| *argument != "--build");
+        return build::run(&build::Arguments::parse_from(options));
+    }
     let root = klamm_tests::workspace::root();
     let target = root.join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()));
     let mut build = klamm_tests::workspace::cargo();

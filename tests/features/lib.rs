@@ -1,0 +1,2 @@
+//! An empty default member whose manifest enables the features that only tests need, so that
+//! `cargo test` reuses the build of `cargo run`. `cargo xtask check` reports a missing feature.

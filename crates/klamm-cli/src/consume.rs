@@ -1,12 +1,12 @@
 //! `klamm consume`: prints a topic's records.
 
-use std::collections::BTreeMap;
 use std::io::Write as _;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
 use kafka_protocol::protocol::StrBytes;
 use klamm_server::records::record::to_json;
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::fetch_response::PartitionData;
 use klamm_wire::messages::{BrokerId, FetchRequest, TopicName};
@@ -124,7 +124,7 @@ pub(crate) struct Consumer {
     /// Whether a request has failed since the leaders were looked up.
     has_stale_leaders: bool,
     /// The offset of the next record to print in each partition.
-    pub(crate) positions: BTreeMap<i32, i64>,
+    pub(crate) positions: SortedMap<i32, i64>,
     /// The number of records that may still be printed.
     pub(crate) remaining: u64,
     print: Printer,
@@ -144,7 +144,7 @@ impl Consumer {
                 return Err(UsageError(format!("topic {name} has no partition {only}")));
             }
         }
-        let (name, positions) = (name.to_owned(), BTreeMap::new());
+        let (name, positions) = (name.to_owned(), SortedMap::new());
         Ok(Self { name, partitions, has_stale_leaders: false, positions, remaining: u64::MAX, print })
     }
 
@@ -172,7 +172,11 @@ impl Consumer {
         })
     }
 
-    fn offsets(&mut self, cluster: &mut Cluster, position: OffsetSpec) -> anyhow::Result<BTreeMap<i32, i64>> {
+    fn offsets(
+        &mut self,
+        cluster: &mut Cluster,
+        position: OffsetSpec,
+    ) -> anyhow::Result<SortedMap<i32, i64>> {
         self.retry(cluster, |consumer, cluster| {
             cluster.offsets(&consumer.name, &consumer.partitions, position)
         })
@@ -196,14 +200,14 @@ impl Consumer {
         Ok(())
     }
 
-    fn has_reached(&self, ends: &BTreeMap<i32, i64>) -> bool {
+    fn has_reached(&self, ends: &SortedMap<i32, i64>) -> bool {
         ends.iter()
             .all(|(partition, end)| self.positions.get(partition).is_none_or(|position| position >= end))
     }
 
     /// Fetches once from every leader.
     fn fetch(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
-        let mut by_leader: BTreeMap<i32, Vec<FetchPartition>> = BTreeMap::new();
+        let mut by_leader: SortedMap<i32, Vec<FetchPartition>> = SortedMap::new();
         for partition in &self.partitions {
             let position = self.positions.get(&partition.index).copied().unwrap_or(0);
             let fetch_partition = FetchPartition::default()
@@ -293,7 +297,7 @@ impl OutputFormat {
                 let json = to_json(partition, offset, timestamp, record);
                 let plain = json.as_object().into_iter().flatten();
                 let mut fields =
-                    BTreeMap::from_iter(plain.map(|(name, value)| (name.clone(), value.to_string())));
+                    SortedMap::from_iter(plain.map(|(name, value)| (name.clone(), value.to_string())));
                 for (name, decoded) in ["key", "value"].into_iter().zip(decoded) {
                     fields.extend(decoded.into_iter().flat_map(|decoded| decoded.fields(name)));
                 }

@@ -1,6 +1,5 @@
 //! `klamm lag`: the lag of every consumer group, and its growth rate.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{bail, ensure};
@@ -8,6 +7,7 @@ use clap::Args;
 use klamm_doctor::findings::Area;
 use klamm_doctor::observed::{Group, GroupPosition, Observed, PartitionId};
 use klamm_doctor::{CollectOptions, collect_groups};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use serde_json::{Value, json};
 
 use crate::client::Bootstrap;
@@ -44,7 +44,7 @@ pub(crate) struct Arguments {
 /// A `--topic` filter. An empty `partitions` matches all partitions.
 struct TopicFilter {
     topic: String,
-    partitions: BTreeSet<i32>,
+    partitions: SortedSet<i32>,
 }
 
 impl TopicFilter {
@@ -88,7 +88,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     }
     let mut groups: Vec<_> = observed.latest_groups().iter().collect();
     groups.retain(|group| filter.is_empty() || !group.positions.is_empty() || group.error.is_some());
-    groups.sort_by_key(|group| std::cmp::Reverse(group.known_lag()));
+    groups.dyn_sort_by_key(|group| std::cmp::Reverse(group.known_lag()));
     if arguments.json {
         groups.iter().try_for_each(|group| output::line(&object(&observed, group).to_string()))?;
     } else {
@@ -106,7 +106,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 /// Checks that the groups, topics and partitions named on the command line exist.
 fn ensure_exist(
     observed: &Observed,
-    groups: &BTreeSet<String>,
+    groups: &SortedSet<String>,
     topics: &[TopicFilter],
 ) -> anyhow::Result<()> {
     for name in groups {
@@ -149,7 +149,7 @@ fn rate(growth: Option<f64>) -> Value {
 }
 
 fn member_count(group: &Group) -> Option<usize> {
-    group.members.as_ref().map(BTreeMap::len)
+    group.members.as_ref().map(SortedMap::len)
 }
 
 /// Formats a group's total lag for a table, as a lower bound if part of it is unknown.

@@ -13,6 +13,7 @@ use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
 use klamm_scenario::{Options, ScenarioErrors};
 use klamm_server::RemoteControlClient;
+use klamm_sorted::DynSort as _;
 
 use klamm_scenario_live::{LockstepBackend, RemoteBackend};
 
@@ -208,7 +209,7 @@ fn scenario_files(path: &Path) -> std::io::Result<Vec<PathBuf>> {
         return Ok(vec![path.to_owned()]);
     }
     let mut entries: Vec<_> = fs::read_dir(path)?.collect::<Result<_, _>>()?;
-    entries.sort_by_key(fs::DirEntry::path);
+    entries.dyn_sort_by_key(fs::DirEntry::path);
     let mut files = Vec::new();
     for entry in entries {
         let path = entry.path();

@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
 use klamm_net_client::client::error_code;
 use klamm_server::TopicSpec;
+use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::metadata_response::MetadataResponseTopic;
@@ -87,7 +88,7 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
 fn list(cluster: &mut Cluster, internal: bool) -> anyhow::Result<Table> {
     let mut topics = cluster.retry(|cluster| cluster.metadata(None, false))?.topics;
     topics.retain(|topic| internal || !topic.is_internal);
-    topics.sort_by(|a, b| a.name.cmp(&b.name));
+    topics.dyn_sort_by(|a, b| a.name.cmp(&b.name));
     let row = |topic: &MetadataResponseTopic| {
         let replicas = topic.partitions.iter().map(|p| p.replica_nodes.len()).max().unwrap_or(0);
         let under_replicated =
@@ -110,7 +111,7 @@ fn describe(cluster: &mut Cluster, mut names: Vec<String>, rows: &mut Vec<Vec<Va
     if names.is_empty() {
         names = cluster.retry(|cluster| cluster.metadata(None, false))?.topics.iter().map(name).collect();
     }
-    names.sort();
+    names.dyn_sort();
     names.dedup();
     for_each_reporting(names, |name| {
         // Wait for a topic that has just been created.
@@ -122,7 +123,7 @@ fn describe(cluster: &mut Cluster, mut names: Vec<String>, rows: &mut Vec<Vec<Va
             Ok((topic, offsets))
         })?;
         let mut partitions = topic.partitions;
-        partitions.sort_by_key(|partition| partition.partition_index);
+        partitions.dyn_sort_by_key(|partition| partition.partition_index);
         for partition in partitions {
             let index = partition.partition_index;
             let ids = |nodes: &[BrokerId]| nodes.iter().map(|id| id.0).collect::<Value>();

@@ -18,6 +18,7 @@ mod java_hash;
 #[cfg(test)]
 mod kafka_versions_doc;
 pub mod legacy_behavior;
+mod opaque_box;
 mod principal;
 mod rate;
 mod request;

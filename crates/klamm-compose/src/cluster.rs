@@ -1,6 +1,6 @@
 //! Combines Kafka nodes into one cluster, whose brokers share their server properties.
 
-use std::collections::BTreeSet;
+use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::container::Container;
 use crate::files::FileSystem;
@@ -132,7 +132,7 @@ impl Cluster {
             ));
         }
 
-        let (mut topics, mut names) = (Vec::new(), BTreeSet::new());
+        let (mut topics, mut names) = (Vec::new(), SortedSet::new());
         for topic in brokers.iter().flat_map(|broker| broker.node.topics.clone()) {
             match topic.replication_factor {
                 _ if !names.insert(topic.name.clone()) => {}
@@ -179,7 +179,7 @@ impl Cluster {
 
 /// Sorts the brokers by id, checks that they belong to one cluster, and returns the first id.
 fn order_by_id(brokers: &mut [Broker<'_>], warnings: &mut Vec<String>) -> Result<i32, String> {
-    brokers.sort_by_key(|broker| broker.id().ok().flatten().unwrap_or(i32::MAX));
+    brokers.dyn_sort_by_key(|broker| broker.id().ok().flatten().unwrap_or(i32::MAX));
     let ids = brokers.iter().map(Broker::id).collect::<Result<Vec<_>, _>>()?;
     for (pair, ids) in brokers.windows(2).zip(ids.windows(2)) {
         let reason = match pair[0].cluster_id().zip(pair[1].cluster_id()) {

@@ -1,6 +1,6 @@
 //! Substitutes `$VAR`, `${VAR}`, `${VAR:-default}` and the other forms that Compose defines.
 
-use std::collections::BTreeSet;
+use klamm_sorted::SortedSet;
 
 use crate::StringMap;
 
@@ -12,13 +12,13 @@ const MAX_DEPTH: usize = 16;
 pub(crate) struct Interpolator {
     pub(crate) variables: StringMap,
     /// The unset variables that were replaced by an empty string.
-    pub(crate) unset: BTreeSet<String>,
+    pub(crate) unset: SortedSet<String>,
     substituted_bytes: usize,
 }
 
 impl Interpolator {
     pub(crate) const fn new(variables: StringMap) -> Self {
-        Self { variables, unset: BTreeSet::new(), substituted_bytes: 0 }
+        Self { variables, unset: SortedSet::new(), substituted_bytes: 0 }
     }
 
     /// Returns `text` with its variables substituted. `local` supplies those that are unset.

@@ -1,6 +1,6 @@
 //! Converts a static JAAS file to the per-listener `sasl.jaas.config` properties (`JaasContext`).
 
-use std::collections::BTreeMap;
+use klamm_sorted::SortedMap;
 
 use crate::StringMap;
 use crate::files::Source;
@@ -63,8 +63,8 @@ pub(crate) fn plain_entry(name: &str, password: &str) -> String {
 }
 
 /// Returns the entries of each section, without comments and final semicolons.
-pub(crate) fn parse(mut text: &str) -> Option<BTreeMap<String, Vec<String>>> {
-    let mut sections = BTreeMap::new();
+pub(crate) fn parse(mut text: &str) -> Option<SortedMap<String, Vec<String>>> {
+    let mut sections = SortedMap::new();
     let mut section: Option<(String, Vec<String>)> = None;
     let mut pending = String::new();
     while let Some(c) = text.chars().next() {

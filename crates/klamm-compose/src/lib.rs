@@ -32,8 +32,9 @@ mod topics;
 mod version;
 mod yaml;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+
+use klamm_sorted::SortedMap;
 
 pub use cluster::{Cluster, Topology};
 pub use container::{Container, ContainerListener};
@@ -43,7 +44,7 @@ pub use script::{Script, Tools};
 pub use topics::Topic;
 
 /// Environment variables or server properties, by name.
-pub type StringMap = BTreeMap<String, String>;
+pub type StringMap = SortedMap<String, String>;
 
 /// A parser for Java properties files.
 pub type PropertiesParser = fn(&[u8]) -> Result<StringMap, String>;

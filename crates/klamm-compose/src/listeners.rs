@@ -1,6 +1,6 @@
 //! Determines the brokers' listeners, and their ports on this machine.
 
-use std::collections::BTreeSet;
+use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::cluster::Broker;
 use crate::image::Image;
@@ -158,7 +158,7 @@ pub(crate) fn resolve(
     let Some(first) = brokers.first() else { return Ok(Vec::new()) };
     let describe = |broker: &Broker<'_>| {
         let entry = |it: &Endpoint| format!("{}:{}", it.name, protocol(&broker.node.properties, &it.name));
-        Vec::from_iter(broker.node.listeners.iter().map(entry).collect::<BTreeSet<_>>()).join(",")
+        Vec::from_iter(broker.node.listeners.iter().map(entry).collect::<SortedSet<_>>()).join(",")
     };
     if let Some(other) = brokers.iter().find(|broker| describe(broker) != describe(first)) {
         return Err(format!(
@@ -178,7 +178,7 @@ pub(crate) fn resolve(
         all.push((name, *port, of_brokers.collect::<Result<Vec<_>, _>>()?));
     }
     let properties = &first.node.properties;
-    all.sort_by_key(|(name, _, placements)| {
+    all.dyn_sort_by_key(|(name, _, placements)| {
         let protocol = protocol(properties, name);
         (
             placements.iter().all(|placement| placement.host_port.is_none()),
@@ -188,7 +188,7 @@ pub(crate) fn resolve(
         )
     });
 
-    let (mut listeners, mut taken) = (Vec::new(), BTreeSet::new());
+    let (mut listeners, mut taken) = (Vec::new(), SortedSet::new());
     for (name, container_port, placements) in all {
         let mut listener = Listener {
             name: name.clone(),
@@ -228,7 +228,7 @@ impl Listener {
         &mut self,
         placements: &[Placement],
         is_first: bool,
-        taken: &mut BTreeSet<u16>,
+        taken: &mut SortedSet<u16>,
         warnings: &mut Vec<String>,
     ) -> Result<(), String> {
         for Placement { advertised, host_port } in placements {

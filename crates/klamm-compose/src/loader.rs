@@ -1,7 +1,8 @@
 //! Finds the files of a compose project, and merges their services.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+
+use klamm_sorted::SortedMap;
 
 use crate::files::{self, Mount, Source};
 use crate::interpolation::Interpolator;
@@ -23,11 +24,11 @@ const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 /// The services of a project.
 #[derive(Default)]
 pub(crate) struct Project {
-    pub(crate) services: BTreeMap<String, Service>,
+    pub(crate) services: SortedMap<String, Service>,
     /// The value of `COMPOSE_PROFILES`.
     profiles: String,
     /// The top-level `secrets` and `configs`, by names such as `configs.users`.
-    definitions: BTreeMap<String, Result<Option<Source>, String>>,
+    definitions: SortedMap<String, Result<Option<Source>, String>>,
     files_read: usize,
     pub(crate) warnings: Vec<String>,
 }

@@ -80,7 +80,7 @@ pub(crate) fn properties(
         (addresses(arguments, "--kafka-addr"), addresses(arguments, "--advertise-kafka-addr"));
     let names = listeners.iter().chain(&advertised).filter_map(|address| address.split("://").next());
     let protocols =
-        std::collections::BTreeSet::from_iter(names.map(|name| format!("{}:PLAINTEXT", name.to_uppercase())));
+        klamm_sorted::SortedSet::from_iter(names.map(|name| format!("{}:PLAINTEXT", name.to_uppercase())));
     for (key, list) in
         [(PROTOCOL_MAP, Vec::from_iter(protocols)), (LISTENERS, listeners), (ADVERTISED, advertised)]
     {

@@ -1,8 +1,9 @@
 //! Reads the parts of a service definition that affect a broker. Variables are substituted only in
 //! those parts.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::command::Command;
 use crate::files::{self, Mount, Source};
@@ -29,7 +30,7 @@ pub(crate) struct Service {
     env_files: Vec<(PathBuf, bool)>,
     file_variables: StringMap,
     /// The variables from `environment`, which take precedence. `None` unsets a variable.
-    pub(crate) variables: BTreeMap<String, Option<String>>,
+    pub(crate) variables: SortedMap<String, Option<String>>,
     pub(crate) ports: Vec<PortMapping>,
     pub(crate) mounts: Vec<Mount>,
     /// The sources of the bind mounts that are not read-only.
@@ -46,7 +47,7 @@ pub(crate) struct Service {
     pub(crate) testcontainers_image: Option<String>,
     /// The first error, which matters only if klamm needs the service.
     pub(crate) error: Option<String>,
-    pub(crate) unset_variables: BTreeSet<String>,
+    pub(crate) unset_variables: SortedSet<String>,
 }
 
 impl Service {
@@ -202,7 +203,7 @@ impl ServiceReader<'_> {
     fn read_environment(
         &mut self,
         node: &Yaml,
-        variables: &mut BTreeMap<String, Option<String>>,
+        variables: &mut SortedMap<String, Option<String>>,
     ) -> Result<(), String> {
         let mut entries = Vec::new();
         if let Yaml::Mapping(_) = node {

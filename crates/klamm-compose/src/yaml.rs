@@ -1,10 +1,10 @@
 //! Builds YAML documents from parser events, with anchors, merge keys and Compose's merge tags, in
 //! bounded time and memory. Scalars become the strings that Compose passes to containers.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use granit_parser::{Event, Parser, ScalarStyle, Tag};
+use klamm_sorted::SortedMap;
 
 /// The maximum number of nodes and scalar bytes in a document, with its aliases expanded.
 const MAX_EXPANDED_SIZE: usize = 2 << 20;
@@ -16,7 +16,7 @@ pub(crate) enum Yaml {
     Null,
     Scalar(Rc<str>),
     Sequence(Rc<[Self]>),
-    Mapping(Rc<BTreeMap<Rc<str>, Self>>),
+    Mapping(Rc<SortedMap<Rc<str>, Self>>),
     /// A value with the tag `!override`, or null for `!reset`. It is not merged with earlier
     /// values.
     Replacement(Rc<Self>),
@@ -85,7 +85,7 @@ struct OpenNode {
 pub(crate) fn parse(text: &str) -> Result<Vec<Yaml>, String> {
     let name = |tag: Option<&Tag>| tag.map(Tag::to_string).unwrap_or_default();
     let mut documents = Vec::new();
-    let mut anchors: BTreeMap<usize, (Yaml, usize)> = BTreeMap::new();
+    let mut anchors: SortedMap<usize, (Yaml, usize)> = SortedMap::new();
     let mut open: Vec<OpenNode> = Vec::new();
     let mut size = 0;
     for event in Parser::new_from_str(text) {
@@ -185,7 +185,7 @@ fn float(text: &str) -> Option<String> {
 
 /// Builds a mapping. Its own keys override merged ones, and an earlier merge overrides a later one.
 fn mapping(children: &[Yaml]) -> Result<Yaml, &'static str> {
-    let mut entries = BTreeMap::new();
+    let mut entries = SortedMap::new();
     for pair in children.chunks_exact(2) {
         match &pair[0] {
             Yaml::Scalar(key) if &**key == "<<" => {

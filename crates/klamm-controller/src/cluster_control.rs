@@ -4,6 +4,7 @@
 use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, features, is_reserved_directory};
+use klamm_sorted::DynSort as _;
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest};
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
@@ -109,7 +110,7 @@ fn check_directories(
         return reject("Reserved directory ID in request".to_owned());
     }
     let mut sorted = request.log_dirs.clone();
-    sorted.sort_unstable();
+    sorted.dyn_sort();
     if sorted.windows(2).any(|pair| pair[0] == pair[1]) {
         return reject("Duplicate directory ID in request".to_owned());
     }

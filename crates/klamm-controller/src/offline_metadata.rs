@@ -7,7 +7,7 @@ use bytes::Bytes;
 use klamm_common::NodeId;
 use klamm_log::{AppendOrigin, Disk, LogConfig, LogError, LogManager, LogManagerSettings, copy_log};
 use klamm_metadata::{METADATA_TOPIC, MetadataImage, MetadataPublisher, QuorumImage, SnapshotId};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::control::control_batch;
@@ -162,7 +162,7 @@ impl Handover {
         controllers: &[NodeId],
     ) -> Result<Option<Self>, LogError> {
         let mut voters = controllers.to_vec();
-        voters.sort_unstable();
+        voters.dyn_sort();
         let (mut found, mut failed) = (SortedMap::new(), None);
         for (node, disk) in disks {
             let is_voter = voters.contains(node);

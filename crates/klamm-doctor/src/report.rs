@@ -1,7 +1,6 @@
 //! The JSON report.
 
-use std::collections::BTreeMap;
-
+use klamm_sorted::SortedMap;
 use serde_json::{Value, json};
 
 use crate::findings::Finding;
@@ -10,7 +9,7 @@ use crate::score::Score;
 
 /// Returns the report as one JSON object. docs/guides/doctor.md describes its fields.
 pub fn report(observed: &Observed, findings: &[Finding], score: &Score) -> Value {
-    let lost: BTreeMap<_, _> = score.deducted.iter().map(|(area, lost)| (area.to_string(), lost)).collect();
+    let lost: SortedMap<_, _> = score.deducted.iter().map(|(area, lost)| (area.to_string(), lost)).collect();
     let gaps: Vec<_> = observed
         .gaps
         .iter()

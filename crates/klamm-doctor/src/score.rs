@@ -1,7 +1,8 @@
 //! The health score and level of a cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display};
+
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::findings::{Area, Finding, Severity};
 use crate::observed::Gap;
@@ -37,7 +38,7 @@ pub struct Score {
     pub points: u32,
     pub level: Level,
     /// The points deducted for each area.
-    pub deducted: BTreeMap<Area, u32>,
+    pub deducted: SortedMap<Area, u32>,
 }
 
 /// Returns the points deducted for a finding.
@@ -52,11 +53,11 @@ const fn penalty(severity: Severity) -> u32 {
 /// Computes the score from the findings. An area with checks that could not run counts like one
 /// more warning.
 pub fn score(findings: &[Finding], gaps: &[Gap]) -> Score {
-    let mut deducted: BTreeMap<Area, u32> = Area::ALL.into_iter().map(|area| (area, 0)).collect();
+    let mut deducted: SortedMap<Area, u32> = Area::ALL.into_iter().map(|area| (area, 0)).collect();
     for finding in findings {
         *deducted.entry(finding.area).or_default() += penalty(finding.severity);
     }
-    for area in gaps.iter().map(|gap| gap.area).collect::<BTreeSet<_>>() {
+    for area in gaps.iter().map(|gap| gap.area).collect::<SortedSet<_>>() {
         *deducted.entry(area).or_default() += penalty(Severity::Warning);
     }
     let level = match findings.iter().map(|finding| finding.severity).min() {

@@ -1,9 +1,10 @@
 //! The faults that an exploration injects.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
+
+use klamm_sorted::SortedSet;
 
 use crate::plan::ParseError;
 use crate::point::Api;
@@ -366,7 +367,7 @@ impl FromStr for Action {
 /// The actions that an exploration may use.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ActionSet {
-    actions: BTreeSet<Action>,
+    actions: SortedSet<Action>,
     /// Whether it includes the set `default` or `all`.
     has_defaults: bool,
 }
@@ -417,7 +418,7 @@ impl FromStr for ActionSet {
     type Err = ParseError;
 
     fn from_str(text: &str) -> Result<Self, ParseError> {
-        let mut set = Self { actions: BTreeSet::new(), has_defaults: false };
+        let mut set = Self { actions: SortedSet::new(), has_defaults: false };
         for name in text.split(',').map(str::trim) {
             set.has_defaults |= matches!(name, "default" | "all");
             match name {

@@ -1,7 +1,9 @@
 //! Recognizes the points of a plan among a cluster's requests.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::action::Action;
 use crate::journal::{Entry, Sighting};
@@ -16,7 +18,7 @@ const ACTIVITY_INTERVAL_MS: u64 = 5;
 
 /// Names, with the order of their first appearance.
 #[derive(Debug, Default)]
-struct Appearances(BTreeMap<String, u32>);
+struct Appearances(SortedMap<String, u32>);
 
 impl Appearances {
     fn order(&mut self, text: &str) -> u32 {
@@ -47,15 +49,15 @@ pub struct Tracker {
     has_service: bool,
     /// For each stream of the service or of the test, the furthest position since the last step
     /// fired, and the number of sightings.
-    streams: BTreeMap<(Point, bool), (i64, u32)>,
+    streams: SortedMap<(Point, bool), (i64, u32)>,
     /// The earliest time for the next [`Entry::Active`].
     next_activity_ms: u64,
     topics: Appearances,
     groups: Appearances,
     /// The clients that have sent each kind of request for each group and topic.
-    roles: BTreeMap<(Api, String, String), Appearances>,
+    roles: SortedMap<(Api, String, String), Appearances>,
     /// The ids of all clients that have sent any request.
-    clients: BTreeSet<String>,
+    clients: SortedSet<String>,
 }
 
 impl Tracker {

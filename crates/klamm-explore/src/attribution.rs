@@ -1,9 +1,8 @@
 //! Attributes the requests of a run of everything to its tests, by their times, and finds those
 //! that no test sends when it runs alone.
 
-use std::collections::BTreeSet;
-
 use klamm_explore_plan::{Api, Journal, Point};
+use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;
 use crate::runner::TestCase;
@@ -44,7 +43,7 @@ impl<'a> Attribution<'a> {
     /// A Go test contains its subtests. If it writes or reads records itself, it replaces them.
     /// Otherwise they replace it, because each of their runs includes it.
     pub(crate) fn candidates(&self) -> Vec<usize> {
-        let (mut with_traffic, mut with_records) = (BTreeSet::<usize>::new(), BTreeSet::<usize>::new());
+        let (mut with_traffic, mut with_records) = (SortedSet::<usize>::new(), SortedSet::<usize>::new());
         for request in &self.requests {
             with_traffic.extend(&request.senders);
             if request.has_records {
@@ -64,7 +63,7 @@ impl<'a> Attribution<'a> {
     }
 
     /// Returns the ids of the tests that wrote or read records, and then skipped themselves.
-    pub(crate) fn skipped_with_records(&self) -> BTreeSet<&'a str> {
+    pub(crate) fn skipped_with_records(&self) -> SortedSet<&'a str> {
         let senders =
             self.requests.iter().filter(|request| request.has_records).flat_map(|request| &request.senders);
         let cases = senders.map(|index| &self.cases[*index]);
@@ -80,7 +79,7 @@ impl<'a> Attribution<'a> {
     /// Returns the indexes of the requests that none of these tests sends when it runs alone.
     pub(crate) fn uncovered(&self, tests: &[Test]) -> Vec<usize> {
         let points = self.requests.iter().filter_map(|request| request.point.as_ref());
-        let first_topics: BTreeSet<&str> = points.map(|point| point.topic.text.as_str()).collect();
+        let first_topics: SortedSet<&str> = points.map(|point| point.topic.text.as_str()).collect();
         let repertoires: Vec<_> = tests.iter().map(|test| Repertoire::of(test, &first_topics)).collect();
         let mut uncovered = Vec::new();
         for (index, request) in self.requests.iter().enumerate() {
@@ -104,15 +103,15 @@ impl<'a> Attribution<'a> {
 /// The kinds of requests that a test sends when it runs alone.
 struct Repertoire<'a> {
     id: &'a str,
-    topics: BTreeSet<(Api, &'a str)>,
+    topics: SortedSet<(Api, &'a str)>,
     /// The APIs that it uses with a topic that the run of everything did not have.
-    with_generated_topic: BTreeSet<Api>,
+    with_generated_topic: SortedSet<Api>,
 }
 
 impl<'a> Repertoire<'a> {
-    fn of(test: &'a Test, first_topics: &BTreeSet<&str>) -> Self {
+    fn of(test: &'a Test, first_topics: &SortedSet<&str>) -> Self {
         let id = test.id.as_deref().unwrap_or_default();
-        let mut repertoire = Self { id, topics: BTreeSet::new(), with_generated_topic: BTreeSet::new() };
+        let mut repertoire = Self { id, topics: SortedSet::new(), with_generated_topic: SortedSet::new() };
         for sighting in test.reference.journal.points() {
             let (api, topic) = (sighting.point.api, sighting.point.topic.text.as_str());
             repertoire.topics.insert((api, topic));

@@ -1,10 +1,10 @@
 //! The work that a test's run has left undone, compared with its run without faults.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_explore_plan::{Api, Name, Point};
 use klamm_findings::{Finding, FindingKind, Severity};
+use klamm_sorted::SortedMap;
 
 use crate::run::Run;
 
@@ -17,7 +17,7 @@ struct Flow<'a> {
 }
 
 /// The requests of each flow that reached a further offset, or reached one again after a fault.
-type Flows<'a> = BTreeMap<Flow<'a>, Vec<Advance>>;
+type Flows<'a> = SortedMap<Flow<'a>, Vec<Advance>>;
 
 #[derive(Debug, Clone, Copy)]
 struct Advance {
@@ -132,7 +132,7 @@ fn unfinished_api(finding: &Finding) -> Option<Api> {
 
 fn flows(run: &Run) -> Flows<'_> {
     let mut flows = Flows::new();
-    let mut ends: BTreeMap<Point, i64> = BTreeMap::new();
+    let mut ends: SortedMap<Point, i64> = SortedMap::new();
     for sighting in &run.journal.sightings {
         let point = &sighting.point;
         let end = match point.api {

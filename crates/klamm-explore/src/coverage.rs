@@ -1,8 +1,7 @@
 //! What an exploration has tried, and the gaps that keep it from passing.
 
-use std::collections::BTreeSet;
-
 use klamm_explore_plan::{Api, Plan};
+use klamm_sorted::SortedSet;
 
 use crate::discovery::{Test, Unexplored};
 use crate::explanation;
@@ -96,7 +95,7 @@ impl Coverage {
 }
 
 fn clients_whose_faults_never_fired(test: &Test) -> Vec<String> {
-    let (mut tried, mut hit) = (BTreeSet::new(), BTreeSet::new());
+    let (mut tried, mut hit) = (SortedSet::new(), SortedSet::new());
     for trial in test.trials.iter().filter(|trial| !trial.is_own) {
         tried.extend(Target::of(&trial.planned));
         if !trial.run.journal.fired.is_empty() {
@@ -132,7 +131,7 @@ fn failed_control(test: &Test) -> Option<String> {
 
 /// Returns a gap for each of the application's clients whose faults were all cancelled.
 fn clients_without_a_turn(tests: &[Test], cancellation: &str) -> Vec<String> {
-    let (mut tried, mut skipped) = (BTreeSet::new(), BTreeSet::new());
+    let (mut tried, mut skipped) = (SortedSet::new(), SortedSet::new());
     for test in tests {
         for trial in test.trials.iter().filter(|trial| !trial.is_own) {
             tried.extend(Target::of(&trial.planned));

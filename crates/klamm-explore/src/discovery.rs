@@ -3,10 +3,10 @@
 //! Every request of the first run ends up in a [`Test`], or in what the summary counts as not
 //! explored.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm_explore_plan::{Api, Plan};
+use klamm_sorted::SortedSet;
 
 use crate::attribution::{Attribution, Request};
 use crate::executor::{Executor, Halt, Setup};
@@ -45,7 +45,7 @@ pub struct Test {
     pub(crate) own_clients: OwnClients,
     /// The names that the first run did not have. Later runs can share a process, and so the names
     /// that it generated when it started.
-    pub(crate) generated_names: BTreeSet<String>,
+    pub(crate) generated_names: SortedSet<String>,
     /// What a service without a test must do in every run.
     pub(crate) expectation: Option<Expectation>,
 }
@@ -271,7 +271,7 @@ impl<'a> Discovery<'a> {
         }
         let first_names = names(&whole.reference);
         for test in &mut self.found.tests {
-            test.generated_names = &names(&test.reference) - &first_names;
+            test.generated_names = names(&test.reference).difference(&first_names).cloned().collect();
         }
         Ok(())
     }
@@ -372,7 +372,7 @@ impl<'a> Discovery<'a> {
             }
             return;
         }
-        let uncovered: BTreeSet<usize> = self.uncovered_indexes().into_iter().collect();
+        let uncovered: SortedSet<usize> = self.uncovered_indexes().into_iter().collect();
         let sightings = std::mem::take(&mut whole.reference.journal.sightings);
         for (index, sighting) in sightings.into_iter().enumerate() {
             let request = &self.attribution.requests[index];
@@ -397,7 +397,7 @@ impl<'a> Discovery<'a> {
     }
 }
 
-fn names(run: &Run) -> BTreeSet<String> {
+fn names(run: &Run) -> SortedSet<String> {
     let names = run.journal.sightings.iter().flat_map(|sighting| sighting.point.names());
     names.map(|name| name.text.clone()).collect()
 }

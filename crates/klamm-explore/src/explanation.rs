@@ -3,6 +3,7 @@
 use std::fmt;
 
 use klamm_findings::{Finding, FindingKind, Guarantee, Severity};
+use klamm_sorted::DynSort as _;
 
 use crate::class::Class;
 use crate::line::{Line, Style};
@@ -122,7 +123,7 @@ pub(crate) fn of_run(run: &Run, class: Option<Class>, qualification: Option<Stri
     let is_evidence = |finding: &Finding| class.is_some_and(|class| shows(finding, class));
     let mut findings: Vec<_> = run.new_warnings().collect();
     findings.retain(|finding| cause.evidence.is_none_or(|evidence| evidence.message != finding.message));
-    findings.sort_by_key(|finding| !is_evidence(finding));
+    findings.dyn_sort_by_key(|finding| !is_evidence(finding));
 
     let mut lines = run.journal.describe_faults();
     lines.extend(cause.evidence.into_iter().chain(findings).take(MAX_FINDINGS).map(sentence));

@@ -3,10 +3,9 @@
 //! A pattern is a `client.id`, or a role: `producer=TOPIC` or `consumer=TOPIC`, optionally followed
 //! by `@CLIENT_ID`, or `group=GROUP`. A name is a glob pattern, or `/N` for its order in the run.
 
-use std::collections::BTreeMap;
-
 use klamm_explore_plan::{Api, Name, Point, Sighting, matches_glob};
 use klamm_findings::{Finding, FindingKind};
+use klamm_sorted::SortedMap;
 
 /// What a client does with a topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -116,11 +115,11 @@ pub(crate) struct IgnoredClients<'a> {
     patterns: &'a [String],
     sightings: &'a [Sighting],
     /// For each client id and role, whether a pattern matches all of its requests with a topic.
-    by_topic: BTreeMap<(&'a str, Option<Role>), bool>,
+    by_topic: SortedMap<(&'a str, Option<Role>), bool>,
     /// For each client id, whether a pattern matches all of its groups.
-    by_group: BTreeMap<&'a str, bool>,
+    by_group: SortedMap<&'a str, bool>,
     /// For each group that commits, whether a pattern matches all of its commits.
-    by_commit: BTreeMap<&'a str, bool>,
+    by_commit: SortedMap<&'a str, bool>,
 }
 
 impl<'a> IgnoredClients<'a> {

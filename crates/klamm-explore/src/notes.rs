@@ -1,9 +1,9 @@
 //! What an exploration has not tried, and the notes about what it has compared and inferred.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm_explore_plan::{Action, Api, Sighting};
+use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;
 use crate::ignored_clients::{IgnoredClients, Subject};
@@ -59,7 +59,7 @@ pub(crate) fn outside_tests(results: &Results) -> Vec<String> {
 
 /// Returns a sentence that lists the excluded clients. A pattern can match too many.
 fn ignored_clients(options: &Options, tests: &[Test]) -> Option<String> {
-    let mut clients = BTreeSet::new();
+    let mut clients = SortedSet::new();
     for test in tests {
         let sightings = &test.reference.journal.sightings;
         let ignored = IgnoredClients::new(&options.selection.ignored_clients, sightings);
@@ -103,7 +103,7 @@ fn no_failover(options: &Options, tests: &[Test]) -> Option<String> {
     if !options.selection.actions.contains(Action::Failover) {
         return Some("No leader failed over; add failover to --faults.".to_owned());
     }
-    let (mut topics, mut affected) = (BTreeSet::new(), Vec::new());
+    let (mut topics, mut affected) = (SortedSet::new(), Vec::new());
     for test in tests {
         let mut single = included(options, test);
         single

@@ -3,10 +3,9 @@
 //! The guess ranks their faults last, and can excuse a duplicate or an error. Connections identify
 //! the clients. Ids cannot separate them, because both often use the library's default.
 
-use std::collections::BTreeSet;
-
 use klamm_explore_plan::{Api, Name, Sighting};
 use klamm_findings::{Finding, Guarantee};
+use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;
 use crate::explanation::Suggestion;
@@ -17,10 +16,10 @@ use crate::selection::Selection;
 /// The clients that look like the test's own.
 #[derive(Debug, Default)]
 pub(crate) struct OwnClients {
-    connections: BTreeSet<(u64, Api)>,
+    connections: SortedSet<(u64, Api)>,
     /// The groups with which the test reads.
-    groups: BTreeSet<Name>,
-    clients: BTreeSet<Client>,
+    groups: SortedSet<Name>,
+    clients: SortedSet<Client>,
 }
 
 /// A client, as `--ignore-client` can name it.
@@ -51,7 +50,7 @@ impl OwnClients {
 
     /// Adds the producers that write nothing but the input of a pipeline.
     fn add_producers(&mut self, traffic: &Traffic<'_>) {
-        let application: BTreeSet<u64> = traffic
+        let application: SortedSet<u64> = traffic
             .of(Api::Produce)
             .filter(|write| !traffic.is_input(write))
             .map(|write| write.connection)
@@ -65,10 +64,10 @@ impl OwnClients {
     fn add_consumers(&mut self, traffic: &Traffic<'_>) {
         let reads = traffic.of(Api::Fetch).chain(traffic.of(Api::OffsetCommit));
         let (of_output, of_application): (Vec<_>, Vec<_>) = reads.partition(|read| traffic.is_output(read));
-        let connections: BTreeSet<u64> = of_application.iter().map(|read| read.connection).collect();
+        let connections: SortedSet<u64> = of_application.iter().map(|read| read.connection).collect();
         // A group that also reads the input, as with a retry topic, is the application's.
-        let groups: BTreeSet<&Name> = of_application.iter().map(|read| &read.point.group).collect();
-        let topics: BTreeSet<&Name> = traffic
+        let groups: SortedSet<&Name> = of_application.iter().map(|read| &read.point.group).collect();
+        let topics: SortedSet<&Name> = traffic
             .of(Api::OffsetCommit)
             .filter(|commit| groups.contains(&commit.point.group))
             .map(|commit| &commit.point.topic)
@@ -185,7 +184,7 @@ pub(crate) fn suggestion(test: &Test, run: &Run) -> Option<Suggestion> {
     let descriptions = Vec::from_iter(clients.iter().map(Client::describe)).join(" and ");
     let condition =
         format!("{descriptions} {} the test's own", if clients.len() == 1 { "is" } else { "are" });
-    let patterns: BTreeSet<String> = clients.iter().map(|client| client.pattern(test, run)).collect();
+    let patterns: SortedSet<String> = clients.iter().map(|client| client.pattern(test, run)).collect();
     Some(Suggestion::repeated(condition, "--ignore-client", patterns))
 }
 
@@ -241,7 +240,7 @@ fn name_pattern(name: &Name, later: Vec<&Name>, test: &Test) -> String {
         .find(|other| other.text == name.text)
         .or_else(|| later.iter().find(|other| other.order == name.order));
     let pattern = other.map_or_else(|| name.text.clone(), |other| common_words(&name.text, &other.text));
-    let matches = BTreeSet::from_iter(
+    let matches = SortedSet::from_iter(
         later.iter().filter(|other| klamm_explore_plan::matches_glob(&pattern, &other.text)),
     );
     let is_specific = matches.len() <= 1 && pattern.contains(char::is_alphanumeric);
@@ -278,7 +277,7 @@ struct Traffic<'a> {
 
 impl<'a> Traffic<'a> {
     fn new(sightings: &'a [Sighting]) -> Self {
-        let mut written = BTreeSet::new();
+        let mut written = SortedSet::new();
         let writes = sightings.iter().filter(|sighting| sighting.point.api == Api::Produce);
         let first_writes: Vec<_> = writes.filter(|write| written.insert(&write.point.topic)).collect();
         let results = first_writes.iter().copied().filter(|write| write.traits.follows_read).collect();

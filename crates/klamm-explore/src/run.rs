@@ -1,7 +1,6 @@
 //! One run of a test: what the runner has returned, and what the clusters have left in the run's
 //! directory.
 
-use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
@@ -9,6 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_explore_plan::{Api, Journal, Name, Plan, Step, run_dir};
 use klamm_findings::{Analysis, Finding, Severity};
+use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::class::Class;
 use crate::discovery::Test;
@@ -75,7 +75,7 @@ impl Run {
                 }
             }
         }
-        run.findings.sort_by_key(|finding| (finding.breaks.is_none(), finding.breaks));
+        run.findings.dyn_sort_by_key(|finding| (finding.breaks.is_none(), finding.breaks));
         let cluster = first_with_warnings.or(first_affected).unwrap_or(0);
         run.recording = Some(dir.join(run_dir::recording(cluster)));
         run.has_own_cluster = cluster >= run.result.hosted_clusters;
@@ -154,7 +154,7 @@ impl Run {
         let is_same_name = |seen: &Name, wanted: &Name| {
             seen.text == wanted.text || (seen.order.is_some() && seen.order == wanted.order)
         };
-        let mut requests = BTreeSet::new();
+        let mut requests = SortedSet::new();
         for seen in self.journal.since_fault().iter().filter(|seen| seen.point.api == point.api) {
             if is_same_name(&seen.point.client, &point.client)
                 && is_same_name(&seen.point.topic, &point.topic)

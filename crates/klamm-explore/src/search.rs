@@ -1,10 +1,10 @@
 //! The loop of an exploration: plans the faults of all tests, and tries them in order.
 
-use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use klamm_explore_plan::{Plan, Step};
+use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::discovery::{self, Discovered, Test, Unexplored};
 use crate::executor::{Executor, Halt};
@@ -56,7 +56,7 @@ struct Search<'a> {
     /// What each test's trials have established.
     knowledge: Vec<Mutex<Knowledge>>,
     /// The faults that had no effect in some test.
-    harmless: Mutex<BTreeSet<Equivalence>>,
+    harmless: Mutex<SortedSet<Equivalence>>,
 }
 
 /// Explores the tests of a runner. The recordings of failed runs are in `workspace`.
@@ -76,7 +76,7 @@ pub fn explore(options: &Options, runner: &dyn Runner, workspace: &Workspace) ->
     runner.report(Event::Phase("exploring faults"));
     for depth in 1..=options.depth {
         runner.report(Event::Planned(queue.len()));
-        queue.sort_by_key(|planned| {
+        queue.dyn_sort_by_key(|planned| {
             (planned.is_own, planned.rank, tests[planned.test].reference.result.duration)
         });
         let earlier_trials: Vec<_> = tests.iter().map(|test| test.trials.len()).collect();
@@ -158,7 +158,7 @@ fn no_fault_applies(tests: &[Test]) -> Error {
 
 /// Takes the plans to try next: one for each test in which no fault has fired, or else all.
 fn next_batch(queue: &mut Vec<Planned>, tests: &[Test]) -> Vec<Planned> {
-    let mut served = BTreeSet::new();
+    let mut served = SortedSet::new();
     let is_first = |planned: &mut Planned| {
         tests.len() > 1 && !tests[planned.test].is_reached() && served.insert(planned.test)
     };
@@ -212,7 +212,7 @@ impl Search<'_> {
         Ok(Some(trial))
     }
 
-    fn harmless(&self) -> MutexGuard<'_, BTreeSet<Equivalence>> {
+    fn harmless(&self) -> MutexGuard<'_, SortedSet<Equivalence>> {
         self.harmless.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -246,6 +246,6 @@ fn extensions(options: &Options, test: &Test, first_new: usize) -> Vec<Plan> {
             }
         }
     }
-    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.dyn_sort_by_key(|(rank, _)| *rank);
     ranked.into_iter().map(|(_, plan)| plan).collect()
 }

@@ -1,11 +1,11 @@
 //! Chooses the faults to try for a run's requests, and ranks them.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 use klamm_explore_plan::{
     ANY_PARTITION, Action, ActionSet, Api, Name, Point, RANKING, Sighting, Step, Traits,
 };
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use crate::ignored_clients::IgnoredClients;
 use crate::own_clients::OwnClients;
@@ -147,7 +147,7 @@ impl Selection {
                 candidates.extend(planner.at_requests(action, api, limit));
             }
         }
-        candidates.sort_by_key(|candidate| {
+        candidates.dyn_sort_by_key(|candidate| {
             // Whether a rejected commit repeats work depends on its offset, so all come first.
             let Step { action, point } = &candidate.step;
             let is_early =
@@ -168,7 +168,7 @@ struct Planner<'a> {
     /// or may not be sent before the test ends.
     targets: Vec<&'a Sighting>,
     /// The topics that are fetched, and whether only the test's own clients seem to do that.
-    consumed: BTreeMap<&'a Name, bool>,
+    consumed: SortedMap<&'a Name, bool>,
 }
 
 /// Equivalent points, in the order of their requests.
@@ -184,7 +184,7 @@ impl<'a> Planner<'a> {
         mut targets: Vec<&'a Sighting>,
         own_clients: &'a OwnClients,
     ) -> Self {
-        let (mut consumed, mut last_positions) = (BTreeMap::new(), BTreeMap::new());
+        let (mut consumed, mut last_positions) = (SortedMap::new(), SortedMap::new());
         for fetch in targets.iter().copied().filter(|sighting| sighting.point.api == Api::Fetch) {
             *consumed.entry(&fetch.point.topic).or_insert(true) &= own_clients.sent(fetch);
             last_positions.insert(fetch.point.stream(), fetch.point.position);
@@ -226,9 +226,9 @@ impl<'a> Planner<'a> {
         let is_exhaustive = self.selection.is_exhaustive;
         let mut classes = self.classes(action, api);
         if affects_everything(action) && !is_exhaustive {
-            classes.sort_by_key(|class| (class.is_own, Reverse(class.sightings.len())));
+            classes.dyn_sort_by_key(|class| (class.is_own, Reverse(class.sightings.len())));
             // A fault that acts on a service's processes is tried in each service.
-            let mut services = BTreeSet::new();
+            let mut services = SortedSet::new();
             classes.retain(|class| {
                 services.insert(action.needs_service().then(|| &class.sightings[0].point.service))
             });
@@ -262,7 +262,7 @@ impl<'a> Planner<'a> {
     fn classes(&self, action: Action, api: Api) -> Vec<PointClass<'a>> {
         // An inserted record affects the topic's consumers, whichever client writes next.
         let requests = if action.inserts() { self.all.iter().collect() } else { self.targets.clone() };
-        let (mut classes, mut known) = (BTreeMap::new(), BTreeSet::new());
+        let (mut classes, mut known) = (SortedMap::new(), SortedSet::new());
         for sighting in requests {
             if sighting.point.api != api || !self.applies(action, sighting) {
                 continue;
@@ -314,7 +314,7 @@ const fn affects_everything(action: Action) -> bool {
 fn representatives(class: Vec<&Sighting>, limit: usize) -> impl Iterator<Item = &Sighting> {
     let (middle, last) = (class.len() / 2, class.len().saturating_sub(1));
     let mut indexed: Vec<_> = class.into_iter().enumerate().collect();
-    indexed.sort_by_key(|(index, _)| (*index != middle, *index != 0, *index != last));
+    indexed.dyn_sort_by_key(|(index, _)| (*index != middle, *index != 0, *index != last));
     indexed.into_iter().take(limit).map(|(_, sighting)| sighting)
 }
 
@@ -447,6 +447,6 @@ mod tests {
             candidates.iter().map(|candidate| candidate.shard("", 3)).collect()
         };
         assert_eq!(shards(0..9), shards(2..7));
-        assert_eq!(BTreeSet::from_iter(shards(0..9)), BTreeSet::from([0, 1, 2]));
+        assert_eq!(SortedSet::from_iter(shards(0..9)), SortedSet::from([0, 1, 2]));
     }
 }

@@ -1,11 +1,11 @@
 //! The verdicts of an exploration, with its failures grouped by their cause.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_explore_plan::Plan;
 use klamm_findings::{Finding, FindingKind};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use crate::class::{Allowance, Class};
 use crate::coverage::{self, Coverage};
@@ -64,9 +64,9 @@ pub struct Failure<'a> {
     /// The options that would change the verdict.
     pub suggestions: Vec<Suggestion>,
     /// The lines that accept these trials in a baseline file, without their reasons.
-    pub baseline_entries: BTreeSet<String>,
+    pub baseline_entries: SortedSet<String>,
     /// The entries of the baseline file that have these trials with another class.
-    pub replaced_entries: BTreeSet<String>,
+    pub replaced_entries: SortedSet<String>,
     /// The statement that injects the faults into the test's own cluster.
     pub snippet: Option<String>,
     /// The command that replays the faults. The caller sets it.
@@ -207,7 +207,7 @@ fn failures<'a>(options: &Options, tests: &'a [Test], language: Option<Language>
             }
         }
     }
-    failures.sort_by_key(|failure| (failure.verdict, failure.class));
+    failures.dyn_sort_by_key(|failure| (failure.verdict, failure.class));
     failures
 }
 
@@ -223,7 +223,7 @@ impl<'a> Failure<'a> {
             acceptance: acceptance(options, trial.verdict, class, &key),
             explanation: explanation::of_run(&trial.run, trial.class, explanation::qualification(trial)),
             suggestions: suggestions(options, test, trial),
-            baseline_entries: BTreeSet::from([format!("{class} {key}")]),
+            baseline_entries: SortedSet::from([format!("{class} {key}")]),
             replaced_entries: other_classes.map(|listed| format!("{listed} {key}")).collect(),
             snippet: language
                 .filter(|_| trial.run.has_own_cluster)
@@ -317,13 +317,13 @@ fn suggestions(options: &Options, test: &Test, trial: &Trial) -> Vec<Suggestion>
 }
 
 fn warnings(tests: &[Test]) -> Vec<Warning<'_>> {
-    let mut warnings: BTreeMap<(FindingKind, Option<&str>), Warning<'_>> = BTreeMap::new();
+    let mut warnings: SortedMap<(FindingKind, Option<&str>), Warning<'_>> = SortedMap::new();
     for test in tests {
         for finding in test.reference.warnings() {
             warnings.entry(warning_key(test, finding)).or_insert(Warning { finding, plans: Vec::new() });
         }
     }
-    let without_faults: BTreeSet<_> = warnings.keys().copied().collect();
+    let without_faults: SortedSet<_> = warnings.keys().copied().collect();
     for test in tests {
         for trial in test.trials.iter().filter(|trial| trial.verdict == Verdict::Passed && !trial.is_own) {
             for finding in trial.run.warnings() {

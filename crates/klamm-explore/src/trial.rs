@@ -1,10 +1,10 @@
 //! Tries one plan in one test: executes the runs that the verdict needs, and shrinks a failure.
 
-use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use klamm_explore_plan::{Action, Api, Plan, Step};
+use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 
 use crate::class::Class;
@@ -300,7 +300,7 @@ struct RequestKind {
 
 /// Returns the kinds of requests that followed the last fault, in the order of their first use.
 fn recovery(run: &Run) -> Vec<RequestKind> {
-    let (mut kinds, mut known) = (Vec::new(), BTreeSet::new());
+    let (mut kinds, mut known) = (Vec::new(), SortedSet::new());
     for sighting in run.journal.since_fault() {
         let point = &sighting.point;
         let kind = RequestKind { api: point.api, name_orders: point.names().map(|name| name.order) };

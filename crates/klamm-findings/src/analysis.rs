@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use klamm_sorted::DynSort as _;
+
 use crate::faults::FiredFault;
 use crate::finding::{Finding, FindingKind, Guarantee, Severity};
 use crate::text::count;
@@ -90,9 +92,9 @@ impl Analysis {
         // The fault that caused the first finding is listed even if many others fired before it.
         let cause = findings.first().and_then(|finding| finding.fault.as_ref());
         let mut faults: Vec<_> = self.faults.iter().collect();
-        faults.sort_by_key(|fault| Some(*fault) != cause);
+        faults.dyn_sort_by_key(|fault| Some(*fault) != cause);
         faults.truncate(SUMMARY_FAULTS);
-        faults.sort_by_key(|fault| fault.event);
+        faults.dyn_sort_by_key(|fault| fault.event);
         lines.extend(faults.iter().map(ToString::to_string));
         if self.faults.len() > SUMMARY_FAULTS {
             lines.push(format!("and {}", count(self.faults.len() - SUMMARY_FAULTS, "more fault")));

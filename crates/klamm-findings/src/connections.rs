@@ -1,8 +1,9 @@
 //! The connections of external clients, and their requests that have no response yet.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId};
+use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::{Request, StrBytes};
 use klamm_world::fault::FiredRequest;
@@ -60,8 +61,8 @@ impl Connection {
 /// All connections, including closed ones.
 #[derive(Debug, Default)]
 pub(crate) struct Connections {
-    all: BTreeMap<ConnectionId, Connection>,
-    libraries: BTreeMap<StrBytes, Library>,
+    all: SortedMap<ConnectionId, Connection>,
+    libraries: SortedMap<StrBytes, Library>,
 }
 
 impl Connections {

@@ -1,11 +1,11 @@
 //! The faults that fired, and the trace events that they caused.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_world::fault::{NetworkFault, NodeFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 
@@ -62,11 +62,11 @@ pub(crate) struct FaultRef(usize);
 #[derive(Debug, Default)]
 pub(crate) struct Faults {
     all: Vec<FiredFault>,
-    injected: BTreeMap<u32, FaultRef>,
+    injected: SortedMap<u32, FaultRef>,
     /// The time at which each fault last fired.
-    last_fired: BTreeMap<FaultRef, Timestamp>,
+    last_fired: SortedMap<FaultRef, Timestamp>,
     /// The nearest fault in the causal chain of each event that has one.
-    roots: BTreeMap<EventId, FaultRef>,
+    roots: SortedMap<EventId, FaultRef>,
     /// The controller's latest step that fenced a running broker, and the fault that stopped the
     /// broker's heartbeats. No message links them, so the trace does not either.
     fencing: Option<(NodeStep, FaultRef)>,
@@ -163,7 +163,7 @@ impl Faults {
     /// Returns the faults that have fired, in order.
     pub(crate) fn fired(&self) -> Vec<FiredFault> {
         let mut fired: Vec<_> = self.all.iter().filter(|fault| fault.fired > 0).cloned().collect();
-        fired.sort_by_key(|fault| fault.event);
+        fired.dyn_sort_by_key(|fault| fault.event);
         fired
     }
 }

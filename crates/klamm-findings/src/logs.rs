@@ -1,10 +1,10 @@
 //! Every record that a leader appended to a topic, and whether it survived.
 
-use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::ops::{Index, Range};
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 use klamm_world::World;
 
@@ -202,9 +202,9 @@ pub(crate) struct Log {
     /// The brokers that consider themselves the leader.
     leaders: Vec<NodeId>,
     /// The records by offset and leader epoch.
-    entries: BTreeMap<(i64, i32), EntryId>,
+    entries: SortedMap<(i64, i32), EntryId>,
     /// The records since each producer's last transaction marker.
-    undecided: BTreeMap<i64, Vec<EntryId>>,
+    undecided: SortedMap<i64, Vec<EntryId>>,
 }
 
 /// The histories of all partitions.
@@ -213,7 +213,7 @@ pub(crate) struct Logs {
     logs: Vec<Log>,
     entries: Vec<Entry>,
     /// The latest log of each partition. Tests delete their topics before a failure is diagnosed.
-    latest: BTreeMap<TopicPartition, LogId>,
+    latest: SortedMap<TopicPartition, LogId>,
 }
 
 impl Logs {
@@ -267,7 +267,7 @@ impl Logs {
     /// Returns the given records, sorted by offset and without repetitions.
     pub(crate) fn sorted(&self, ids: impl IntoIterator<Item = EntryId>) -> Vec<&Entry> {
         let mut ids: Vec<_> = ids.into_iter().collect();
-        ids.sort_by_key(|id| (self[*id].offset, *id));
+        ids.dyn_sort_by_key(|id| (self[*id].offset, *id));
         ids.dedup();
         ids.into_iter().map(|id| &self[id]).collect()
     }

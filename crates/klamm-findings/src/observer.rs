@@ -8,6 +8,7 @@ use std::time::Duration;
 use klamm_common::{
     ConnectionId, EventId, Timestamp, TopicPartition, TraceEvent, TraceKind, TransactionEvent,
 };
+use klamm_sorted::DynSort as _;
 use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
 use klamm_world::{Command, FaultId, FaultSpec, Input, Output, World, WorldSettings};
@@ -287,7 +288,7 @@ impl Observer {
             findings.retain(|finding| finding.event > self.since || !earlier_findings.contains(finding));
             faults.retain(|fault| fault.event > self.since || !earlier_faults.contains(fault));
         }
-        findings.sort_by_key(|it| {
+        findings.dyn_sort_by_key(|it| {
             (Reverse(it.severity), it.kind.is_configuration(), it.restates_fault(), it.at_ms, it.event)
         });
         let incomplete = incomplete.or_else(|| self.producers.incomplete());

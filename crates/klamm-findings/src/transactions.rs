@@ -1,8 +1,7 @@
 //! Findings about transactions: those left open, and producers that did not recover from fencing.
 
-use std::collections::BTreeMap;
-
 use klamm_common::{ConnectionId, TransactionEvent};
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 
@@ -37,7 +36,7 @@ struct Fenced {
 
 /// The state of all transactional ids.
 #[derive(Debug, Default)]
-pub(crate) struct Transactions(BTreeMap<StrBytes, Transactional>);
+pub(crate) struct Transactions(SortedMap<StrBytes, Transactional>);
 
 impl Transactions {
     pub(crate) fn on_request(&mut self, sent: &Sent) {

@@ -1,11 +1,10 @@
 //! Sends Kafka requests to the hosted cluster's brokers over in-process connections, which need no
 //! authentication and are authorized for everything.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
 use std::time::{Duration, Instant};
 
 use klamm_server::{AdminConnection, Server};
+use klamm_sorted::{Entry, SortedMap};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
@@ -20,12 +19,12 @@ const POLL_INTERVAL: Duration = Duration::from_micros(500);
 pub(crate) struct BrokerClient<'a> {
     server: &'a Server,
     /// The connection to each broker, or the error that ended it.
-    connections: BTreeMap<i32, Result<AdminConnection, (ErrorCode, &'static str)>>,
+    connections: SortedMap<i32, Result<AdminConnection, (ErrorCode, &'static str)>>,
 }
 
 impl<'a> BrokerClient<'a> {
     pub(crate) const fn new(server: &'a Server) -> Self {
-        Self { server, connections: BTreeMap::new() }
+        Self { server, connections: SortedMap::new() }
     }
 
     /// Sends a request and waits for its response. After a timeout or a disconnect, further

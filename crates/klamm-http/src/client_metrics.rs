@@ -1,9 +1,8 @@
 //! Converts the metrics that clients pushed to Prometheus series. Clients choose the names, so they
 //! are sanitized to keep the output well-formed.
 
-use std::collections::BTreeMap;
-
 use klamm_common::NodeId;
+use klamm_sorted::SortedMap;
 use klamm_world::ClientSeries;
 
 /// Label names and values.
@@ -11,7 +10,7 @@ pub(crate) type Labels = Vec<(String, String)>;
 
 /// Client metric values, by metric name and labels.
 #[derive(Default)]
-pub(crate) struct ClientFamilies(BTreeMap<String, (bool, BTreeMap<Labels, f64>)>);
+pub(crate) struct ClientFamilies(SortedMap<String, (bool, SortedMap<Labels, f64>)>);
 
 impl ClientFamilies {
     /// Adds the metrics that a broker's clients pushed. If `node` is given, each series gets a
@@ -37,13 +36,14 @@ impl ClientFamilies {
             }
             // The first series determines the type, because one name cannot be both a counter and a
             // gauge.
-            let (_, values) = self.0.entry(sanitize_name(&name)).or_insert_with(|| (counts, BTreeMap::new()));
+            let (_, values) =
+                self.0.entry(sanitize_name(&name)).or_insert_with(|| (counts, SortedMap::new()));
             values.insert(sanitized, value);
         }
     }
 
     /// Returns each metric's name, whether it is a counter, and its values.
-    pub(crate) fn families(self) -> impl Iterator<Item = (String, bool, BTreeMap<Labels, f64>)> {
+    pub(crate) fn families(self) -> impl Iterator<Item = (String, bool, SortedMap<Labels, f64>)> {
         self.0.into_iter().map(|(name, (counts, values))| (name, counts, values))
     }
 }

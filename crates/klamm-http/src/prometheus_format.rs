@@ -1,9 +1,8 @@
 //! Renders metrics in the Prometheus text format, with the names that the JMX exporter gives to
 //! Kafka's metrics.
 
-use std::collections::BTreeMap;
-
 use klamm_common::NodeId;
+use klamm_sorted::SortedMap;
 use klamm_world::{ClientSeries, MetricFormat, MetricValue, Series};
 use prometheus::proto::{Counter, Gauge, LabelPair, Metric, MetricFamily, MetricType};
 use prometheus::{Encoder as _, TextEncoder};
@@ -16,7 +15,7 @@ pub(crate) const PROMETHEUS_CONTENT_TYPE: &str = "text/plain; version=0.0.4; cha
 /// Metric families, sorted by name.
 #[derive(Default)]
 pub(crate) struct Exposition {
-    families: BTreeMap<String, (MetricType, &'static str, Vec<Metric>)>,
+    families: SortedMap<String, (MetricType, &'static str, Vec<Metric>)>,
     clients: ClientFamilies,
 }
 

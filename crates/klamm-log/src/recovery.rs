@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use klamm_sorted::DynSort as _;
 use klamm_wire::record::batch::RecordBatch;
 
 use crate::append::{producer_batch, read_marker};
@@ -211,7 +212,7 @@ impl Log {
         let files = disk.list(&self.dir)?;
         let snapshots = files.iter().filter(|e| e.name.ends_with(names::SNAPSHOT));
         self.snapshots = snapshots.filter_map(|e| names::offset_of(&e.name)).collect();
-        self.snapshots.sort_unstable();
+        self.snapshots.dyn_sort();
         Ok(())
     }
 

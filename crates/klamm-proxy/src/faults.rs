@@ -1,9 +1,9 @@
 //! The injected faults: their matching, their effect on messages, and their status.
 
-use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use klamm_common::{NodeId, Timestamp};
+use klamm_sorted::SortedMap;
 use klamm_wire::Api;
 use klamm_world::fault::{
     Aim, CutMode, Fault, FaultError, FaultId, FaultStatus, Link, MatchedRequest, MessageFilter, NetworkFault,
@@ -28,7 +28,7 @@ pub(crate) struct Faults {
 
 #[derive(Debug, Default)]
 struct State {
-    faults: BTreeMap<FaultId, Entry>,
+    faults: SortedMap<FaultId, Entry>,
     network: NetworkRules,
 }
 

@@ -1,7 +1,6 @@
 //! The proxy's listeners, one for each node that has appeared in a response, and their open
 //! connections.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
@@ -9,6 +8,7 @@ use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, host_port};
 use klamm_server::{BrokerEndpoint, StartError, resolve_bind_and_advertised};
+use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 use klamm_wire::addresses::Address;
 use klamm_world::fault::{Link, OUTSIDE};
@@ -61,8 +61,8 @@ pub(crate) struct Listeners {
 struct State {
     /// The port for the next listener, or 0 for any free port.
     next_port: u16,
-    listeners: BTreeMap<(Role, NodeId), Listener>,
-    connections: BTreeMap<ConnectionId, (NodeId, Arc<Notify>)>,
+    listeners: SortedMap<(Role, NodeId), Listener>,
+    connections: SortedMap<ConnectionId, (NodeId, Arc<Notify>)>,
     next_connection: u64,
 }
 
@@ -80,8 +80,8 @@ impl Listeners {
         let (ip, host) = resolve_bind_and_advertised(&settings.host, settings.advertise.as_deref())?;
         let state = State {
             next_port: settings.port,
-            listeners: BTreeMap::new(),
-            connections: BTreeMap::new(),
+            listeners: SortedMap::new(),
+            connections: SortedMap::new(),
             next_connection: 0,
         };
         Ok(Self { ip, host, runtime, state: Mutex::new(state) })

@@ -1,9 +1,8 @@
 //! Tracks fetch sessions (KIP-227). An incremental fetch lists only the changes, but applies to
 //! every partition in its session.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::NodeId;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{FetchRequest, TopicName};
 use klamm_wire::{StrBytes, Uuid};
@@ -19,7 +18,7 @@ pub(crate) struct FetchSessions(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    sessions: BTreeMap<(NodeId, i32), Session>,
+    sessions: SortedMap<(NodeId, i32), Session>,
     /// A logical clock for LRU eviction.
     clock: u64,
 }
@@ -28,7 +27,7 @@ struct State {
 struct Session {
     last_used: u64,
     /// Keyed by topic name, or by topic id in newer versions.
-    topics: BTreeMap<(StrBytes, Uuid), BTreeSet<i32>>,
+    topics: SortedMap<(StrBytes, Uuid), SortedSet<i32>>,
 }
 
 impl Session {
@@ -103,7 +102,7 @@ mod tests {
         FetchRequest::default().with_session_id(session).with_session_epoch(epoch).with_topics(topics)
     }
 
-    fn partitions_of(sessions: &FetchSessions, fetch: &FetchRequest) -> BTreeSet<i32> {
+    fn partitions_of(sessions: &FetchSessions, fetch: &FetchRequest) -> SortedSet<i32> {
         let full = sessions.expand(NodeId(1), fetch);
         full.topics.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.partition).collect()
     }

@@ -1,8 +1,7 @@
 //! Resolves the topic ids that newer clients send to topic names.
 
-use std::collections::BTreeMap;
-
 use klamm_net_client::ClientSecurityConfig;
+use klamm_sorted::SortedMap;
 use klamm_wire::request_topics::{TopicRef, any_topic_matches};
 use klamm_wire::{Request, StrBytes, Uuid};
 use parking_lot::Mutex;
@@ -11,7 +10,7 @@ use crate::upstream;
 
 /// A cache of topic names by id. An id is never reused for another topic.
 #[derive(Debug, Default)]
-pub(crate) struct TopicNames(Mutex<BTreeMap<Uuid, StrBytes>>);
+pub(crate) struct TopicNames(Mutex<SortedMap<Uuid, StrBytes>>);
 
 impl TopicNames {
     /// Returns the name and id of each topic that a request refers to by id. Unknown ids are looked
@@ -21,7 +20,7 @@ impl TopicNames {
         request: &Request,
         broker: &str,
         security: &ClientSecurityConfig,
-    ) -> BTreeMap<StrBytes, Uuid> {
+    ) -> SortedMap<StrBytes, Uuid> {
         let mut ids = Vec::new();
         any_topic_matches(request, &mut |topic, _| {
             if let TopicRef::Id(id) = topic {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_net_client::{AsyncStream, ClientSecurityConfig, SaslClientAuthenticator, SaslStep};
+use klamm_sorted::DynSort as _;
 use klamm_wire::addresses::{self, Address};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
@@ -102,7 +103,7 @@ pub(crate) async fn brokers(address: &str, security: &ClientSecurityConfig) -> R
         None
     })
     .map_err(|error| error.to_string())?;
-    brokers.sort_unstable();
+    brokers.dyn_sort();
     if brokers.is_empty() { Err("the cluster metadata lists no brokers".to_owned()) } else { Ok(brokers) }
 }
 

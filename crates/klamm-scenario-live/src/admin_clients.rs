@@ -1,20 +1,20 @@
 //! The in-process connections on which administrative steps bypass authentication and ACLs.
 
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use klamm_common::NodeId;
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::{AdminConnection, Server};
+use klamm_sorted::{Entry, SortedMap};
 use klamm_wire::{ApiKey, Request};
 
 /// The admin clients, their connections and their in-flight requests.
 #[derive(Debug, Default)]
 pub(crate) struct AdminClients {
     /// Each client's `client.id`, if it has its own.
-    clients: BTreeMap<u32, Option<String>>,
-    connections: BTreeMap<(u32, NodeId), Connection>,
-    outcomes: BTreeMap<Ticket, RequestOutcome>,
+    clients: SortedMap<u32, Option<String>>,
+    connections: SortedMap<(u32, NodeId), Connection>,
+    outcomes: SortedMap<Ticket, RequestOutcome>,
 }
 
 #[derive(Debug)]
@@ -83,7 +83,7 @@ impl AdminClients {
 
     /// Cancels a request by closing its connection.
     pub(crate) fn cancel(&mut self, ticket: Ticket) {
-        for (_, open) in self.connections.extract_if(.., |_, open| open.in_flight.contains(&ticket)) {
+        for (_, open) in self.connections.take_if(|_, open| open.in_flight.contains(&ticket)) {
             self.outcomes.extend(open.disconnected());
         }
         self.outcomes.remove(&ticket);

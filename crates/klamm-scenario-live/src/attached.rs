@@ -5,7 +5,6 @@
 //! make progress; if the clock is paused, the step advances it at the speed of real time. Only
 //! `advance` and `at` jump the clock.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -14,6 +13,7 @@ use klamm_common::{NodeId, Timestamp};
 use klamm_net_client::ClientSecurityConfig;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, ClientCertificates, Server, block_on};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request};
 use klamm_world::sasl::{Credentials, Mechanism};
 use klamm_world::{Command, FaultId, FaultInfo, FaultSpec, World};
@@ -33,9 +33,9 @@ pub struct AttachedBackend {
     admin_clients: AdminClients,
     /// The cluster's fault ids, keyed by the ids that the runner expected. They differ if others
     /// injected faults in between.
-    faults: BTreeMap<FaultId, FaultId>,
+    faults: SortedMap<FaultId, FaultId>,
     /// The clients that use SASL.
-    sasl_clients: BTreeSet<u32>,
+    sasl_clients: SortedSet<u32>,
     problems: Vec<String>,
     rejected_faults: Vec<String>,
     /// Whether the caller has cancelled the steps.
@@ -81,8 +81,8 @@ impl AttachedBackend {
             sockets: sockets(&server),
             admin_clients: AdminClients::default(),
             server,
-            faults: BTreeMap::new(),
-            sasl_clients: BTreeSet::new(),
+            faults: SortedMap::new(),
+            sasl_clients: SortedSet::new(),
             problems: Vec::new(),
             rejected_faults: Vec::new(),
             cancelled: Arc::default(),

@@ -6,7 +6,6 @@
 //! depends on real time: the runner waits until the cluster has received each request, and until
 //! each response has arrived.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
@@ -14,6 +13,7 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, WallTime};
 use klamm_scenario::RunSetup;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{Mirror, MirrorMessage, RemoteControlClient, Server, ServerSettings};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{
     BrokerSpec, Command, DriverInput, FaultId, FaultSpec, Input, LinkSettings, World, WorldSettings,
@@ -43,8 +43,8 @@ pub struct LockstepBackend {
     /// The addresses of the SASL listener, if there is one.
     sasl_addresses: Vec<String>,
     /// The clients that use SASL, and each client's connection to each broker.
-    sasl_clients: BTreeSet<u32>,
-    open: BTreeMap<(u32, NodeId), ConnectionId>,
+    sasl_clients: SortedSet<u32>,
+    open: SortedMap<(u32, NodeId), ConnectionId>,
     problems: Vec<String>,
 }
 
@@ -140,7 +140,7 @@ impl LockstepBackend {
         };
         let mirror = Mirror::new(first).map_err(|error| error.to_string())?;
         let (observed, sockets) = (Observed::default(), Sockets::default());
-        let (sasl_addresses, sasl_clients, open) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
+        let (sasl_addresses, sasl_clients, open) = (Vec::new(), SortedSet::new(), SortedMap::new());
         let mut backend = Self {
             control,
             mirror,

@@ -1,11 +1,10 @@
 //! The connections on which the administrative steps of a lockstep run bypass ACLs. They have no
 //! sockets: requests are inputs of the cluster, and responses are read from the mirror.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::RemoteControlClient;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{ClientRequest, Input, Output};
 
@@ -14,12 +13,12 @@ use crate::sockets::correlation_id;
 /// The admin clients, their connections and their in-flight requests.
 #[derive(Debug, Default)]
 pub(crate) struct LockstepAdmin {
-    pub(crate) clients: BTreeSet<u32>,
-    connections: BTreeMap<(u32, NodeId), ConnectionId>,
+    pub(crate) clients: SortedSet<u32>,
+    connections: SortedMap<(u32, NodeId), ConnectionId>,
     /// The number of connections that have been opened.
     opened: u64,
-    in_flight: BTreeMap<(ConnectionId, i32), Ticket>,
-    outcomes: BTreeMap<Ticket, RequestOutcome>,
+    in_flight: SortedMap<(ConnectionId, i32), Ticket>,
+    outcomes: SortedMap<Ticket, RequestOutcome>,
 }
 
 impl LockstepAdmin {
@@ -101,7 +100,7 @@ impl LockstepAdmin {
 
     fn on_closed(&mut self, connection: ConnectionId) {
         self.connections.retain(|_, open| *open != connection);
-        let failed = self.in_flight.extract_if(.., |(used, _), _| *used == connection);
+        let failed = self.in_flight.take_if(|(used, _), _| *used == connection);
         self.outcomes.extend(failed.map(|(_, ticket)| (ticket, RequestOutcome::Disconnected)));
     }
 }

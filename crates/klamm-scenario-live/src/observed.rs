@@ -1,8 +1,7 @@
 //! Tracks the inputs and outputs of a mirrored cluster.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::ConnectionId;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::{Input, Output};
 
 /// The cluster activity that the runner must wait for or report.
@@ -11,19 +10,19 @@ pub(super) struct Observed {
     /// The correlation id of the request that is being sent.
     pub(super) expected: Option<i32>,
     /// The requests that the cluster has received, with their connections, until they complete.
-    pub(super) received: BTreeMap<i32, ConnectionId>,
+    pub(super) received: SortedMap<i32, ConnectionId>,
     /// The requests whose responses were sent but have not arrived here yet.
-    pub(super) responded: BTreeSet<i32>,
+    pub(super) responded: SortedSet<i32>,
     /// The requests that were handled without a response.
-    pub(super) without_response: BTreeSet<i32>,
+    pub(super) without_response: SortedSet<i32>,
     /// The connection that the last expected request arrived on.
     pub(super) last_connection: Option<ConnectionId>,
     /// The connections that the cluster closed, until the close is observed here.
-    pub(super) closed: BTreeSet<ConnectionId>,
+    pub(super) closed: SortedSet<ConnectionId>,
     /// All connections that the cluster has ever closed.
-    pub(super) ever_closed: BTreeSet<ConnectionId>,
+    pub(super) ever_closed: SortedSet<ConnectionId>,
     /// The connections whose disconnect the cluster has noticed.
-    pub(super) disconnected: BTreeSet<ConnectionId>,
+    pub(super) disconnected: SortedSet<ConnectionId>,
     pub(super) problems: Vec<String>,
     pub(super) rejected_faults: Vec<String>,
 }

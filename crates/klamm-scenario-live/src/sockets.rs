@@ -1,8 +1,6 @@
 //! Non-blocking requests over real sockets: each is sent immediately, and its response is collected
 //! later.
 
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
@@ -12,6 +10,7 @@ use klamm_common::NodeId;
 use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, MAX_FRAME, Timeouts};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
+use klamm_sorted::{Entry, SortedMap, SortedSet};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::frame::split_frame;
 use klamm_wire::messages::ResponseKind;
@@ -33,12 +32,12 @@ const CONNECT_WAIT: Duration = Duration::from_secs(1);
 pub struct Sockets {
     access: ClientSecurityConfig,
     /// The addresses that use plaintext even if the security settings enable TLS.
-    plaintext: BTreeSet<String>,
-    names: BTreeMap<u32, String>,
-    connections: BTreeMap<(u32, NodeId), Connection>,
+    plaintext: SortedSet<String>,
+    names: SortedMap<u32, String>,
+    connections: SortedMap<(u32, NodeId), Connection>,
     next_ticket: u64,
     next_connection: u64,
-    outcomes: BTreeMap<Ticket, RequestOutcome>,
+    outcomes: SortedMap<Ticket, RequestOutcome>,
 }
 
 #[derive(Debug)]
@@ -51,7 +50,7 @@ struct Connection {
     /// The requests to send once the connection is established.
     unsent: Vec<u8>,
     received: BytesMut,
-    open: BTreeMap<i32, (Ticket, ApiKey, i16)>,
+    open: SortedMap<i32, (Ticket, ApiKey, i16)>,
     /// The `acks=0` requests. They complete only if the connection closes.
     without_response: Vec<Ticket>,
 }
@@ -63,7 +62,7 @@ impl Sockets {
     }
 
     /// Uses plaintext for these addresses, regardless of the security settings.
-    pub(crate) fn with_plaintext(self, plaintext: BTreeSet<String>) -> Self {
+    pub(crate) fn with_plaintext(self, plaintext: SortedSet<String>) -> Self {
         Self { plaintext, ..self }
     }
 
@@ -258,7 +257,7 @@ impl Connection {
             connecting,
             unsent: Vec::new(),
             received: BytesMut::new(),
-            open: BTreeMap::new(),
+            open: SortedMap::new(),
             without_response: Vec::new(),
         };
         connection.finish_connecting(CONNECT_WAIT)?;
@@ -303,7 +302,7 @@ impl Connection {
 
     /// Reads the available data and returns `true` if there was any. Returns an error if the
     /// connection is closed or the data is invalid.
-    fn receive(&mut self, outcomes: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<bool> {
+    fn receive(&mut self, outcomes: &mut SortedMap<Ticket, RequestOutcome>) -> std::io::Result<bool> {
         let mut any = false;
         let mut chunk = [0; 1 << 16];
         self.finish_connecting(Duration::ZERO)?;
@@ -323,7 +322,7 @@ impl Connection {
         }
     }
 
-    fn decode_responses(&mut self, outcomes: &mut BTreeMap<Ticket, RequestOutcome>) -> std::io::Result<()> {
+    fn decode_responses(&mut self, outcomes: &mut SortedMap<Ticket, RequestOutcome>) -> std::io::Result<()> {
         while let Some(frame) = split_frame(&mut self.received, MAX_FRAME).map_err(std::io::Error::other)? {
             let correlation_id = i32::from_be_bytes(*frame.first_chunk().ok_or(ErrorKind::InvalidData)?);
             let Some((ticket, key, version)) = self.open.remove(&correlation_id) else { continue };

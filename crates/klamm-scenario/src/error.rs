@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 pub(crate) use klamm_kdl::MAX_ERRORS;
+use klamm_sorted::DynSort as _;
 use miette::{Diagnostic, LabeledSpan, NamedSource, SourceCode};
 
 use crate::line::Span;
@@ -89,7 +90,7 @@ struct SourcedError {
 impl ScenarioErrors {
     pub(crate) fn new(name: &str, text: &str, mut diagnostics: Vec<ScenarioError>) -> Self {
         let text = &*crate::syntax::secrets::redact(text);
-        diagnostics.sort_by_key(|diagnostic| diagnostic.span.start);
+        diagnostics.dyn_sort_by_key(|diagnostic| diagnostic.span.start);
         diagnostics.dedup();
         if let Some(first_omitted) = diagnostics.get(MAX_ERRORS) {
             let message = format!("too many errors: only the first {MAX_ERRORS} are shown");

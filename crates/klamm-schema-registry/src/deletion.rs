@@ -2,6 +2,8 @@
 
 use std::cmp::Reverse;
 
+use klamm_sorted::DynSort as _;
+
 use crate::error::{Code, Error};
 use crate::store::{Operation, Store, Subject, Version};
 use crate::writer::Writer;
@@ -64,7 +66,7 @@ pub(crate) fn delete_subject(
     let numbers = versions.iter().map(|version| version.number).collect();
 
     // Referring versions go first, so that every prefix of the journal is consistent.
-    versions.sort_by_key(|version| Reverse(version.definition.depth));
+    versions.dyn_sort_by_key(|version| Reverse(version.definition.depth));
     let mut operations: Vec<_> = versions.iter().map(|version| version.deletion(permanent)).collect();
     if permanent && store.own_config(subject).is_some() {
         operations.push(Operation::SetConfig { scope: subject.clone(), config: None });

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use klamm_sorted::DynSort as _;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -92,7 +93,7 @@ impl SchemaRequest {
         let mut resolved = resolved.collect::<Result<Vec<_>, _>>()?;
         let normalize = normalize || store.config(subject).normalize == Some(true);
         if normalize {
-            resolved.sort_by(|a, b| a.0.cmp(&b.0));
+            resolved.dyn_sort_by(|a, b| a.0.cmp(&b.0));
             resolved.dedup_by(|a, b| a.0 == b.0);
         }
         let (references, targets) = resolved.into_iter().unzip();

@@ -18,7 +18,7 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::fault::NodeFault;
 use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
-use parking_lot::ReentrantMutex;
+use parking_lot::{ReentrantMutex, ReentrantMutexGuard};
 use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 
@@ -57,7 +57,7 @@ const CALLED_FROM_CLOSURE: &str = "the closure of wait_until or inspect called a
 /// A live world. All changes to it go through [`Driver::with`].
 pub(crate) struct Driver {
     /// The lock is reentrant, so that a caller's closure can read the state again.
-    state: ReentrantMutex<RefCell<State>>,
+    state: StateLock,
     pub(crate) threads: Threads,
     /// Wakes the timer task when the earliest deadline or the clock changes.
     timer: Notify,
@@ -65,6 +65,10 @@ pub(crate) struct Driver {
     changed: watch::Sender<u64>,
     next_connection: AtomicU64,
     pub(crate) write_barrier: Arc<WriteBarrier>,
+}
+
+klamm_common::opaque_box! {
+    struct StateLock(dyn HasState + Send + Sync = ReentrantMutex<RefCell<State>>);
 }
 
 impl fmt::Debug for Driver {
@@ -163,7 +167,7 @@ impl Driver {
             watched: CaptureBuffer::default(),
         };
         Self {
-            state: ReentrantMutex::new(RefCell::new(state)),
+            state: ReentrantMutex::new(RefCell::new(state)).into(),
             threads,
             timer: Notify::new(),
             changed: watch::Sender::new(0),
@@ -175,13 +179,26 @@ impl Driver {
     /// Runs `f` under the lock, then wakes the connections that have something to send. `purpose`
     /// is reported if `f` panics.
     pub(crate) fn with<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
+        let lock = self.lock(purpose);
+        let result = f(&mut lock.borrow_mut());
+        self.unlock(lock);
+        result
+    }
+
+    // This and `unlock` are not part of `with`, which is compiled again for each caller.
+    fn lock(&self, purpose: &'static str) -> ReentrantMutexGuard<'_, RefCell<State>> {
         let lock = self.state.lock();
         let mut state = lock.try_borrow_mut().unwrap_or_else(|_| panic!("{CALLED_FROM_CLOSURE}"));
         if let Some(purpose) = state.lock_purpose.replace(purpose) {
             // The previous holder of the lock panicked, so the world may be inconsistent.
             state.die(format!("klamm has a bug: it panicked while handling \"{purpose}\""));
         }
-        let result = f(&mut state);
+        drop(state);
+        lock
+    }
+
+    fn unlock(&self, lock: ReentrantMutexGuard<'_, RefCell<State>>) {
+        let mut state = lock.borrow_mut();
         state.publish_trace();
         state.lock_purpose = None;
         let wakes = std::mem::take(&mut state.wakes);
@@ -198,7 +215,6 @@ impl Driver {
         if self.changed.receiver_count() > 0 {
             self.changed.send_modify(|count| *count += 1);
         }
-        result
     }
 
     /// Runs the world's timers until the driver is dropped.

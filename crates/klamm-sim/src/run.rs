@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, TraceEvent, WallTime};
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_world::fault::{
     Breakpoint, ClusterFault, CutMode, DiskFault, DiskOperation, DiskScope, Link, MessageFilter,
     NetworkFault, NodeFault,
@@ -331,7 +331,7 @@ impl<'a> Runner<'a> {
             steps.push((at, 4, ScheduledStep::Checkpoint));
             at += CHECKPOINT_INTERVAL;
         }
-        steps.sort_by_key(|(at, order, _)| (*at, *order));
+        steps.dyn_sort_by_key(|(at, order, _)| (*at, *order));
         let mut steps: VecDeque<_> = steps.into_iter().filter(|(at, _, _)| *at < end).collect();
         while let Some((at, _, step)) = steps.pop_front() {
             self.run_until(at);

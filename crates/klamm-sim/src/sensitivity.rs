@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviorInfo, LegacyBehaviors};
 use klamm_common::{NodeId, Rng, Timestamp};
+use klamm_sorted::DynSort as _;
 
 use crate::fault_kind::FaultKind;
 use crate::options::{PlanParams, Profile, SeedRange};
@@ -107,7 +108,7 @@ fn force_stale_fetches(plan: &mut Plan) {
             _ => {}
         }
     }
-    plan.faults.sort_by_key(|planned| planned.at);
+    plan.faults.dyn_sort_by_key(|planned| planned.at);
 }
 
 fn stream(seed: u64, planned: &PlannedFault) -> Rng {

@@ -55,7 +55,6 @@ impl<'a, K, V> Entry<'a, K, V> {
     }
 
     /// Modifies the value if the entry is occupied.
-    #[must_use]
     pub fn and_modify(mut self, change: impl FnOnce(&mut V)) -> Self {
         if let Self::Occupied(entry) = &mut self {
             change(entry.get_mut());

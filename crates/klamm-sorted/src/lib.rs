@@ -11,9 +11,13 @@
 mod entry;
 mod iter;
 mod map;
+#[cfg(feature = "serde")]
+mod serde;
 mod set;
+mod sort;
 
 pub use entry::{Entry, OccupiedEntry, VacantEntry};
 pub use iter::{IntoIter, IntoKeys, IntoValues, Iter, IterMut, Keys, Values, ValuesMut};
 pub use map::SortedMap;
 pub use set::{Elements, IntoElements, SortedSet};
+pub use sort::DynSort;

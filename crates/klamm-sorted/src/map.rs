@@ -184,8 +184,9 @@ impl<K, V> SortedMap<K, V> {
     pub(crate) fn insert_at(&mut self, (mut chunk, mut entry): Position, key: K, value: V) -> Position {
         self.len += 1;
         if self.chunks.is_empty() {
-            self.chunks.reserve_exact(1);
-            self.chunks.push(Vec::new());
+            // `insert` is compiled for the next branch anyway, unlike `push`.
+            self.chunks = Vec::with_capacity(1);
+            self.chunks.insert(0, Vec::new());
         } else if self.chunks[chunk].len() >= Self::CHUNK_CAPACITY {
             // Keys are mostly inserted in order, so appending to a full chunk leaves it full
             // instead of splitting it in half.

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use klamm_sorted::DynSort as _;
 use rustls::pki_types::CertificateDer;
 use x509_cert::Certificate;
 use x509_cert::attr::AttributeTypeAndValue;
@@ -56,7 +57,7 @@ impl Subject {
         let names = certificate.get_extension::<SubjectAltName>().map_err(malformed)?;
         let names = names.map_or_else(Vec::new, |(_, names)| names.0);
         let mut alternative_names: Vec<String> = names.iter().map(format_alternative_name).collect();
-        alternative_names.sort_unstable();
+        alternative_names.dyn_sort();
         Ok(Self { name, common_name, alternative_names })
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use klamm_common::Timestamp;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 
 /// A livelock: the world exceeded its step budget at a single instant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -62,7 +62,7 @@ impl StepBudget {
             return Ok(());
         }
         let mut culprits: Vec<_> = std::mem::take(&mut self.seen).into_iter().collect();
-        culprits.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
+        culprits.dyn_sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
         culprits.truncate(8);
         Err(Livelock { at, steps: self.taken, culprits })
     }

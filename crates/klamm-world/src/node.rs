@@ -1,10 +1,13 @@
 //! A node's slot in the world: its process while it runs, its disk while it is down, its clocks and
 //! its open calls.
 
+use std::fmt;
+
 use klamm_broker::Broker;
 use klamm_common::idle::{IdleClock, IdlePeers, IdleTraffic};
 use klamm_common::{
     CallId, ConnectionId, Ctx, Effect, EventId, Incoming, NodeId, Rng, SendError, Timestamp, Trace,
+    opaque_box,
 };
 use klamm_controller::Controller;
 use klamm_log::Disk;
@@ -18,14 +21,46 @@ use crate::inbox::Inbox;
 use crate::network::Calls;
 use crate::requests::RequestMetrics;
 
+opaque_box! {
+    pub(crate) struct BoxedBroker(dyn HasBroker + Send = Broker);
+}
+
+opaque_box! {
+    pub(crate) struct BoxedController(dyn HasController + Send = Controller);
+}
+
 /// A running node.
-#[derive(Debug, Clone)]
 pub(crate) enum Node {
-    Broker(Box<Broker>),
-    Controller(Box<Controller>),
+    Broker(BoxedBroker),
+    Controller(BoxedController),
     /// A scripted node for the world's own unit tests.
     #[cfg(test)]
     Probe(crate::probe::Probe),
+}
+
+// These two are inline, so that only the crates that fork or print a world compile them.
+impl Clone for Node {
+    #[inline]
+    fn clone(&self) -> Self {
+        match self {
+            Self::Broker(node) => Self::Broker(Broker::clone(node).into()),
+            Self::Controller(node) => Self::Controller(Controller::clone(node).into()),
+            #[cfg(test)]
+            Self::Probe(node) => Self::Probe(node.clone()),
+        }
+    }
+}
+
+impl fmt::Debug for Node {
+    #[inline]
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Broker(node) => node.fmt(formatter),
+            Self::Controller(node) => node.fmt(formatter),
+            #[cfg(test)]
+            Self::Probe(node) => node.fmt(formatter),
+        }
+    }
 }
 
 impl Node {
@@ -152,8 +187,8 @@ impl Node {
 
     pub(crate) fn into_disk(self) -> Box<dyn Disk> {
         match self {
-            Self::Broker(node) => node.into_disk(),
-            Self::Controller(node) => node.into_disk(),
+            Self::Broker(node) => Broker::from(node).into_disk(),
+            Self::Controller(node) => Controller::from(node).into_disk(),
             #[cfg(test)]
             Self::Probe(_) => Box::new(klamm_log::MemoryDisk::default()),
         }

@@ -9,7 +9,7 @@ use klamm_log::disk::FlushJob;
 use klamm_log::{Disk, MemoryDisk};
 use klamm_sim_client::scripted::History;
 use klamm_sim_client::{Actions, Client, ClientEvent, ClientId};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 
 use crate::capture::MessageCapture;
@@ -101,7 +101,7 @@ impl World {
         let cluster_id = settings.cluster_id.clone().unwrap_or_else(|| cluster_id(settings.seed));
         let mut ids: Vec<_> = settings.brokers.iter().map(|broker| broker.node).collect();
         ids.extend(&settings.controllers);
-        ids.sort_unstable();
+        ids.dyn_sort();
         ids.dedup();
         let slots = ids
             .into_iter()

@@ -1,6 +1,5 @@
 //! The running server behind a cluster, and the state kept for the test that owns it.
 
-use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::panic::Location;
 use std::sync::Arc;
@@ -8,6 +7,7 @@ use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 
 use klamm_report::RunPosition;
 use klamm_server::{ClientSettings, Server, ServerSettings, StartError};
+use klamm_sorted::SortedMap;
 use klamm_test_support::{ENABLE_REPORT_HINT, RETURN_TYPE_HINT};
 use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
 use parking_lot::Mutex;
@@ -33,7 +33,7 @@ pub(crate) struct ServerHandle {
     report: Option<Report>,
     /// Whether a fault that never fired fails the test when the cluster is dropped.
     faults_must_fire: bool,
-    injected_at: Mutex<BTreeMap<FaultId, &'static Location<'static>>>,
+    injected_at: Mutex<SortedMap<FaultId, &'static Location<'static>>>,
     /// The id of the current test's first fault.
     first_fault: AtomicU32,
     /// The number of produced records without a key or partition, which spreads them over

@@ -107,7 +107,8 @@ fn clone(revision: &str, directory: &Path) -> Result<PathBuf> {
 
 /// Returns a Cargo command without the variables that would change the build or reuse another.
 fn cargo_in(directory: &Path, arguments: &[&str]) -> Command {
-    const PREFIXES: [&str; 5] = ["CARGO_PROFILE_", "CARGO_BUILD_", "CARGO_INCREMENTAL", "RUSTC_", "RUSTFLAGS"];
+    const PREFIXES: [&str; 5] =
+        ["CARGO_PROFILE_", "CARGO_BUILD_", "CARGO_INCREMENTAL", "RUSTC_", "RUSTFLAGS"];
     let mut cargo = cargo();
     for (name, _) in std::env::vars_os() {
         if PREFIXES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
@@ -153,13 +154,15 @@ fn install(source: &Path, revision: &str) -> Result<Row> {
 fn project(directory: &Path, library: &str, dependency: &str, test: &str) -> Result<Vec<Row>> {
     let project = directory.join("shop");
     fs::create_dir_all(project.join("tests"))?;
-    let manifest = format!("[package]\nname = \"shop\"\nedition = \"2024\"\n[dev-dependencies]\n{dependency}\n");
+    let manifest =
+        format!("[package]\nname = \"shop\"\nedition = \"2024\"\n[dev-dependencies]\n{dependency}\n");
     fs::write(project.join("Cargo.toml"), manifest)?;
     let test_file = project.join("tests/orders.rs");
     fs::write(&test_file, test)?;
     call(&mut cargo_in(&project, &["fetch", "--quiet"]))?;
 
-    let cargo_test = || process::run("test", cargo_in(&project, &["test"]), directory, BUILD_TIMEOUT).map(drop);
+    let cargo_test =
+        || process::run("test", cargo_in(&project, &["test"]), directory, BUILD_TIMEOUT).map(drop);
     let first = measure(cargo_test)?;
     let mut edits = Vec::new();
     for edit in 0..EDITS {

@@ -125,7 +125,7 @@ impl Binaries {
     pub(super) fn command(&self, binary: &Binary, test: &str) -> Command {
         let mut command = Command::new(&binary.file);
         command.args(["--include-ignored", "--exact", test]);
-command.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
+        command.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
         command.env(workspace::RUN_VAR, workspace::run_id());
         command.envs(self.klamm.as_ref().map(|klamm| ("KLAMM_BINARY", klamm)));
         command.envs(proptest_seed(|name| std::env::var_os(name).is_some()));

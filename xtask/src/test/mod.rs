@@ -76,7 +76,7 @@ impl Arguments {
         self.selects_all() && !self.slow && !self.no_check
     }
 
-    /// Returns whether clippy compiles the tests, which saves checking every crate again. 
+    /// Returns whether clippy compiles the tests, which saves checking every crate again.
     fn lints_while_building(&self) -> bool {
         self.has_checks() && check::clippy_is_the_compiler()
     }
@@ -192,7 +192,8 @@ fn select(arguments: &Arguments) -> Result<Selection> {
         let timeout = if has_clients(&binary.package) || is_slow { CLIENT_TIMEOUT } else { TIMEOUT };
         Test { command, timeout, name: format!("{} {name}", binary.package) }
     });
-    let has_doc_tests = binaries.has_library && arguments.filters.is_empty() && !arguments.slow && !arguments.clients;
+    let has_doc_tests =
+        binaries.has_library && arguments.filters.is_empty() && !arguments.slow && !arguments.clients;
     Ok(Selection { tests: tests.collect(), has_doc_tests })
 }
 

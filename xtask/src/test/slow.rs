@@ -120,7 +120,11 @@ pub(super) fn is_slow(test: &str) -> bool {
 pub(super) fn check_filters(tests: &[&str]) -> Result<()> {
     for filter in SLOW_TESTS {
         let is_used = tests.iter().any(|test| test.contains(filter));
-        ensure!(is_used, "`{filter}` matches no test that `cargo test` omits; correct or remove it in {}", file!());
+        ensure!(
+            is_used,
+            "`{filter}` matches no test that `cargo test` omits; correct or remove it in {}",
+            file!()
+        );
     }
     Ok(())
 }

@@ -9,7 +9,7 @@
 //! -1 (unknown).
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::describe_log_dirs_response::{
@@ -68,7 +68,7 @@ pub(crate) fn handle(
     let supports_cordons = broker.services.image().features.supports_cordoned_log_dirs();
     let results = broker.services.storage.dirs.iter().map(|(dir, path, online)| {
         let topics = by_dir.remove(&dir).unwrap_or_default().into_iter().map(|(name, mut partitions)| {
-            partitions.sort_by_key(|partition| partition.partition_index);
+            partitions.dyn_sort_by_key(|partition| partition.partition_index);
             DescribeLogDirsTopic::default().with_name(TopicName(name)).with_partitions(partitions)
         });
         let free = broker.services.storage.free_bytes(dir).filter(|_| online);

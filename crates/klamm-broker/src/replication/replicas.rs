@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use klamm_common::{TopicIdPartition, TopicPartition};
 use klamm_log::{LogConfig, LogError, LogLimits};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::{StrBytes, Uuid};
 use rustc_hash::FxHashMap;
 
@@ -175,7 +175,7 @@ impl Replicas {
         let by_id = &self.by_id;
         self.removed_metrics.add_replica(&partition, || {
             let mut topics: Vec<_> = by_id.keys().map(|id| id.topic_id).collect();
-            topics.sort_unstable();
+            topics.dyn_sort();
             topics
         });
         Some(partition)

@@ -8,7 +8,7 @@ pub(crate) mod log_dirs;
 
 use klamm_common::TopicPartition;
 use klamm_log::{Disk, Log, LogError};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 
 use self::log_dirs::{Dir, LoadedLogs, LogDirs};
 
@@ -57,7 +57,7 @@ impl Storage {
             if dirs.is_empty() {
                 return vec![first];
             }
-            dirs.sort_by_key(|dir| counts.get(dir).copied().unwrap_or(0));
+            dirs.dyn_sort_by_key(|dir| counts.get(dir).copied().unwrap_or(0));
         }
         dirs
     }

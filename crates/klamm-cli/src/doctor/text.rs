@@ -1,11 +1,11 @@
 //! The human-readable doctor report.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use klamm_doctor::observed::Gap;
 use klamm_doctor::{Finding, Level, Severity};
+use klamm_sorted::SortedMap;
 
 use super::Diagnosis;
 use crate::output::sanitize;
@@ -68,7 +68,7 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
 
 /// Writes the parts that could not be inspected, grouped by reason.
 fn write_gaps(text: &mut String, gaps: &[Gap]) {
-    let mut reasons: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut reasons: SortedMap<&str, Vec<&str>> = SortedMap::new();
     for gap in gaps {
         reasons.entry(&gap.reason).or_default().push(&gap.what);
     }

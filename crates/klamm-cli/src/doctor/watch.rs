@@ -1,6 +1,5 @@
 //! `klamm doctor --watch`: redraws the report on a terminal, and prints only the changes otherwise.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::thread::sleep;
@@ -8,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_doctor::Finding;
 use klamm_doctor::findings::Area;
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::{Diagnosis, text};
 use crate::output::{line, sanitize, warn};
@@ -23,8 +23,8 @@ pub(super) fn run(
     diagnose: impl Fn() -> anyhow::Result<Diagnosis>,
 ) -> anyhow::Result<ExitCode> {
     let is_terminal = std::io::stdout().is_terminal();
-    let mut first_seen = BTreeMap::new();
-    let mut previous = BTreeMap::new();
+    let mut first_seen = SortedMap::new();
+    let mut previous = SortedMap::new();
     let mut next = Ok(first);
     let mut is_first = true;
     loop {
@@ -53,7 +53,7 @@ pub(super) fn run(
 }
 
 /// Sets `since` to the time a finding was first seen, if the cluster does not report a start time.
-fn set_start_times(findings: &mut [Finding], first_seen: &mut BTreeMap<&'static str, i64>) {
+fn set_start_times(findings: &mut [Finding], first_seen: &mut SortedMap<&'static str, i64>) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let now = i64::try_from(now).unwrap_or(i64::MAX);
     first_seen.retain(|kind, _| findings.iter().any(|finding| finding.kind == *kind));
@@ -64,13 +64,13 @@ fn set_start_times(findings: &mut [Finding], first_seen: &mut BTreeMap<&'static 
 }
 
 /// One line for each finding and each area with skipped checks, by area and kind.
-type Summary = BTreeMap<(Area, &'static str), String>;
+type Summary = SortedMap<(Area, &'static str), String>;
 
 /// Summarizes a diagnosis, without the numbers that change between samples. Keeps the `previous`
 /// findings of an area that could not be inspected, because they may not be resolved.
 fn summarize(diagnosis: &Diagnosis, previous: &Summary) -> Summary {
     let mut summary = Summary::new();
-    for area in diagnosis.observed.gaps.iter().map(|gap| gap.area).collect::<BTreeSet<_>>() {
+    for area in diagnosis.observed.gaps.iter().map(|gap| gap.area).collect::<SortedSet<_>>() {
         summary
             .extend(previous.iter().filter(|(key, _)| key.0 == area).map(|(key, text)| (*key, text.clone())));
         summary.insert((area, "incomplete"), format!("incomplete: some checks of {area} could not run"));

@@ -1,8 +1,7 @@
 //! The checks of the arguments that clap cannot express.
 
-use std::collections::BTreeSet;
-
 use klamm_explore_plan::{Action, Step};
+use klamm_sorted::SortedSet;
 
 use super::{Arguments, ports};
 use crate::errors::UsageError;
@@ -41,13 +40,13 @@ impl Arguments {
                 return Err(format!("{option} {:?} has no name; expected 'NAME: COMMAND'", unnamed.script));
             }
         }
-        let mut variables = BTreeSet::new();
+        let mut variables = SortedSet::new();
         if let Some(second) =
             self.processes().find(|process| !variables.insert(ports::variable(&process.name)))
         {
             return Err(format!("two services or dependencies have the name {}; rename one", second.name));
         }
-        let mut unchecked = BTreeSet::from_iter(self.dependency.iter().map(|dependency| &dependency.name));
+        let mut unchecked = SortedSet::from_iter(self.dependency.iter().map(|dependency| &dependency.name));
         match self.ready.iter().find(|ready| !unchecked.remove(&ready.name)) {
             None => Ok(()),
             Some(ready) => Err(format!(

@@ -1,7 +1,6 @@
 //! The cluster of one run. It has its own process, like the clusters that tests start through a
 //! package, so that both kinds are explored through the run's directory.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, Stdio};
@@ -9,6 +8,7 @@ use std::sync::mpsc::TryRecvError;
 
 use anyhow::{Context as _, anyhow, bail};
 use klamm_explore_plan::run_dir;
+use klamm_sorted::SortedMap;
 
 use super::wakeup::{Channel, Wakeup};
 use super::workload::Feeder;
@@ -19,7 +19,7 @@ use crate::serve::{Banner, Cluster, Defaults, Owner};
 use crate::{output, platform};
 
 /// The environment variables for a command. Those without a value must be removed.
-pub(super) type Variables = BTreeMap<String, Option<String>>;
+pub(super) type Variables = SortedMap<String, Option<String>>;
 
 /// A running cluster process. Dropping it finishes the recording and stops the process.
 pub(super) struct ClusterProcess {

@@ -1,12 +1,12 @@
 //! What all runs of an exploration share.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Instant;
 
 use klamm_explore::Job;
 use klamm_explore::service::Record;
+use klamm_sorted::SortedSet;
 use serde::{Deserialize, Serialize};
 
 use super::Arguments;
@@ -36,7 +36,7 @@ pub(super) struct Learned {
     /// The lines that `--observe` printed at the end of the first run.
     pub(super) first_lines: Option<Vec<Record>>,
     /// Sentences for the summary.
-    pub(super) notes: BTreeSet<String>,
+    pub(super) notes: SortedSet<String>,
 }
 
 impl Learned {

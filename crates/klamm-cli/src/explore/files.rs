@@ -1,11 +1,11 @@
 //! The reports of failed runs.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use klamm_explore::{Files, Options, Run, Summary, Verdict};
 use klamm_explore_plan::Plan;
 use klamm_report::TestReport;
+use klamm_sorted::SortedMap;
 
 use super::{Arguments, reproduce, service_log};
 use crate::run::report;
@@ -22,8 +22,8 @@ pub(super) struct Reports<'a> {
     /// Whether the commands that reproduce failures get `--real-time`.
     pub(super) needs_real_time: bool,
     /// The files by the recording that they were written from.
-    written: BTreeMap<Option<PathBuf>, Files>,
-    counts: BTreeMap<&'static str, usize>,
+    written: SortedMap<Option<PathBuf>, Files>,
+    counts: SortedMap<&'static str, usize>,
 }
 
 impl<'a> Reports<'a> {
@@ -44,8 +44,8 @@ impl<'a> Reports<'a> {
             prefix,
             is_enabled,
             needs_real_time: false,
-            written: BTreeMap::new(),
-            counts: BTreeMap::new(),
+            written: SortedMap::new(),
+            counts: SortedMap::new(),
         }
     }
 

@@ -3,7 +3,6 @@
 //! klamm writes `+ID` to its stdin for each process tree that it starts, and `-ID` when that has
 //! ended. The operating system closes the pipe however klamm exits.
 
-use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::ops::Deref;
 use std::path::Path;
@@ -11,6 +10,7 @@ use std::process::{Child, Command, ExitCode, Stdio};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use klamm_sorted::SortedSet;
 
 use super::wakeup::Wakeup;
 use crate::platform::{self, ProcessTree};
@@ -77,7 +77,7 @@ impl Drop for Guarded<'_> {
 
 /// Runs the guard process.
 pub(super) fn run(dir: &Path) -> ExitCode {
-    let mut trees = BTreeSet::new();
+    let mut trees = SortedSet::new();
     for line in io::stdin().lines().map_while(Result::ok) {
         match line.parse::<i64>() {
             Ok(id) if id > 0 => trees.insert(id),

@@ -2,7 +2,6 @@
 //!
 //! Virtual time must change only the speed. The run without faults shows whether it does.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -10,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use klamm_explore::{Ending, Error, Event, Job, Runner, ServiceFailure, TestResult};
 use klamm_explore_plan::{describe_service, run_dir};
+use klamm_sorted::SortedSet;
 
 use super::arguments::cpus;
 use super::command::CommandRunner;
@@ -259,7 +259,7 @@ fn failures(result: &Result<TestResult, Error>) -> Vec<Failure> {
     failures
 }
 
-fn files(dir: &Path) -> BTreeSet<PathBuf> {
+fn files(dir: &Path) -> SortedSet<PathBuf> {
     fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
 }
 

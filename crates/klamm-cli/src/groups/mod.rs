@@ -2,10 +2,9 @@
 
 pub(crate) mod requests;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use clap::{Args, Subcommand};
 use klamm_net_client::client::{OFFSETS_TOPIC, lag};
+use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::json;
 
 use self::requests::{Description, Owner};
@@ -100,13 +99,13 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         anyhow::bail!("no classic or consumer group named {name}");
     };
     let kind = if consumer.is_some() { "consumer" } else { "classic" };
-    let partitions: BTreeSet<_> = committed.keys().chain(owners.keys()).collect();
-    let (mut rows, mut logs) = (Vec::new(), BTreeMap::new());
+    let partitions: SortedSet<_> = committed.keys().chain(owners.keys()).collect();
+    let (mut rows, mut logs) = (Vec::new(), SortedMap::new());
     for key @ (topic, index) in partitions {
         let ranges = logs.entry(topic).or_insert_with(|| {
             cluster.offset_ranges(topic).unwrap_or_else(|error| {
                 output::warn(&format!("the lag in {topic} is unknown: {error:#}"));
-                BTreeMap::new()
+                SortedMap::new()
             })
         });
         let (committed, log) = (committed.get(key).copied(), ranges.get(index));

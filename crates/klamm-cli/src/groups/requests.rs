@@ -1,9 +1,8 @@
 //! The requests that list, describe and change consumer groups.
 
-use std::collections::BTreeMap;
-
 use kafka_protocol::protocol::StrBytes;
 use klamm_net_client::client::{CONSUMER_PROTOCOL_TYPE, assigned_partitions};
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerGroup;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
@@ -18,7 +17,7 @@ use crate::client::{Cluster, Connection, check_error};
 use crate::output;
 
 /// A value for each topic and partition.
-pub(crate) type ByPartition<T> = BTreeMap<(String, i32), T>;
+pub(crate) type ByPartition<T> = SortedMap<(String, i32), T>;
 
 /// A group as its coordinator describes it.
 pub(crate) struct Description {
@@ -50,7 +49,7 @@ pub(crate) fn list(cluster: &mut Cluster) -> anyhow::Result<Vec<(ListedGroup, i3
         check_error(response.error_code, None)?;
         groups.extend(response.groups.into_iter().map(|group| (group, broker)));
     }
-    groups.sort_by(|(a, _), (b, _)| a.group_id.cmp(&b.group_id));
+    groups.dyn_sort_by(|(a, _), (b, _)| a.group_id.cmp(&b.group_id));
     Ok(groups)
 }
 
@@ -77,7 +76,7 @@ pub(crate) fn describe(cluster: &mut Cluster, name: &str) -> anyhow::Result<Opti
     let request = OffsetFetchRequest::default().with_group_id(id).with_topics(None);
     let response = cluster.broker(coordinator)?.send(7, &request)?;
     check_error(response.error_code, None)?;
-    let mut committed = BTreeMap::new();
+    let mut committed = SortedMap::new();
     for topic in response.topics {
         for partition in topic.partitions {
             check_error(partition.error_code, None)?;
@@ -106,7 +105,7 @@ fn describe_consumer(broker: &mut Connection, id: &GroupId) -> anyhow::Result<Op
 
 /// Maps each partition to its member in a consumer-protocol group.
 fn consumer_owners(group: &ConsumerGroup) -> ByPartition<Owner> {
-    let mut owners = BTreeMap::new();
+    let mut owners = SortedMap::new();
     for member in &group.members {
         let owner = Owner {
             member_id: member.member_id.clone(),
@@ -125,7 +124,7 @@ fn consumer_owners(group: &ConsumerGroup) -> ByPartition<Owner> {
 
 /// Maps each partition to its member in a classic group.
 fn owners(group: &DescribedGroup) -> ByPartition<Owner> {
-    let mut owners = BTreeMap::new();
+    let mut owners = SortedMap::new();
     if group.protocol_type.as_str() != CONSUMER_PROTOCOL_TYPE {
         return owners;
     }
@@ -160,7 +159,7 @@ pub(crate) fn commit(
     cluster: &mut Cluster,
     group: &str,
     topic: &str,
-    offsets: &BTreeMap<i32, i64>,
+    offsets: &SortedMap<i32, i64>,
 ) -> anyhow::Result<()> {
     let partitions = offsets.iter().map(|(index, offset)| {
         OffsetCommitRequestPartition::default().with_partition_index(*index).with_committed_offset(*offset)

@@ -1,11 +1,10 @@
 //! `kafka-acls` (`AclCommand`).
 
-use std::collections::BTreeSet;
-
 use anyhow::{Context as _, bail, ensure};
 use clap::{ArgGroup, Parser, ValueEnum};
 use klamm_metadata::acl::{CLUSTER_NAME, WILDCARD};
 use klamm_metadata::{AclOperation, AclPermission, PatternType, ResourceType};
+use klamm_sorted::SortedSet;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
 use klamm_wire::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
@@ -140,7 +139,7 @@ impl Arguments {
     }
 
     /// Returns the entries for a type of resource, or `None` if the roles do not use that type.
-    fn entries(&self, kind: ResourceType) -> anyhow::Result<Option<BTreeSet<Entry>>> {
+    fn entries(&self, kind: ResourceType) -> anyhow::Result<Option<SortedSet<Entry>>> {
         use AclOperation::{All, Create, Describe, IdempotentWrite, Read, Write};
         let by_role: [(bool, ResourceType, &[AclOperation]); 6] = [
             (!self.producer && !self.consumer, kind, &self.operation),
@@ -154,7 +153,7 @@ impl Arguments {
             .iter()
             .filter(|(applies, of, _)| *applies && *of == kind)
             .flat_map(|(.., operations)| *operations);
-        let mut entries = None::<BTreeSet<_>>;
+        let mut entries = None::<SortedSet<_>>;
         for &operation in operations {
             ensure!(
                 operation == All || kind.operations().contains(&operation),
@@ -187,7 +186,7 @@ impl Arguments {
         resources: &[Resource],
         session: &mut Session<'_>,
     ) -> anyhow::Result<()> {
-        let mut found = BTreeSet::new();
+        let mut found = SortedSet::new();
         for filter in resources.iter().map(Some).chain(resources.is_empty().then_some(None)) {
             found.extend(describe(cluster, filter)?);
         }
@@ -244,7 +243,7 @@ fn describe(cluster: &mut Cluster, filter: Option<&Resource>) -> anyhow::Result<
 fn add(
     cluster: &mut Cluster,
     resource: &Resource,
-    mut entries: BTreeSet<Entry>,
+    mut entries: SortedSet<Entry>,
     session: &mut Session<'_>,
 ) -> anyhow::Result<()> {
     let (kind, name, pattern) = resource;
@@ -286,7 +285,7 @@ fn add(
 fn remove(
     cluster: &mut Cluster,
     (kind, name, pattern): &Resource,
-    entries: &BTreeSet<Entry>,
+    entries: &SortedSet<Entry>,
 ) -> anyhow::Result<()> {
     let filters = entries.iter().map(Some).chain(entries.is_empty().then_some(None)).map(|entry| {
         DeleteAclsFilter::default()

@@ -9,6 +9,7 @@ use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use clap::Args;
 use klamm_common::config::read_properties;
 use klamm_net_client::client::is_retriable;
+use klamm_sorted::DynSort as _;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_configs_response::DescribeConfigsResourceResult;
@@ -136,7 +137,7 @@ pub(super) fn list_topics(cluster: &mut Cluster, includes_internal: bool) -> any
     let topics = cluster.retry(|cluster| cluster.metadata(None, false))?.topics.into_iter();
     let topics = topics.filter(|topic| includes_internal || !topic.is_internal);
     let mut names: Vec<_> = topics.filter_map(|topic| Some(topic.name?.0.to_string())).collect();
-    names.sort();
+    names.dyn_sort();
     Ok(names)
 }
 

@@ -1,8 +1,7 @@
 //! `kafka-broker-api-versions` (`BrokerApiVersionsCommand`).
 
-use std::collections::BTreeMap;
-
 use clap::Parser;
+use klamm_sorted::SortedMap;
 use klamm_wire::Api;
 use klamm_wire::api::{APIS, ListenerType};
 use klamm_wire::messages::ApiVersionsRequest;
@@ -38,7 +37,7 @@ pub(super) fn run(Arguments { admin }: Arguments) -> anyhow::Result<()> {
 /// Lists a broker's APIs as `NodeApiVersions` does.
 fn describe(supported: &[ApiVersion]) -> String {
     let known = APIS.iter().filter(|api| api.listeners != ListenerType::Controller);
-    let mut versions: BTreeMap<i16, String> =
+    let mut versions: SortedMap<i16, String> =
         known.map(|api| (api.key as i16, "UNSUPPORTED".to_owned())).collect();
     for &ApiVersion { api_key, min_version: min, max_version: max, .. } in supported {
         let range = if min == max { min.to_string() } else { format!("{min} to {max}") };

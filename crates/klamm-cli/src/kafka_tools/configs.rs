@@ -9,6 +9,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::{ArgGroup, Parser, ValueEnum};
 use klamm_common::scram::{ITERATIONS, ScramMechanism};
 use klamm_net_client::client::error_code;
+use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
@@ -217,7 +218,7 @@ fn describe_topics(
     for name in names {
         let mut configs = admin::describe_configs(cluster, TOPIC_RESOURCE, &name)?;
         configs.retain(|config| all || config.config_source == DYNAMIC_TOPIC_CONFIG);
-        configs.sort_by(|a, b| a.name.cmp(&b.name));
+        configs.dyn_sort_by(|a, b| a.name.cmp(&b.name));
         session.line(&format!("{} configs for topic {name} are:", if all { "All" } else { "Dynamic" }))?;
         for config in configs {
             let synonyms = config.synonyms.iter().map(|it| {

@@ -1,9 +1,8 @@
 //! `kafka-consumer-groups` (`ConsumerGroupCommand`).
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use anyhow::{Context as _, ensure};
 use clap::{ArgGroup, Parser};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::admin::AdminOptions;
 use super::session::Session;
@@ -98,7 +97,7 @@ fn describe(cluster: &mut Cluster, name: &str, session: &mut Session<'_>) -> any
     }
     let header = "GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID";
     let mut rows = Vec::new();
-    for key @ (topic, index) in BTreeSet::from_iter(group.committed.keys().chain(group.owners.keys())) {
+    for key @ (topic, index) in SortedSet::from_iter(group.committed.keys().chain(group.owners.keys())) {
         let end = cluster.retry(|cluster| cluster.offset_ranges(topic))?.get(index).map(|log| log.end);
         let committed = group.committed.get(key).copied();
         let numbers = [committed, end, end.zip(committed).map(|(end, committed)| end - committed)];
@@ -122,7 +121,7 @@ impl Arguments {
             );
         }
         // An empty set stands for all partitions.
-        let mut selected: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
+        let mut selected: SortedMap<&str, SortedSet<i32>> = SortedMap::new();
         for (topic, index) in
             group.iter().filter(|_| self.all_topics).flat_map(|group| group.committed.keys())
         {
@@ -146,7 +145,7 @@ impl Arguments {
             );
             logs.retain(|index, _| indexes.is_empty() || indexes.contains(index));
             let target = self.to_offset.unwrap_or(if self.to_latest { i64::MAX } else { 0 });
-            let offsets = BTreeMap::from_iter(
+            let offsets = SortedMap::from_iter(
                 logs.into_iter().map(|(index, log)| (index, target.min(log.end).max(log.start))),
             );
             if self.execute {

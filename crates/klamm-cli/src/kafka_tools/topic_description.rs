@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
 use klamm_wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition as Partition;
@@ -134,7 +135,7 @@ fn describe(cluster: &mut Cluster, name: &str) -> anyhow::Result<(String, Vec<Pa
 fn describe_with_metadata(cluster: &mut Cluster, name: &str) -> anyhow::Result<(String, Vec<Partition>)> {
     let mut topic = only(cluster.metadata(Some(vec![name.to_owned()]), false)?.topics)?;
     check_error(topic.error_code, None)?;
-    topic.partitions.sort_by_key(|partition| partition.partition_index);
+    topic.partitions.dyn_sort_by_key(|partition| partition.partition_index);
     let partitions = topic.partitions.into_iter().map(|partition| {
         Partition::default()
             .with_partition_index(partition.partition_index)

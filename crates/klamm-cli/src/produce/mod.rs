@@ -1,6 +1,5 @@
 //! `klamm produce`: sends each line of standard input as a record.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -12,6 +11,7 @@ use klamm_server::records::format::{self, Format};
 use klamm_server::records::lines::{CR_ENDINGS, Lines};
 use klamm_server::records::record::{Header, ProducerRecord};
 use klamm_server::records::{BATCH_BYTES, Encoders};
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::{InitProducerIdRequest, ProduceRequest, TopicName};
 use klamm_wire::{BatchBuilder, Compression, ErrorCode};
@@ -146,7 +146,7 @@ pub(crate) struct Producer {
     /// The producer id and epoch, if the producer is idempotent.
     producer_id: Option<(i64, i16)>,
     /// The sequence number of the next record in each partition.
-    sequences: BTreeMap<i32, i32>,
+    sequences: SortedMap<i32, i32>,
     /// Whether a batch was retried without idempotence.
     may_have_duplicates: bool,
     codec: Compression,
@@ -157,7 +157,7 @@ pub(crate) struct Producer {
     fixed_partition: Option<i32>,
     /// The number of records added so far.
     count: u64,
-    batches: BTreeMap<i32, BatchBuilder>,
+    batches: SortedMap<i32, BatchBuilder>,
 }
 
 impl Producer {
@@ -179,14 +179,14 @@ impl Producer {
             topic,
             acks,
             producer_id,
-            sequences: BTreeMap::new(),
+            sequences: SortedMap::new(),
             may_have_duplicates: false,
             codec,
             headers: Vec::new(),
             encoders: Encoders::default(),
             fixed_partition: None,
             count: 0,
-            batches: BTreeMap::new(),
+            batches: SortedMap::new(),
         })
     }
 

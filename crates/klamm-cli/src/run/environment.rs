@@ -1,9 +1,10 @@
 //! The environment variables through which a command finds its cluster.
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::process::Command;
+
+use klamm_sorted::SortedMap;
 
 use crate::serve::Banner;
 
@@ -52,7 +53,7 @@ impl Environment {
     }
 
     /// Returns the variables in a form that can be passed to another process.
-    pub(crate) fn to_strings(&self) -> BTreeMap<String, Option<String>> {
+    pub(crate) fn to_strings(&self) -> SortedMap<String, Option<String>> {
         let to_string = |value: &OsString| value.to_string_lossy().into_owned();
         self.0.iter().map(|(name, value)| (name.clone(), value.as_ref().map(to_string))).collect()
     }

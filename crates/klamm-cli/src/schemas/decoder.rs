@@ -1,11 +1,11 @@
 //! Decodes the keys and values that `klamm consume` prints.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
 use klamm_schema_registry::framing::{self, KEY_SCHEMA_ID_HEADER, SchemaId, VALUE_SCHEMA_ID_HEADER};
 use klamm_schema_registry::schema::Schema;
+use klamm_sorted::SortedMap;
 use klamm_wire::Record;
 use serde_json::Value;
 
@@ -61,7 +61,7 @@ pub(crate) struct Decoder {
     /// or from the client properties, its failure does not end the command.
     is_required: bool,
     has_warned: bool,
-    schemas: BTreeMap<SchemaId, Result<Schema, String>>,
+    schemas: SortedMap<SchemaId, Result<Schema, String>>,
 }
 
 impl Decoder {
@@ -83,7 +83,7 @@ impl Decoder {
             loader,
             is_required,
             has_warned: false,
-            schemas: BTreeMap::new(),
+            schemas: SortedMap::new(),
         }))
     }
 

@@ -1,12 +1,12 @@
 //! Fetches schemas with their references from a registry, and parses them.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use klamm_net_client::{SchemaRegistryClient, SchemaRegistryError};
 use klamm_schema_registry::framing::SchemaId;
 use klamm_schema_registry::schema::limits::{MAX_REFERENCE_DEPTH, MAX_REFERENCES};
 use klamm_schema_registry::schema::{InvalidSchema, Schema, SchemaType};
+use klamm_sorted::SortedMap;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 
@@ -38,12 +38,12 @@ impl From<InvalidSchema> for LoadError {
 pub(super) struct Loader {
     client: SchemaRegistryClient,
     /// The schemas that others reference, by their paths.
-    referenced: BTreeMap<String, Arc<Schema>>,
+    referenced: SortedMap<String, Arc<Schema>>,
 }
 
 impl Loader {
     pub(super) const fn new(client: SchemaRegistryClient) -> Self {
-        Self { client, referenced: BTreeMap::new() }
+        Self { client, referenced: SortedMap::new() }
     }
 
     /// Loads the schema with this id. `subject` selects the context, as it does for deserializers.

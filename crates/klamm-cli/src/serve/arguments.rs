@@ -1,6 +1,5 @@
 //! The arguments of `klamm serve`, and their conversion to server settings.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::{Arg, Args};
@@ -9,6 +8,7 @@ use klamm_server::records::file::RecordsOption;
 use klamm_server::{
     ListenerSpec, Properties, SecurityProtocol, ServerSettings, StartError, TopologyOverrides, User,
 };
+use klamm_sorted::SortedSet;
 
 use super::clients::ClientConfigs;
 use super::compose::ContainerConfig;
@@ -320,7 +320,7 @@ impl Arguments {
             .map(|option| &option.topic)
             .filter(|name| settings.topics.iter().all(|topic| topic.name != **name));
         let unspecified =
-            BTreeSet::from_iter(unspecified).into_iter().map(|name| topic(name, settings.brokers));
+            SortedSet::from_iter(unspecified).into_iter().map(|name| topic(name, settings.brokers));
         let unspecified = unspecified.collect::<Result<Vec<_>, _>>()?;
         match containers.filter(|containers| containers.has_scripts()) {
             Some(containers) => settings.setup = Some(containers.setup(unspecified)),

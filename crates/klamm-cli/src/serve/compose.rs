@@ -139,7 +139,9 @@ impl ContainerConfig {
                 let (partitions, factor) =
                     (topic.partitions.unwrap_or(-1), topic.replication_factor.unwrap_or(-1));
                 let spec = TopicSpec::new(&topic.name, partitions, factor);
-                settings.topics.push(TopicSpec { config: topic.config.clone(), ..spec });
+                settings
+                    .topics
+                    .push(TopicSpec { config: topic.config.clone().into_iter().collect(), ..spec });
             }
         }
         Ok(warnings.iter().map(|warning| format!("{}: {warning}", self.source)).collect())

@@ -3,6 +3,7 @@
 
 use klamm_compose::{Container, ContainerListener, StringMap};
 use klamm_server::{ListenerSpec, Properties, ServerSettings, TopologyOverrides};
+use klamm_sorted::DynSort as _;
 
 const LOOPBACK: &str = "127.0.0.1";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
@@ -20,7 +21,7 @@ pub(super) fn apply(
     check_port_ranges(&container.listeners, settings.brokers)?;
     // The server's first listener must advertise the port that it binds.
     let mut listeners = container.listeners.clone();
-    listeners.sort_by_key(|it| (it.port != it.advertised_port, it.protocol != "PLAINTEXT"));
+    listeners.dyn_sort_by_key(|it| (it.port != it.advertised_port, it.protocol != "PLAINTEXT"));
     if listeners[0].port != listeners[0].advertised_port {
         listeners.insert(0, add_loopback_copy(&listeners, values, &mut properties)?);
     }
@@ -47,7 +48,7 @@ pub(super) fn apply(
 /// Checks that the consecutive ports of the brokers do not run into another listener's.
 fn check_port_ranges(listeners: &[ContainerListener], brokers: u16) -> Result<(), String> {
     let mut listeners = Vec::from_iter(listeners.iter().filter(|listener| listener.port != 0));
-    listeners.sort_by_key(|listener| listener.port);
+    listeners.dyn_sort_by_key(|listener| listener.port);
     match listeners.windows(2).find(|pair| (1..brokers).contains(&(pair[1].port - pair[0].port))) {
         Some([low, high]) => Err(format!(
             "the ports of listeners {} (from {}) and {} (from {}) overlap, because {brokers} brokers use \

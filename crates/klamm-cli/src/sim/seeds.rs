@@ -1,11 +1,11 @@
 //! Runs seeds in parallel.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::ops::ControlFlow;
 use std::sync::{Mutex, PoisonError};
 
 use klamm_sim::{Exemption, Outcome, Plan, PlanParams};
+use klamm_sorted::SortedMap;
 use serde_json::{Value, json};
 
 use super::Arguments;
@@ -17,7 +17,7 @@ use super::summary::{Summary, SummaryPrinter};
 pub(super) struct Totals {
     seeds: u64,
     /// The violated invariant of each failed seed, or `panic`.
-    failed: BTreeMap<u64, &'static str>,
+    failed: SortedMap<u64, &'static str>,
     events: u64,
     simulated: f64,
     committed: i64,
@@ -26,7 +26,7 @@ pub(super) struct Totals {
     hit_event_limit: u64,
     inconclusive: u64,
     /// The number of runs that used each exemption.
-    exemptions: BTreeMap<Exemption, u64>,
+    exemptions: SortedMap<Exemption, u64>,
     /// The number of runs in which an exemption switched checks off.
     partly_checked: u64,
 }
@@ -96,7 +96,7 @@ impl Summary for Totals {
     }
 
     fn json(&self, seconds: f64, interrupted: bool) -> Value {
-        let exemptions: BTreeMap<_, _> =
+        let exemptions: SortedMap<_, _> =
             self.exemptions.iter().map(|(exemption, runs)| (exemption.info().name, runs)).collect();
         json!({
             "type": "summary", "interrupted": interrupted, "seeds": self.seeds, "violations": self.failed.len(), "events": self.events,
@@ -126,7 +126,7 @@ pub(super) fn run_all<B: Send>(
         .unwrap_or(1);
     let total = arguments.shard().seed_count(arguments.seeds);
     let seeds = Mutex::new(arguments.shard().seeds(arguments.seeds));
-    let breaks = Mutex::new(BTreeMap::new());
+    let breaks = Mutex::new(SortedMap::new());
     let next_seed = || {
         let stopped = !breaks.lock().unwrap_or_else(PoisonError::into_inner).is_empty();
         if stopped { None } else { seeds.lock().unwrap_or_else(PoisonError::into_inner).next() }

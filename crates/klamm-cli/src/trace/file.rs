@@ -1,11 +1,11 @@
 //! The trace file format: a JSON header line, followed by one JSON line per event.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufWriter, Read as _, Write as _};
 use std::path::Path;
 
 use klamm_common::{NarrativeEvent, NodeId, Timestamp, TraceEvent};
+use klamm_sorted::SortedMap;
 use klamm_world::recording::Fidelity;
 use serde_json::{Map, Value, json};
 
@@ -184,7 +184,7 @@ fn parse(text: &str) -> Result<Vec<Entry>, (usize, String)> {
     if !text.ends_with('\n') {
         return Err((count, "is truncated; use --allow-truncated to show its complete entries".to_owned()));
     }
-    let mut seen = BTreeMap::new();
+    let mut seen = SortedMap::new();
     let mut entries = Vec::with_capacity(count);
     for (line, at) in text.lines().zip(1..).skip(1) {
         let entry = Entry::read(line).map_err(|reason| (at, reason))?;

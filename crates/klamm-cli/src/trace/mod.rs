@@ -6,6 +6,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use klamm_common::{Timestamp, narrate};
+use klamm_sorted::DynSort as _;
 
 use self::file::Entry;
 use crate::duration;
@@ -84,7 +85,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         Some(id) => cause_chain(&entries, id)?,
         None => {
             // The sort is stable: events with the same timestamp keep their order in the file.
-            entries.sort_by_key(|entry| entry.at);
+            entries.dyn_sort_by_key(|entry| entry.at);
             entries.into_iter().filter(|entry| arguments.matches(entry)).collect()
         }
     };

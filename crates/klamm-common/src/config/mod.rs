@@ -18,6 +18,7 @@
 //!
 //! Every read parses the value again, so read values when the configuration changes and cache them.
 
+use klamm_sorted::DynSort as _;
 use klamm_wire::KafkaVersion;
 
 mod authorizer;
@@ -116,7 +117,7 @@ pub fn broker_key(name: &str) -> Option<&'static ConfigKey> {
 /// keys.
 pub fn broker_keys() -> Vec<&'static ConfigKey> {
     let mut keys: Vec<_> = BROKER_TABLES.iter().copied().flatten().collect();
-    keys.sort_by_key(|key| key.name);
+    keys.dyn_sort_by_key(|key| key.name);
     keys
 }
 

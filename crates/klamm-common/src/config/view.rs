@@ -4,7 +4,7 @@
 //! provide its defaults. A broker's layers are its dynamic configuration, the cluster-wide dynamic
 //! default, its static server properties and the built-in default.
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::KafkaVersion;
 
 use super::def::{ConfigError, ConfigKey, ConfigKind, ConfigType, Key, Scope, Value};
@@ -283,7 +283,7 @@ impl BrokerConfig {
     fn other_names(&self) -> Vec<&str> {
         let layers = self.layers().into_iter().flat_map(|(layer, _)| layer.keys());
         let mut names: Vec<&str> = layers.map(String::as_str).collect();
-        names.sort_unstable();
+        names.dyn_sort();
         names.dedup();
         names.retain(|name| broker_key(name).is_none());
         names

@@ -4,6 +4,8 @@ use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use klamm_sorted::DynSort as _;
+
 use super::frames::{Flow, Kind, Tracked};
 use super::patterns::glob_to_regex;
 use super::report::quote;
@@ -381,7 +383,7 @@ impl Shell<'_, '_> {
         names.extend(others.filter_map(|path| {
             Some(path.strip_prefix(&absolute)?.strip_prefix('/')?.split('/').next()?.to_owned())
         }));
-        names.sort();
+        names.dyn_sort();
         names.dedup();
         let mut paths = Vec::new();
         for own in

@@ -25,9 +25,9 @@ mod utilities;
 mod variables;
 mod words;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use klamm_sorted::{SortedMap, SortedSet};
 use regex::Regex;
 
 use self::frames::{Doubt, Flow, Frames, Kind, Status};
@@ -60,7 +60,7 @@ struct Shell<'a, 'tools> {
     frames: Frames,
     streams: Streams,
     /// The files that the script has written, by their paths in the container.
-    files: BTreeMap<String, File>,
+    files: SortedMap<String, File>,
     /// The value of `$?`.
     status: Status,
     /// The status of the last command substitution, which becomes that of an assignment.
@@ -78,7 +78,7 @@ struct Shell<'a, 'tools> {
     /// The number of calls of `sleep`.
     sleeps: usize,
     /// The directories of `mkdir`.
-    directories: BTreeSet<String>,
+    directories: SortedSet<String>,
     /// The last command whose status is not known, as it appears in a warning.
     last_unknown: String,
     /// The patterns that were compiled last.
@@ -101,7 +101,7 @@ pub(crate) fn run(script: &Script, tools: Option<&mut Tools<'_>>) -> Report {
             scope: Scope::default(),
             frames: Frames::default(),
             streams: Streams::default(),
-            files: BTreeMap::new(),
+            files: SortedMap::new(),
             status: Status::SUCCESS,
             substitution_status: Status::SUCCESS,
             status_before_test: Status::SUCCESS,
@@ -110,7 +110,7 @@ pub(crate) fn run(script: &Script, tools: Option<&mut Tools<'_>>) -> Report {
             has_endless_job: false,
             has_late_change: false,
             sleeps: 0,
-            directories: BTreeSet::new(),
+            directories: SortedSet::new(),
             last_unknown: String::new(),
             patterns: Vec::new(),
             depth: 0,

@@ -1,5 +1,7 @@
 //! Handles the programs in an image: Kafka's tools, the start of a node, and all others.
 
+use klamm_sorted::DynSort as _;
+
 use super::frames::{Doubt, Flow, Status};
 use super::report::quote;
 use super::{ITEM_COST, Launch, Shell, Start, TOOL_COST, UNKNOWN};
@@ -225,7 +227,7 @@ impl Shell<'_, '_> {
             let (mechanism, fields) = value.split_once("=[").unwrap_or((value, ""));
             let mut fields =
                 Vec::from_iter(fields.trim_end_matches(']').split(',').map(|field| field.replace('"', "")));
-            fields.sort();
+            fields.dyn_sort();
             let name =
                 fields.iter().find_map(|field| field.strip_prefix("name=")).unwrap_or_default().to_owned();
             fields.retain(|field| !field.starts_with("name="));

@@ -1,7 +1,7 @@
 //! The common forms of the utilities for text and files. `None` is a form that is not supported, or
 //! a result that is not known.
 
-use std::collections::BTreeMap;
+use klamm_sorted::SortedMap;
 
 use super::arithmetic::decimal;
 use super::frames::Status;
@@ -13,14 +13,14 @@ use super::{ITEM_COST, Shell, UNKNOWN};
 
 /// The short options of a command, and the words after them.
 pub(super) struct Options<'a> {
-    values: BTreeMap<char, &'a str>,
+    values: SortedMap<char, &'a str>,
     pub(super) operands: Vec<&'a str>,
 }
 
 impl<'a> Options<'a> {
     /// Accepts the letters in `flags`, and those in `valued` with a value.
     pub(super) fn parse(mut words: &[&'a str], flags: &str, valued: &str) -> Option<Self> {
-        let mut values = BTreeMap::new();
+        let mut values = SortedMap::new();
         while let Some(mut letters) = words.first().and_then(|word| word.strip_prefix('-')).map(str::chars) {
             words = &words[1..];
             if letters.as_str() == "-" {

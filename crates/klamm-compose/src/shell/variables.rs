@@ -1,7 +1,8 @@
 //! Variables, arrays and the other state that a subshell copies.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
+
+use klamm_sorted::SortedMap;
 
 use super::frames::{Status, Tracked};
 use super::syntax::{Assignment, Command, name_length};
@@ -95,8 +96,8 @@ pub(super) type Hidden = (String, Tracked<Variable>);
 
 #[derive(Clone, Default)]
 pub(super) struct Scope {
-    variables: BTreeMap<String, Variable>,
-    pub(super) functions: BTreeMap<String, Tracked<Rc<Command>>>,
+    variables: SortedMap<String, Variable>,
+    pub(super) functions: SortedMap<String, Tracked<Rc<Command>>>,
     /// What `local` has hidden in the current function, if there is one.
     pub(super) locals: Option<Vec<Hidden>>,
 }
@@ -136,7 +137,7 @@ impl Shell<'_, '_> {
     }
 
     /// Returns what an iteration of a loop must change if the loop is to end.
-    pub(super) fn state(&mut self) -> (BTreeMap<String, Variable>, usize) {
+    pub(super) fn state(&mut self) -> (SortedMap<String, Variable>, usize) {
         (self.copy_scope().variables, self.streams.input.borrow().value.position)
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::{Ctx, NodeId, Timestamp};
 use klamm_metadata::Voter;
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::describe_quorum_response::ReplicaState as DescribedReplica;
@@ -135,7 +135,7 @@ impl LeaderState {
     /// Returns the other voters in descending order of log end offset.
     pub(super) fn voters_by_progress(&self, me: NodeId) -> Vec<NodeId> {
         let mut voters: Vec<_> = self.voters.iter().filter(|(voter, _)| **voter != me).collect();
-        voters.sort_by_key(|(voter, replica)| (std::cmp::Reverse(replica.end_offset), **voter));
+        voters.dyn_sort_by_key(|(voter, replica)| (std::cmp::Reverse(replica.end_offset), **voter));
         voters.into_iter().map(|(voter, _)| *voter).collect()
     }
 

@@ -4,7 +4,7 @@
 use klamm_common::{Ctx, NodeId, Timestamp, TraceKind};
 use klamm_log::disk::FlushState;
 use klamm_log::{Disk, LogError};
-use klamm_sorted::SortedSet;
+use klamm_sorted::{DynSort as _, SortedSet};
 
 use super::Raft;
 use super::election::EpochElection;
@@ -112,7 +112,7 @@ impl ElectionState {
         let marker = "\"voterId\":";
         let ids = text.match_indices(marker).filter_map(|(at, _)| number_after(&text[at..], marker));
         let mut voters: Vec<NodeId> = ids.map(NodeId).collect();
-        voters.sort_unstable();
+        voters.dyn_sort();
         Ok(voters)
     }
 

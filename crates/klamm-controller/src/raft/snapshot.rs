@@ -8,6 +8,7 @@ use klamm_common::{Ctx, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_log::disk::{FlushId, FlushState};
 use klamm_log::{Disk, LogError};
 use klamm_metadata::{METADATA_TOPIC, MetadataImage, SnapshotId, snapshot};
+use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{BrokerId, FetchSnapshotRequest, FetchSnapshotResponse, ResponseKind, TopicName};
 use klamm_wire::messages::{fetch_snapshot_request, fetch_snapshot_response};
@@ -55,7 +56,7 @@ impl Snapshots {
                 files.push((id, bytes.len() as u64, snapshot::last_timestamp(&bytes).unwrap_or(0)));
             }
         }
-        files.sort_unstable();
+        files.dyn_sort();
         Ok(Self { files, pending: None, clean_at: None })
     }
 
@@ -154,7 +155,7 @@ impl Raft {
         let timestamp = snapshot::last_timestamp(&bytes).unwrap_or(0);
         self.snapshots.files.retain(|(known, ..)| *known != id);
         self.snapshots.files.push((id, bytes.len() as u64, timestamp));
-        self.snapshots.files.sort_unstable();
+        self.snapshots.files.dyn_sort();
         if installs {
             self.install_snapshot(ctx, id)?;
         } else {

@@ -7,6 +7,7 @@ use klamm_common::{Ctx, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::features::{KRAFT_VERSION, KRAFT_VERSIONS};
 use klamm_metadata::{QuorumImage, Voter};
+use klamm_sorted::DynSort as _;
 use klamm_wire::messages::add_raft_voter_request::Listener;
 use klamm_wire::messages::{
     AddRaftVoterRequest, AddRaftVoterResponse, ApiVersionsRequest, ApiVersionsResponse,
@@ -188,7 +189,7 @@ impl Raft {
             return Ok(result.is_ok());
         }
         quorum.voters.push(voter);
-        quorum.voters.sort_unstable();
+        quorum.voters.dyn_sort();
         if matches!(change.kind, VoterChangeKind::Add { ack_when_committed: false, .. }) {
             change.respond(ctx, Ok(()));
         }

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use klamm_common::{NodeId, Timestamp};
 use klamm_log::{FetchIsolation, LogError};
 use klamm_metadata::{QuorumImage, Voter};
+use klamm_sorted::DynSort as _;
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 
@@ -24,7 +25,7 @@ pub(super) struct VoterSetHistory {
 
 impl VoterSetHistory {
     pub(super) fn new(mut static_voters: Vec<NodeId>) -> Self {
-        static_voters.sort_unstable();
+        static_voters.dyn_sort();
         Self { static_voters, logged: Vec::new() }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::TopicPartition;
+use klamm_sorted::DynSort as _;
 use klamm_wire::{StrBytes, Uuid};
 
 use super::GroupCoordinator;
@@ -49,7 +50,7 @@ impl Shard {
     ) -> impl Iterator<Item = (StrBytes, GroupView)> {
         let mut ids: Vec<_> =
             self.groups.iter().map(|(id, _)| id).chain(self.offsets.groups()).cloned().collect();
-        ids.sort_unstable();
+        ids.dyn_sort();
         ids.dedup();
         ids.into_iter().map(move |id| {
             let offsets = self

@@ -2,6 +2,7 @@
 
 use klamm_net_client::ConnectionError;
 use klamm_net_client::client::{ClientSecurityConfig, Connection, Timeouts, check_error, error_code};
+use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use klamm_wire::messages::{DescribeClusterRequest, DescribeLogDirsRequest, MetadataResponse};
@@ -114,7 +115,7 @@ fn directories(connection: &mut Connection) -> anyhow::Result<Vec<Directory>> {
     // Before version 3, this is the response to a client without permission.
     anyhow::ensure!(!response.results.is_empty(), "the broker reported no log directories");
     let mut directories: Vec<_> = response.results.into_iter().map(directory).collect();
-    directories.sort_by(|a, b| a.path.cmp(&b.path));
+    directories.dyn_sort_by(|a, b| a.path.cmp(&b.path));
     Ok(directories)
 }
 

@@ -1,8 +1,7 @@
 //! Describes the configs of topics and brokers.
 
-use std::collections::BTreeMap;
-
 use klamm_net_client::client::{Connection, check_error};
+use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::DescribeConfigsRequest;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -15,7 +14,7 @@ pub(super) const BROKER_RESOURCE: i8 = 4;
 const BATCH_SIZE: usize = 500;
 
 /// The configs of one resource. A value is `None` if the broker hides it.
-pub(super) type Configs = BTreeMap<String, Option<String>>;
+pub(super) type Configs = SortedMap<String, Option<String>>;
 
 /// Returns the given configs of each resource, or its error.
 pub(super) fn describe_configs(
@@ -23,14 +22,14 @@ pub(super) fn describe_configs(
     resource_type: i8,
     names: &[&str],
     keys: &[&'static str],
-) -> anyhow::Result<BTreeMap<String, anyhow::Result<Configs>>> {
+) -> anyhow::Result<SortedMap<String, anyhow::Result<Configs>>> {
     let resource = |name: &&str| {
         DescribeConfigsResource::default()
             .with_resource_type(resource_type)
             .with_resource_name(StrBytes::from_string((*name).to_owned()))
             .with_configuration_keys(Some(keys.iter().map(|key| StrBytes::from_static_str(key)).collect()))
     };
-    let mut described = BTreeMap::new();
+    let mut described = SortedMap::new();
     for batch in names.chunks(BATCH_SIZE) {
         let request = DescribeConfigsRequest::default().with_resources(batch.iter().map(resource).collect());
         for result in connection.query(4, &request)?.results {

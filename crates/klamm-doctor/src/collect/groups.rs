@@ -1,11 +1,11 @@
 //! Samples the groups of every coordinator.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::Context as _;
 use kafka_protocol::protocol::StrBytes;
 use klamm_net_client::client::{OFFSETS_TOPIC, check_error};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::messages::{FindCoordinatorRequest, ListGroupsRequest};
 
 use super::{Collector, Node, members, offsets};
@@ -19,12 +19,12 @@ const BATCH_SIZE: usize = 200;
 struct Listing {
     groups: Vec<Group>,
     /// The reason for each broker whose groups could not be listed.
-    failed: BTreeMap<i32, String>,
+    failed: SortedMap<i32, String>,
 }
 
 impl Collector {
     /// Takes one sample of the groups in `only`, or of all groups if it is empty.
-    pub(super) fn sample_groups(&mut self, elapsed: Duration, only: &BTreeSet<String>) {
+    pub(super) fn sample_groups(&mut self, elapsed: Duration, only: &SortedSet<String>) {
         let mut listing = self.list_groups(only);
         // A leader or a coordinator may have moved.
         let has_errors =
@@ -50,8 +50,8 @@ impl Collector {
         self.observed.groups.push(sample);
     }
 
-    fn list_groups(&mut self, only: &BTreeSet<String>) -> Listing {
-        let (mut groups, mut failed) = (Vec::new(), BTreeMap::new());
+    fn list_groups(&mut self, only: &SortedSet<String>) -> Listing {
+        let (mut groups, mut failed) = (Vec::new(), SortedMap::new());
         for (id, listed) in self.on_all_brokers(|node| (node.id, coordinated_groups(node, only))) {
             match listed {
                 Ok(listed) => groups.extend(listed),
@@ -69,7 +69,7 @@ impl Collector {
     }
 
     /// Records a gap for each set of groups that no broker has listed.
-    fn record_missing_coordinators(&mut self, failed: &BTreeMap<i32, String>) {
+    fn record_missing_coordinators(&mut self, failed: &SortedMap<i32, String>) {
         let may_have_groups = self.observed.has_hidden_topics || self.observed.topic(OFFSETS_TOPIC).is_some();
         for (id, reason) in failed {
             if may_have_groups || self.is_connected(*id) {
@@ -82,7 +82,7 @@ impl Collector {
     }
 
     /// Checks that a group that no broker has listed really does not exist.
-    fn verify_absent(&mut self, name: &str, failed: &BTreeMap<i32, String>) -> anyhow::Result<()> {
+    fn verify_absent(&mut self, name: &str, failed: &SortedMap<i32, String>) -> anyhow::Result<()> {
         // Without the offsets topic there are no groups, and FindCoordinator would create it.
         if self.observed.topic(OFFSETS_TOPIC).is_none() && !self.observed.has_hidden_topics {
             return Ok(());
@@ -100,7 +100,7 @@ impl Collector {
 }
 
 /// Returns the groups that a broker coordinates, with their members and committed offsets.
-fn coordinated_groups(node: &mut Node, only: &BTreeSet<String>) -> anyhow::Result<Vec<Group>> {
+fn coordinated_groups(node: &mut Node, only: &SortedSet<String>) -> anyhow::Result<Vec<Group>> {
     // Version 4 added the state, and version 5 the type. With older versions, every group is a
     // classic group.
     let response = node.connection.query(5, &ListGroupsRequest::default())?;
@@ -118,7 +118,7 @@ fn coordinated_groups(node: &mut Node, only: &BTreeSet<String>) -> anyhow::Resul
             });
         }
     }
-    groups.sort_by(|a, b| a.kind.cmp(&b.kind));
+    groups.dyn_sort_by(|a, b| a.kind.cmp(&b.kind));
     for batch in groups.chunk_by_mut(|a, b| a.kind == b.kind).flat_map(|same| same.chunks_mut(BATCH_SIZE)) {
         offsets::fetch_committed(&mut node.connection, batch);
         members::describe(&mut node.connection, batch);

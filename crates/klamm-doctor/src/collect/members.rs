@@ -1,11 +1,11 @@
 //! Describes the members of groups: their assignments and subscriptions.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use klamm_net_client::client::{
     CONSUMER_PROTOCOL_TYPE, Connection, assigned_partitions, check_error, subscribed_topics,
 };
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 use klamm_wire::messages::{
     ConsumerGroupDescribeRequest, DescribeGroupsRequest, GroupId, ShareGroupDescribeRequest,
@@ -145,7 +145,7 @@ fn record_streams(
 /// Records a group's members and their partitions, and marks the topics that it has left.
 fn record(group: &mut Group, state: &str, generation: u64, members: impl Iterator<Item = Member>) {
     (group.state, group.generation) = (state.to_owned(), generation);
-    let (mut clients, mut topics) = (BTreeMap::new(), BTreeSet::new());
+    let (mut clients, mut topics) = (SortedMap::new(), SortedSet::new());
     // A topic that matches a regular expression shows only in the assignments of a stable group.
     let mut knows_topics = state == "Stable";
     for member in members {

@@ -12,12 +12,12 @@ mod reassignments;
 mod topics;
 mod transactions;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use klamm_net_client::client::{ClientSecurityConfig, Connection, Timeouts, check_error};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 use klamm_wire::messages::{MetadataRequest, MetadataResponse, TopicName};
 
@@ -37,7 +37,7 @@ pub struct CollectOptions {
     /// Age above which an open transaction is reported.
     pub max_transaction_age: Duration,
     /// The groups to collect. Empty means all groups.
-    pub groups: BTreeSet<String>,
+    pub groups: SortedSet<String>,
 }
 
 impl Default for CollectOptions {
@@ -48,7 +48,7 @@ impl Default for CollectOptions {
             timeout: Duration::from_secs(5),
             sample_duration: Duration::from_secs(6),
             max_transaction_age: Duration::from_secs(15 * 60),
-            groups: BTreeSet::new(),
+            groups: SortedSet::new(),
         }
     }
 }
@@ -89,7 +89,7 @@ struct Collector {
     bootstrap_connection: Connection,
     nodes: Vec<Node>,
     /// The current leader of every partition.
-    leaders: BTreeMap<PartitionId, Option<i32>>,
+    leaders: SortedMap<PartitionId, Option<i32>>,
     observed: Observed,
 }
 
@@ -121,7 +121,7 @@ impl Collector {
             ..Observed::default()
         };
         let mut collector =
-            Self { bootstrap_connection, nodes: Vec::new(), leaders: BTreeMap::new(), observed };
+            Self { bootstrap_connection, nodes: Vec::new(), leaders: SortedMap::new(), observed };
         collector.connect(&metadata, &options.security, timeouts);
         collector.record_topics(&metadata);
         collector.record_leaders(&metadata);
@@ -138,7 +138,7 @@ impl Collector {
 
     fn finish(mut self) -> Observed {
         self.observed.gaps.iter_mut().for_each(authorization::explain_authorization_failure);
-        self.observed.gaps.sort();
+        self.observed.gaps.dyn_sort();
         self.observed.gaps.dedup();
         self.observed
     }
@@ -198,6 +198,6 @@ fn addresses(metadata: &MetadataResponse) -> Vec<(i32, String)> {
         .iter()
         .map(|broker| (broker.node_id.0, klamm_common::host_port(&broker.host, broker.port)))
         .collect();
-    brokers.sort();
+    brokers.dyn_sort();
     brokers
 }

@@ -1,8 +1,7 @@
 //! Fetches the committed offsets of groups and the offsets of logs, and computes the lag.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_net_client::client::{Connection, OffsetSpec, check_error, lag};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
@@ -20,7 +19,7 @@ const READ_UNCOMMITTED: i8 = 0;
 const READ_COMMITTED: i8 = 1;
 
 /// A value for each partition, or the reason why it is unknown.
-type Results<T> = BTreeMap<PartitionId, Result<T, String>>;
+type Results<T> = SortedMap<PartitionId, Result<T, String>>;
 
 impl Collector {
     /// Fetches the offsets of the groups' partitions and computes the lag.
@@ -50,8 +49,8 @@ impl Collector {
         }
     }
 
-    fn log_offsets(&mut self, partitions: BTreeSet<&PartitionId>) -> Results<LogOffsets> {
-        let (mut logs, mut by_leader) = (Results::new(), BTreeMap::<i32, Vec<&PartitionId>>::new());
+    fn log_offsets(&mut self, partitions: SortedSet<&PartitionId>) -> Results<LogOffsets> {
+        let (mut logs, mut by_leader) = (Results::new(), SortedMap::<i32, Vec<&PartitionId>>::new());
         for partition in partitions {
             match self.connected_leader(partition) {
                 Ok(leader) => by_leader.entry(leader).or_default().push(partition),

@@ -1,6 +1,7 @@
 //! Collects the state of the controller quorum: its leader and each voter's lag.
 
 use klamm_net_client::client::{Connection, check_error, error_code, is_timeout};
+use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_quorum_request::{PartitionData, TopicData};
 use klamm_wire::messages::describe_quorum_response::ReplicaState;
@@ -73,6 +74,6 @@ fn quorum(connection: &mut Connection) -> anyhow::Result<Quorum> {
         }
     };
     let mut voters: Vec<_> = partition.current_voters.iter().map(voter).collect();
-    voters.sort_by_key(|voter| voter.id);
+    voters.dyn_sort_by_key(|voter| voter.id);
     Ok(Quorum::Available { leader, voters })
 }

@@ -1,9 +1,8 @@
 //! Collects the reassignments in progress, their throttles, and the data left to copy.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use anyhow::Context as _;
 use klamm_net_client::client::{Connection, check_error};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use klamm_wire::messages::{DescribeLogDirsRequest, ListPartitionReassignmentsRequest};
 
@@ -59,15 +58,15 @@ impl Collector {
             ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
         const RATES: [&str; 2] = ["leader.replication.throttled.rate", "follower.replication.throttled.rate"];
         let replicas = &mut self.observed.adding_replicas;
-        let topics: BTreeSet<_> = replicas.iter().map(|replica| replica.partition.topic.clone()).collect();
+        let topics: SortedSet<_> = replicas.iter().map(|replica| replica.partition.topic.clone()).collect();
         let topics: Vec<_> = topics.iter().map(String::as_str).collect();
-        let mut throttled = BTreeMap::new();
+        let mut throttled = SortedMap::new();
         for (topic, configs) in
             describe_configs(&mut self.bootstrap_connection, TOPIC_RESOURCE, &topics, &REPLICAS)?
         {
             throttled.insert(topic, configs?);
         }
-        let mut rates = BTreeMap::new();
+        let mut rates = SortedMap::new();
         for replica in replicas {
             for (side, broker) in [replica.leader, Some(replica.broker)].into_iter().enumerate() {
                 let Some(node) = self.nodes.iter_mut().find(|node| Some(node.id) == broker) else { continue };
@@ -80,7 +79,7 @@ impl Collector {
                 }) {
                     continue;
                 }
-                if let std::collections::btree_map::Entry::Vacant(entry) = rates.entry(node.id) {
+                if let klamm_sorted::Entry::Vacant(entry) = rates.entry(node.id) {
                     entry.insert(broker_configs(&mut node.connection, node.id, &RATES)?);
                 }
                 let Some(rate) = rates.get(&node.id).and_then(|rates| rates.get(RATES[side])) else {
@@ -102,11 +101,11 @@ impl Collector {
         if replicas.is_empty() {
             return;
         }
-        let mut partitions: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
+        let mut partitions: SortedMap<String, SortedSet<i32>> = SortedMap::new();
         for PartitionId { topic, index } in replicas.iter().map(|replica| &replica.partition) {
             partitions.entry(topic.clone()).or_default().insert(*index);
         }
-        let mut sizes = BTreeMap::new();
+        let mut sizes = SortedMap::new();
         for (id, reported) in
             self.on_all_brokers(|node| (node.id, replica_sizes(&mut node.connection, &partitions)))
         {
@@ -134,8 +133,8 @@ fn broker_configs(
     connection: &mut Connection,
     id: i32,
     keys: &[&'static str],
-) -> anyhow::Result<BTreeMap<String, Option<String>>> {
-    let mut all = BTreeMap::new();
+) -> anyhow::Result<SortedMap<String, Option<String>>> {
+    let mut all = SortedMap::new();
     for name in ["", &id.to_string()] {
         for configs in describe_configs(connection, BROKER_RESOURCE, &[name], keys)?.into_values() {
             all.extend(configs.with_context(|| format!("cannot describe the configs of broker {id}"))?);
@@ -146,8 +145,8 @@ fn broker_configs(
 
 fn replica_sizes(
     connection: &mut Connection,
-    partitions: &BTreeMap<String, BTreeSet<i32>>,
-) -> anyhow::Result<BTreeMap<PartitionId, i64>> {
+    partitions: &SortedMap<String, SortedSet<i32>>,
+) -> anyhow::Result<SortedMap<PartitionId, i64>> {
     let topics = partitions.iter().map(|(name, indexes)| {
         DescribableLogDirTopic::default()
             .with_topic(topic_name(name))
@@ -156,7 +155,7 @@ fn replica_sizes(
     let response =
         connection.query(5, &DescribeLogDirsRequest::default().with_topics(Some(topics.collect())))?;
     check_error(response.error_code, None)?;
-    let mut sizes = BTreeMap::new();
+    let mut sizes = SortedMap::new();
     for topic in response.results.into_iter().flat_map(|directory| directory.topics) {
         for replica in topic.partitions.iter().filter(|replica| !replica.is_future_key) {
             let id = PartitionId { topic: topic.name.to_string(), index: replica.partition_index };

@@ -1,9 +1,8 @@
 //! Collects topics: leaders, replicas, ISRs and `min.insync.replicas`.
 
-use std::collections::BTreeSet;
-
 use anyhow::Context as _;
 use klamm_net_client::client::{Connection, check_error, error_code};
+use klamm_sorted::{DynSort as _, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
 use klamm_wire::messages::{BrokerId, DescribeTopicPartitionsRequest, MetadataResponse};
@@ -24,7 +23,7 @@ fn ids(brokers: &[BrokerId]) -> Vec<i32> {
 impl Collector {
     /// Records the topics of a Metadata response.
     pub(super) fn record_topics(&mut self, metadata: &MetadataResponse) {
-        let present: BTreeSet<i32> = self.observed.brokers.iter().map(|broker| broker.id).collect();
+        let present: SortedSet<i32> = self.observed.brokers.iter().map(|broker| broker.id).collect();
         for topic in &metadata.topics {
             let Some(name) = topic.name.as_ref().map(|name| name.to_string()) else { continue };
             if let Err(error) = check_error(topic.error_code, None) {
@@ -43,7 +42,7 @@ impl Collector {
                     last_known_leader: Vec::new(),
                 })
                 .collect();
-            partitions.sort_by_key(|partition| partition.index);
+            partitions.dyn_sort_by_key(|partition| partition.index);
             let replicas = partitions.iter().flat_map(|partition| &partition.replicas);
             self.observed.offline_brokers.extend(replicas.filter(|id| !present.contains(id)));
             self.observed.topics.push(Topic {
@@ -53,7 +52,7 @@ impl Collector {
                 partitions,
             });
         }
-        self.observed.topics.sort_by(|a, b| (a.is_internal, &a.name).cmp(&(b.is_internal, &b.name)));
+        self.observed.topics.dyn_sort_by(|a, b| (a.is_internal, &a.name).cmp(&(b.is_internal, &b.name)));
     }
 
     /// Fetches the topic details that the Metadata response does not contain.

@@ -1,10 +1,10 @@
 //! Collects long-running and hanging transactions.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use kafka_protocol::protocol::StrBytes;
 use klamm_net_client::client::{Connection, check_error};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_producers_request::TopicRequest;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
@@ -68,7 +68,7 @@ impl Collector {
         if before.is_empty() {
             return;
         }
-        let producers: BTreeSet<i64> = before.keys().map(|(_, producer, _)| *producer).collect();
+        let producers: SortedSet<i64> = before.keys().map(|(_, producer, _)| *producer).collect();
         let producers: Vec<i64> = producers.into_iter().collect();
         let reported = self.on_all_brokers(|node| listed(node, &producers, -1));
         let (known, is_complete) = self.merge_results(reported);
@@ -76,7 +76,7 @@ impl Collector {
         if !is_complete {
             return;
         }
-        let known: BTreeSet<(PartitionId, i64)> = known
+        let known: SortedSet<(PartitionId, i64)> = known
             .iter()
             .flat_map(|reported| partitions(reported).map(|partition| (partition, reported.producer_id.0)))
             .collect();
@@ -97,8 +97,8 @@ impl Collector {
 
     /// Returns every transaction that is open in a partition, with the timestamp of its last
     /// record.
-    fn open_in_logs(&mut self) -> BTreeMap<OpenTransaction, i64> {
-        let mut by_leader: BTreeMap<i32, Vec<PartitionId>> = BTreeMap::new();
+    fn open_in_logs(&mut self) -> SortedMap<OpenTransaction, i64> {
+        let mut by_leader: SortedMap<i32, Vec<PartitionId>> = SortedMap::new();
         for partition in self.leaders.keys() {
             match self.connected_leader(partition) {
                 Ok(leader) => by_leader.entry(leader).or_default().push(partition.clone()),
@@ -110,14 +110,14 @@ impl Collector {
             }
         }
         let reported = self.on_all_brokers(|node| {
-            let (mut open, mut errors) = (BTreeMap::new(), BTreeMap::new());
+            let (mut open, mut errors) = (SortedMap::new(), SortedMap::new());
             let mut batches = by_leader.get(&node.id).map_or(&[][..], Vec::as_slice).chunks(BATCH_SIZE);
             let result = batches
                 .try_for_each(|batch| describe_producers(&mut node.connection, batch, &mut open, &mut errors))
                 .and_then(|()| check_topic_authorization("Read", errors.into_values().collect()));
             (open, result.map_err(|error| node.gap(Area::Transactions, "producers", &error)))
         });
-        let mut open = BTreeMap::new();
+        let mut open = SortedMap::new();
         for (broker_open, result) in reported {
             open.extend(broker_open);
             self.observed.gaps.extend(result.err());
@@ -193,10 +193,10 @@ fn partitions(reported: &TransactionState) -> impl Iterator<Item = PartitionId> 
 fn describe_producers(
     connection: &mut Connection,
     partitions: &[PartitionId],
-    open: &mut BTreeMap<OpenTransaction, i64>,
-    errors: &mut BTreeMap<String, anyhow::Error>,
+    open: &mut SortedMap<OpenTransaction, i64>,
+    errors: &mut SortedMap<String, anyhow::Error>,
 ) -> anyhow::Result<()> {
-    let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
+    let mut topics: SortedMap<&str, Vec<i32>> = SortedMap::new();
     for partition in partitions {
         topics.entry(&partition.topic).or_default().push(partition.index);
     }

@@ -1,6 +1,6 @@
 //! Findings about uneven load across brokers.
 
-use std::collections::BTreeMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 
 use super::reassignment::reassignment_commands;
 use super::{Area, Finding, RuleContext, Severity, Subject, bytes, count};
@@ -12,7 +12,7 @@ fn reassign_all_topics(context: RuleContext<'_>) -> Vec<String> {
 }
 
 pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
-    let mut leader_count: BTreeMap<i32, i64> =
+    let mut leader_count: SortedMap<i32, i64> =
         context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
     for leader in context.observed.partitions().filter_map(|(_, partition)| partition.leader) {
         *leader_count.entry(leader).or_default() += 1;
@@ -23,7 +23,7 @@ pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
         return None;
     }
     let mut subjects: Vec<_> = leader_count.into_iter().collect();
-    subjects.sort_by_key(|(id, leader_count)| (-leader_count, *id));
+    subjects.dyn_sort_by_key(|(id, leader_count)| (-leader_count, *id));
     let subject = |(id, leader_count): (i32, i64)| {
         let leader_count = usize::try_from(leader_count).unwrap_or(0);
         Subject::new(format!("broker {id}"), format!("leads {}", count(leader_count, "partition")))
@@ -55,7 +55,7 @@ pub(super) fn sizes(context: RuleContext<'_>) -> Option<Finding> {
     if !context.thresholds.is_size_skewed(brokers.iter().map(|(_, size)| *size)) {
         return None;
     }
-    brokers.sort_by_key(|(id, size)| (std::cmp::Reverse(*size), *id));
+    brokers.dyn_sort_by_key(|(id, size)| (std::cmp::Reverse(*size), *id));
     Some(Finding {
         kind: "sizes-uneven",
         severity: Severity::Notice,

@@ -1,7 +1,6 @@
 //! Findings about topics that would not tolerate a broker failure.
 
-use std::collections::BTreeMap;
-
+use klamm_sorted::SortedMap;
 use serde_json::json;
 
 use super::reassignment::execute;
@@ -20,7 +19,7 @@ fn replicas(topic: &Topic) -> usize {
 
 /// Returns a command that adds replicas to a topic's partitions, on the brokers with the fewest
 /// replicas.
-fn reassign(context: RuleContext<'_>, topic: &Topic, replica_count: &mut BTreeMap<i32, usize>) -> String {
+fn reassign(context: RuleContext<'_>, topic: &Topic, replica_count: &mut SortedMap<i32, usize>) -> String {
     let mut partitions = Vec::new();
     for partition in &topic.partitions {
         let mut replicas = partition.replicas.clone();
@@ -46,7 +45,7 @@ pub(super) fn one_replica(context: RuleContext<'_>) -> Option<Finding> {
     if topics.is_empty() {
         return None;
     }
-    let mut replica_count: BTreeMap<i32, usize> =
+    let mut replica_count: SortedMap<i32, usize> =
         context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
     for id in context.observed.partitions().flat_map(|(_, partition)| &partition.replicas) {
         replica_count.entry(*id).and_modify(|replica_count| *replica_count += 1);

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 use std::fmt::{Display, Write as _};
 
+use klamm_sorted::DynSort as _;
+
 use super::offsets::missed;
 use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, records};
 use crate::observed::{Group, GroupPosition, PartitionId, PositionStatus};
@@ -113,7 +115,7 @@ pub(super) fn blocked(context: RuleContext<'_>) -> Option<Finding> {
         }
     }
     subjects.first()?;
-    commands.sort();
+    commands.dyn_sort();
     commands.dedup();
     commands.truncate(MAX_COMMANDS);
     Some(Finding {
@@ -144,7 +146,7 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
                 > context.max_lag()
     };
     let mut groups: Vec<_> = context.observed.latest_groups().iter().filter(has_high_lag).collect();
-    groups.sort_by_key(|group| Reverse(group.known_lag()));
+    groups.dyn_sort_by_key(|group| Reverse(group.known_lag()));
     groups.first()?;
     Some(Finding {
         kind: "group-behind",
@@ -276,7 +278,7 @@ fn has_backlog(group: &Group) -> bool {
 pub(super) fn abandoned(context: RuleContext<'_>) -> Option<Finding> {
     let groups = context.observed.latest_groups().iter();
     let mut groups: Vec<_> = groups.filter(|group| is_empty_group(group) && has_backlog(group)).collect();
-    groups.sort_by_key(|group| Reverse(group.known_lag()));
+    groups.dyn_sort_by_key(|group| Reverse(group.known_lag()));
     Some(Finding {
         kind: "group-abandoned",
         severity: Severity::Warning,

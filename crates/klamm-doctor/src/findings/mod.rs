@@ -14,6 +14,7 @@ mod transactions;
 use std::fmt::{self, Display};
 
 use klamm_common::trace::phrases::count;
+use klamm_sorted::DynSort as _;
 
 use crate::observed::Observed;
 use crate::shell::ToolCommand;
@@ -188,7 +189,7 @@ const RULES: &[fn(RuleContext<'_>) -> Option<Finding>] = &[
 pub fn findings(observed: &Observed, thresholds: &Thresholds) -> Vec<Finding> {
     let context = RuleContext { observed, thresholds };
     let mut findings: Vec<_> = RULES.iter().filter_map(|rule| rule(context)).collect();
-    findings.sort_by_key(|finding| finding.severity);
+    findings.dyn_sort_by_key(|finding| finding.severity);
     findings
 }
 

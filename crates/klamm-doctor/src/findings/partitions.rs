@@ -1,7 +1,7 @@
 //! Findings about partitions that are offline, under min ISR, under-replicated, or not led by the
 //! preferred replica.
 
-use std::collections::{BTreeMap, BTreeSet};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::brokers::START_BROKER;
 use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list};
@@ -18,7 +18,7 @@ fn either(ids: &[i32]) -> String {
 }
 
 /// Returns the replicas that are out of the ISR of any of the partitions.
-fn missing<'a>(partitions: impl Iterator<Item = &'a Partition>) -> BTreeSet<i32> {
+fn missing<'a>(partitions: impl Iterator<Item = &'a Partition>) -> SortedSet<i32> {
     let missing = |partition: &'a Partition| {
         partition.replicas.iter().filter(|id| !partition.isr.contains(id)).copied()
     };
@@ -43,7 +43,7 @@ fn leader_candidates(partition: &Partition) -> (Completeness, &[i32]) {
 
 /// Returns the advice on which brokers bring the leaderless partitions back.
 fn restart_advice<'a>(context: RuleContext<'_>, partitions: impl Iterator<Item = &'a Partition>) -> String {
-    let (mut stopped, mut running) = (BTreeMap::<_, BTreeSet<i32>>::new(), BTreeSet::new());
+    let (mut stopped, mut running) = (SortedMap::<_, SortedSet<i32>>::new(), SortedSet::new());
     for (completeness, brokers) in partitions.map(leader_candidates) {
         for id in brokers {
             if context.observed.offline_brokers.contains(id) {
@@ -53,7 +53,7 @@ fn restart_advice<'a>(context: RuleContext<'_>, partitions: impl Iterator<Item =
             }
         }
     }
-    let sentence = |(completeness, brokers): (Completeness, BTreeSet<i32>)| {
+    let sentence = |(completeness, brokers): (Completeness, SortedSet<i32>)| {
         let reason = match (completeness, brokers.len()) {
             (Completeness::Complete, 1) => "it has all acknowledged records",
             (Completeness::Complete, _) => {

@@ -1,8 +1,8 @@
 //! The finding about stalled reassignments, and commands for reassigning partitions.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::json;
 
 use super::{Area, Finding, RuleContext, Severity, Subject, bytes, count};
@@ -36,11 +36,11 @@ fn stall_reason(context: RuleContext<'_>, broker: i32, replicas: &[&AddingReplic
 }
 
 pub(super) fn stalled(context: RuleContext<'_>) -> Option<Finding> {
-    let mut by_broker: BTreeMap<i32, Vec<&AddingReplica>> = BTreeMap::new();
+    let mut by_broker: SortedMap<i32, Vec<&AddingReplica>> = SortedMap::new();
     for replica in &context.observed.adding_replicas {
         by_broker.entry(replica.broker).or_default().push(replica);
     }
-    let (mut subjects, mut throttles) = (Vec::new(), BTreeSet::new());
+    let (mut subjects, mut throttles) = (Vec::new(), SortedSet::new());
     for (broker, replicas) in by_broker {
         let Some(reason) = stall_reason(context, broker, &replicas) else { continue };
         for replica in replicas {

@@ -1,7 +1,8 @@
 //! The observed state of groups, and their lag.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
+
+use klamm_sorted::SortedMap;
 
 use super::PartitionId;
 
@@ -32,11 +33,11 @@ pub struct Group {
     /// The coordinator's broker id.
     pub coordinator: i32,
     /// Maps each member id to its client id and host. `None` if the group could not be described.
-    pub members: Option<BTreeMap<String, String>>,
+    pub members: Option<SortedMap<String, String>>,
     /// A value that changes with every completed rebalance.
     pub generation: u64,
     /// The group's position in each partition that is assigned or has a committed offset.
-    pub positions: BTreeMap<PartitionId, GroupPosition>,
+    pub positions: SortedMap<PartitionId, GroupPosition>,
     /// The first error that left the members, an offset or a lag unknown.
     pub error: Option<String>,
 }

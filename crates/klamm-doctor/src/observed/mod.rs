@@ -2,8 +2,9 @@
 
 mod groups;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display};
+
+use klamm_sorted::{SortedMap, SortedSet};
 
 pub use self::groups::{Group, GroupPosition, GroupsSample, LogOffsets, PositionStatus};
 use crate::findings::Area;
@@ -19,7 +20,7 @@ pub struct Observed {
     /// The brokers in the cluster metadata, sorted by id.
     pub brokers: Vec<Broker>,
     /// Brokers that have replicas or are registered, but are not live.
-    pub offline_brokers: BTreeSet<i32>,
+    pub offline_brokers: SortedSet<i32>,
     /// All topics, sorted by name, with internal topics last.
     pub topics: Vec<Topic>,
     /// Whether there may be topics that the client lacks permission to see. Brokers omit them, and
@@ -29,7 +30,7 @@ pub struct Observed {
     /// The group samples, oldest first.
     pub groups: Vec<GroupsSample>,
     /// The requested groups that were not found but may exist, each with the reason.
-    pub unavailable_groups: BTreeMap<String, String>,
+    pub unavailable_groups: SortedMap<String, String>,
     /// Long-running and hanging transactions.
     pub transactions: Vec<Transaction>,
     pub quorum: Quorum,

@@ -1,6 +1,6 @@
 //! How an output differs from the expected one.
 
-use std::collections::BTreeSet;
+use klamm_sorted::SortedSet;
 
 use crate::explanation::Suggestion;
 use crate::service::{Delivery, Input, Record};
@@ -92,7 +92,7 @@ impl Difference {
     }
 
     /// Returns the topics with changed or unexpected records.
-    pub(super) fn changed_topics(&self) -> BTreeSet<String> {
+    pub(super) fn changed_topics(&self) -> SortedSet<String> {
         let records = self.changed.iter().map(|change| &change.found).chain(&self.unexpected);
         records.map(|record| record.topic.clone()).collect()
     }

@@ -2,8 +2,7 @@
 //!
 //! A field's name is its path, such as `key`, `value.items[0].sku`, or `value#2` for a word.
 
-use std::collections::BTreeMap;
-
+use klamm_sorted::SortedMap;
 use serde_json::Value as Json;
 
 use crate::service::Record;
@@ -20,7 +19,7 @@ pub(super) struct Value {
 }
 
 /// The fields of a record, by their names.
-pub(super) type Fields = BTreeMap<String, Value>;
+pub(super) type Fields = SortedMap<String, Value>;
 
 pub(super) fn fields(record: &Record) -> Fields {
     let mut fields = Fields::new();

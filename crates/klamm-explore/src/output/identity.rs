@@ -1,6 +1,6 @@
 //! Finds the fields that identify the records of a topic, and the input that each record is from.
 
-use std::collections::{BTreeMap, BTreeSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use super::fields::{Fields, Value};
 
@@ -13,13 +13,13 @@ pub(super) struct Identity(Vec<Key>);
 struct Key {
     names: Vec<String>,
     /// The index of the expected record that has each combination of values.
-    records: BTreeMap<Vec<Option<Value>>, usize>,
+    records: SortedMap<Vec<Option<Value>>, usize>,
 }
 
 impl Key {
     /// Returns `None` if two records have the same values.
     fn new(names: Vec<String>, records: &[Fields]) -> Option<Self> {
-        let mut key = Self { names, records: BTreeMap::new() };
+        let mut key = Self { names, records: SortedMap::new() };
         key.records = records.iter().map(|record| key.values(record)).zip(0..).collect();
         (key.records.len() == records.len()).then_some(key)
     }
@@ -40,7 +40,7 @@ impl Identity {
     /// Those that are copied from the input come first. A counter differs in all records too, but
     /// belongs to none, and small ids have the same values. Only its name can show that such a
     /// field is copied.
-    pub(super) fn infer(names: &BTreeSet<String>, records: &[Fields], inputs: &[Fields]) -> Self {
+    pub(super) fn infer(names: &SortedSet<String>, records: &[Fields], inputs: &[Fields]) -> Self {
         let (mut from_input, mut others) = (Vec::new(), Vec::new());
         for name in names {
             let Some(values) = column(name, records) else { continue };
@@ -70,7 +70,7 @@ impl Identity {
         }
         let mut indexes = Vec::new();
         for record in records {
-            let found: BTreeSet<_> =
+            let found: SortedSet<_> =
                 self.0.iter().filter_map(|key| key.records.get(&key.values(record))).collect();
             if found.len() > 1 {
                 return None;
@@ -84,7 +84,7 @@ impl Identity {
     /// that the record has copied: those that identify it, and those with the same name.
     pub(super) fn origins(
         &self,
-        names: &BTreeSet<String>,
+        names: &SortedSet<String>,
         records: &[Fields],
         inputs: &[Fields],
     ) -> Vec<Option<usize>> {
@@ -120,7 +120,7 @@ fn column<'a>(name: &str, records: &'a [Fields]) -> Option<Vec<&'a str>> {
 
 /// Returns a field of the inputs that has all of these values, preferably one with the same name.
 fn source<'a>(name: &str, values: &[&str], inputs: &'a [Fields]) -> Option<&'a String> {
-    let mut columns: BTreeMap<&String, BTreeSet<&str>> = BTreeMap::new();
+    let mut columns: SortedMap<&String, SortedSet<&str>> = SortedMap::new();
     for (input_name, value) in inputs.iter().flatten() {
         columns.entry(input_name).or_default().insert(&value.text);
     }
@@ -136,7 +136,7 @@ fn has_same_name(first: &str, second: &str) -> bool {
 /// Returns the lowest of the values, if they are consecutive integers.
 fn start_of_sequence(values: &[&str]) -> Option<i128> {
     let mut numbers: Vec<i128> = values.iter().map(|value| value.parse().ok()).collect::<Option<_>>()?;
-    numbers.sort_unstable();
+    numbers.dyn_sort();
     let are_consecutive = numbers.windows(2).all(|pair| pair[1].abs_diff(pair[0]) == 1);
     numbers.first().copied().filter(|_| are_consecutive)
 }

@@ -17,10 +17,10 @@ mod properties;
 pub(crate) mod tests;
 mod topic;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 pub use self::comparison::{Comparison, FieldPattern};
 pub(crate) use self::difference::Difference;
+use klamm_sorted::{SortedMap, SortedSet};
+
 use self::difference::Shown;
 use self::fields::{Fields, contains_input, fields};
 use self::topic::{ExpectedTopic, TopicSample};
@@ -30,11 +30,11 @@ use crate::service::{Input, OBSERVED, Output, Record};
 /// The output that each run must have.
 #[derive(Debug, Clone)]
 pub(crate) struct ExpectedOutput {
-    topics: BTreeMap<String, ExpectedTopic>,
+    topics: SortedMap<String, ExpectedTopic>,
     /// For a topic with repeated keys, what `--last-per-key` would expect.
-    last_per_key: BTreeMap<String, ExpectedTopic>,
+    last_per_key: SortedMap<String, ExpectedTopic>,
     /// The topics that differ between the runs without faults.
-    incomparable: BTreeSet<String>,
+    incomparable: SortedSet<String>,
     inputs: Vec<Input>,
     comparison: Comparison,
     /// Sentences about what is compared.
@@ -47,16 +47,16 @@ impl ExpectedOutput {
     /// Learns from two runs without faults, to which these inputs were fed.
     pub(crate) fn learn(runs: [&Output; 2], inputs: &[Input], comparison: &Comparison) -> Self {
         let mut expected = Self {
-            topics: BTreeMap::new(),
-            last_per_key: BTreeMap::new(),
-            incomparable: BTreeSet::new(),
+            topics: SortedMap::new(),
+            last_per_key: SortedMap::new(),
+            incomparable: SortedSet::new(),
             inputs: inputs.to_vec(),
             comparison: comparison.clone(),
             notes: Vec::new(),
             gaps: Vec::new(),
         };
         let input_fields: Vec<Fields> = inputs.iter().map(|input| fields(&input.record)).collect();
-        let names: BTreeSet<&String> = runs.iter().flat_map(|run| run.keys()).collect();
+        let names: SortedSet<&String> = runs.iter().flat_map(|run| run.keys()).collect();
         for name in &names {
             if comparison.ignores_topic(name) {
                 expected.notes.push(format!("Not compared, because of --ignore-topic: {name}."));
@@ -140,8 +140,8 @@ impl ExpectedOutput {
 
     /// Adds the records of the topics that are empty without faults. Returns the indexes of the
     /// inputs that have a dead letter there.
-    fn add_new_topics(&self, output: &Output, difference: &mut Difference) -> BTreeSet<usize> {
-        let mut dead_inputs = BTreeSet::new();
+    fn add_new_topics(&self, output: &Output, difference: &mut Difference) -> SortedSet<usize> {
+        let mut dead_inputs = SortedSet::new();
         for (name, topic) in output {
             let is_known = self.topics.contains_key(name) || self.incomparable.contains(name);
             if is_known || self.comparison.ignores_topic(name) {

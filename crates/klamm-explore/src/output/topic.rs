@@ -1,6 +1,6 @@
 //! The records that one topic must have, and how those of a run differ from them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::comparison::{Comparison, FieldPattern};
 use super::difference::{Change, Difference, MAX_SHOWN, Shown};
@@ -36,10 +36,10 @@ pub(super) struct ExpectedTopic {
     records: Vec<Expected>,
     identity: Identity,
     /// The fields whose values differ between the runs without faults, such as timestamps.
-    volatile: BTreeSet<String>,
+    volatile: SortedSet<String>,
     /// The fields that have the same values in those runs, but in other records, such as counters.
     /// Each of the values must be in some record.
-    unattached: BTreeMap<String, Column>,
+    unattached: SortedMap<String, Column>,
 }
 
 #[derive(Debug, Clone)]
@@ -50,7 +50,7 @@ struct Expected {
 }
 
 /// The number of records with each value of a field.
-type Column = BTreeMap<Option<Value>, usize>;
+type Column = SortedMap<Option<Value>, usize>;
 
 impl TopicSample<'_> {
     pub(super) fn has_repeated_keys(&self) -> bool {
@@ -58,7 +58,7 @@ impl TopicSample<'_> {
     }
 
     /// Returns the declared identity, or else that of the keys or an inferred one.
-    fn identity(&self, stable: &BTreeSet<String>, records: &[Fields]) -> Result<Identity, Incomparable> {
+    fn identity(&self, stable: &SortedSet<String>, records: &[Fields]) -> Result<Identity, Incomparable> {
         let declared: Vec<_> =
             stable.iter().filter(|field| self.comparison.is_id_field(self.name, field)).cloned().collect();
         let is_named = self.comparison.id_fields.iter().any(|pattern| pattern.names_topic(self.name));
@@ -88,8 +88,8 @@ impl ExpectedTopic {
             is_last_per_key: sample.is_last_per_key,
             records: Vec::new(),
             identity: Identity::default(),
-            volatile: BTreeSet::new(),
-            unattached: BTreeMap::new(),
+            volatile: SortedSet::new(),
+            unattached: SortedMap::new(),
         };
         let records = topic.relevant(sample.runs[0]);
         let (first, second) = (topic.split(&records), topic.split(&topic.relevant(sample.runs[1])));
@@ -101,7 +101,7 @@ impl ExpectedTopic {
             );
             return Err(Incomparable { reason, suggestions: Vec::new() });
         }
-        let names: BTreeSet<String> = first.iter().chain(&second).flat_map(Fields::keys).cloned().collect();
+        let names: SortedSet<String> = first.iter().chain(&second).flat_map(Fields::keys).cloned().collect();
         let (stable, volatile) =
             names.into_iter().partition(|name| column(name, &first) == column(name, &second));
         topic.volatile = volatile;
@@ -118,10 +118,10 @@ impl ExpectedTopic {
     }
 
     /// Returns the fields that two runs have in different records.
-    fn moved_fields(&self, first: &[Fields], second: &[Fields]) -> Result<BTreeSet<String>, Incomparable> {
+    fn moved_fields(&self, first: &[Fields], second: &[Fields]) -> Result<SortedSet<String>, Incomparable> {
         let [first, second]: [Vec<Fields>; 2] =
             [first, second].map(|run| run.iter().map(|record| self.attached(record)).collect());
-        let mut moved = BTreeSet::new();
+        let mut moved = SortedSet::new();
         if tally(&first) == tally(&second) {
             return Ok(moved);
         }
@@ -158,7 +158,7 @@ impl ExpectedTopic {
     /// Returns a sentence if only volatile fields tell some records apart, or if a record has no
     /// others. A duplicate could then replace a lost record.
     pub(super) fn blind_spot(&self) -> Option<String> {
-        let distinct: BTreeSet<_> = self.records.iter().map(|record| &record.fields).collect();
+        let distinct: SortedSet<_> = self.records.iter().map(|record| &record.fields).collect();
         let is_blind = distinct.len() < self.records.len() || distinct.contains(&Fields::new());
         (is_blind && !self.volatile.is_empty()).then(|| {
             format!(
@@ -176,7 +176,7 @@ impl ExpectedTopic {
         let mut difference = Difference::default();
 
         // Each record is first matched with an equal one.
-        let mut waiting: BTreeMap<&Fields, Vec<usize>> = BTreeMap::new();
+        let mut waiting: SortedMap<&Fields, Vec<usize>> = SortedMap::new();
         for (index, expected) in self.records.iter().enumerate().rev() {
             waiting.entry(&expected.fields).or_default().push(index);
         }
@@ -188,11 +188,11 @@ impl ExpectedTopic {
                 None => unequal.push(index),
             }
         }
-        let mut absent: BTreeSet<usize> = waiting.into_values().flatten().collect();
+        let mut absent: SortedSet<usize> = waiting.into_values().flatten().collect();
 
         // The others are changed if their identity is known.
         let partners = self.identity.identify(&Vec::from_iter(unequal.iter().map(|index| &attached[*index])));
-        let mut changed_fields = BTreeSet::new();
+        let mut changed_fields = SortedSet::new();
         for (position, index) in unequal.into_iter().enumerate() {
             let found = Shown::new(&self.name, records[index]);
             let Some(partner) = partners.as_ref().and_then(|partners| partners[position]) else {
@@ -270,7 +270,7 @@ impl ExpectedTopic {
         Suggestion::new(condition, "--id-field", &FieldPattern::new(&self.name, "FIELD").to_string())
     }
 
-    fn suggest_ignoring(&self, fields: &BTreeSet<String>, condition: &str) -> Suggestion {
+    fn suggest_ignoring(&self, fields: &SortedSet<String>, condition: &str) -> Suggestion {
         let patterns = fields.iter().map(|field| FieldPattern::new(&self.name, field).to_string());
         Suggestion::repeated(condition.to_owned(), "--ignore-field", patterns)
     }
@@ -278,7 +278,7 @@ impl ExpectedTopic {
 
 /// Returns the last record of each key, and all records without a key.
 fn last_of_each_key(records: &[Record]) -> Vec<&Record> {
-    let mut later_keys = BTreeSet::new();
+    let mut later_keys = SortedSet::new();
     let mut last = Vec::new();
     for record in records.iter().rev() {
         if record.key.as_ref().is_none_or(|key| later_keys.insert(key)) {
@@ -294,8 +294,8 @@ fn column(name: &str, records: &[Fields]) -> Column {
 }
 
 /// Returns how often each item occurs.
-fn tally<T: Ord>(items: impl IntoIterator<Item = T>) -> BTreeMap<T, usize> {
-    let mut counts = BTreeMap::new();
+fn tally<T: Ord>(items: impl IntoIterator<Item = T>) -> SortedMap<T, usize> {
+    let mut counts = SortedMap::new();
     for item in items {
         *counts.entry(item).or_default() += 1;
     }
@@ -310,12 +310,12 @@ fn differing_fields(first: &Fields, second: &Fields) -> Vec<String> {
 /// Formats some fields of a record as `NAME = VALUE`.
 fn values_of(names: &[String], record: &Fields) -> String {
     let mut values = Vec::new();
-    for name in BTreeSet::from_iter(names) {
+    for name in SortedSet::from_iter(names) {
         values.push(format!("{name} = {}", record.get(name).map_or("absent", |value| &value.text)));
     }
     truncate(&values.join(", "), MAX_SHOWN)
 }
 
-fn list(names: &BTreeSet<String>) -> String {
+fn list(names: &SortedSet<String>) -> String {
     Vec::from_iter(names.iter().map(String::as_str)).join(", ")
 }

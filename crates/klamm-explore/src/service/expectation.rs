@@ -1,9 +1,9 @@
 //! What a service does without faults, and how the state of another run differs from that.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm_explore_plan::describe_service;
+use klamm_sorted::SortedSet;
 
 use super::progress::{Lag, Reading};
 use super::{Delivery, Output, ServiceEvidence, ServiceState, Timing};
@@ -29,7 +29,7 @@ pub struct Expectation {
     /// The last states of both runs.
     pub states: [ServiceState; 2],
     /// The names of the partitions that are fetched before the first record is fed.
-    pub listened: BTreeSet<String>,
+    pub listened: SortedSet<String>,
     pub(crate) output: ExpectedOutput,
     pub(super) declarations: Declarations,
     reading: Reading,
@@ -51,7 +51,7 @@ impl Expectation {
     pub fn learn(first: &ServiceState, second: &ServiceState, options: &Options) -> Self {
         Self {
             states: [first.clone(), second.clone()],
-            listened: &first.listened & &second.listened,
+            listened: first.listened.intersection(&second.listened).cloned().collect(),
             timing: Timing {
                 listens: first.timing.listens && second.timing.listens,
                 startup: first.timing.startup.max(second.timing.startup),

@@ -10,9 +10,9 @@ mod progress;
 mod tests;
 mod watch;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use klamm_sorted::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 
 pub use self::expectation::Expectation;
@@ -57,7 +57,7 @@ pub struct TopicOutput {
 }
 
 /// The records of each topic that klamm does not feed, and the lines of `--observe`.
-pub type Output = BTreeMap<String, TopicOutput>;
+pub type Output = SortedMap<String, TopicOutput>;
 
 /// A partition of any topic, and how far the service has got in it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,14 +124,14 @@ pub struct ServiceState {
     pub partitions: Vec<PartitionState>,
     pub has_connected: bool,
     /// The names of the services that have exited by themselves.
-    pub restarted: BTreeSet<String>,
+    pub restarted: SortedSet<String>,
     /// Whether a service has used the CPU to start since the previous state.
     pub is_starting: bool,
     /// The first record for which the command of `--feed` has only failed, and how it failed last.
     pub refusal: Option<Refusal>,
     /// The names of the partitions that were being fetched before the first record was fed. Only a
     /// run without faults has them.
-    pub listened: BTreeSet<String>,
+    pub listened: SortedSet<String>,
     pub is_rebalancing: bool,
     /// The longest session timeout of its consumers.
     pub session_timeout: Duration,

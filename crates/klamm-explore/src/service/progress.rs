@@ -1,12 +1,12 @@
 //! The records that a service has yet to fetch or commit, in every stage.
 
-use std::collections::BTreeMap;
+use klamm_sorted::SortedMap;
 
 use super::{PartitionState, ServiceState};
 
 /// How a service reads each topic that has records without faults.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Reading(BTreeMap<String, TopicReading>);
+pub(super) struct Reading(SortedMap<String, TopicReading>);
 
 #[derive(Debug, Clone, Copy)]
 struct TopicReading {
@@ -26,7 +26,7 @@ pub(super) enum Lag<'a> {
 impl Reading {
     /// Expects only what the service has done in both runs without faults.
     pub(super) fn learn(runs: [&ServiceState; 2]) -> Self {
-        let mut topics: BTreeMap<String, TopicReading> = BTreeMap::new();
+        let mut topics: SortedMap<String, TopicReading> = SortedMap::new();
         for partition in runs.iter().flat_map(|run| &run.partitions).filter(|partition| partition.end > 0) {
             let topic = topics
                 .entry(partition.topic.clone())

@@ -1,8 +1,7 @@
 //! Tracks offset commits and their outcomes.
 
-use std::collections::BTreeMap;
-
 use klamm_common::TopicPartition;
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, StrBytes};
 use klamm_world::World;
@@ -60,8 +59,11 @@ fn commits_of<'a>(
 }
 
 /// Returns the result for each partition in a commit response.
-fn results_of(world: &World, response: Option<&ResponseKind>) -> BTreeMap<TopicPartition, Option<ErrorCode>> {
-    let mut results = BTreeMap::new();
+fn results_of(
+    world: &World,
+    response: Option<&ResponseKind>,
+) -> SortedMap<TopicPartition, Option<ErrorCode>> {
+    let mut results = SortedMap::new();
     macro_rules! read {
         ($response:ident) => {
             for topic in &$response.topics {

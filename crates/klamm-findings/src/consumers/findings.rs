@@ -1,7 +1,6 @@
 //! Findings about the progress of consumers.
 
-use std::collections::BTreeMap;
-
+use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::commits::{Commit, is_rebalance_error};
@@ -105,7 +104,7 @@ impl<'a> Subject<'a> {
         records: Vec<(Explanation<'a>, Moment, Vec<EntryId>)>,
         message: impl Fn(&str, String) -> String,
     ) -> Vec<Finding> {
-        let mut merged = BTreeMap::new();
+        let mut merged = SortedMap::new();
         for (explanation, at, entries) in records.into_iter().filter(|(_, _, entries)| !entries.is_empty()) {
             merged.entry(explanation).or_insert((at, Vec::new())).1.extend(entries);
         }
@@ -118,7 +117,7 @@ impl<'a> Subject<'a> {
     }
 
     fn rejected_commits(&self, group: &StrBytes) -> Vec<Finding> {
-        let mut merged: BTreeMap<(&StrBytes, ErrorCode, bool), Vec<&Commit>> = BTreeMap::new();
+        let mut merged: SortedMap<(&StrBytes, ErrorCode, bool), Vec<&Commit>> = SortedMap::new();
         for commit in &self.progress.rejected {
             let Some(error) = commit.error else { continue };
             let is_covered = self.committed().unwrap_or(0) >= commit.offset;

@@ -1,8 +1,7 @@
 //! Tracks the members of groups, and reports their evictions.
 
-use std::collections::BTreeMap;
-
 use klamm_common::{ConnectionId, GroupEvent};
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Request, StrBytes};
 
@@ -57,7 +56,7 @@ impl Eviction {
 /// The membership of one group.
 #[derive(Debug, Default)]
 pub(super) struct Group {
-    members: BTreeMap<StrBytes, Member>,
+    members: SortedMap<StrBytes, Member>,
     pub(super) evictions: Vec<Eviction>,
     /// The fault that started the latest rebalance.
     pub(super) rebalance_fault: Option<FaultRef>,
@@ -78,7 +77,7 @@ impl Group {
 
 /// The membership of all groups that have had members.
 #[derive(Debug, Default)]
-pub(super) struct Members(BTreeMap<StrBytes, Group>);
+pub(super) struct Members(SortedMap<StrBytes, Group>);
 
 impl Members {
     pub(super) fn group(&self, id: &StrBytes) -> Option<&Group> {
@@ -187,7 +186,7 @@ impl Members {
     }
 
     pub(super) fn findings(&self, model: &Model) -> Vec<Finding> {
-        let mut merged: BTreeMap<_, Vec<&Eviction>> = BTreeMap::new();
+        let mut merged: SortedMap<_, Vec<&Eviction>> = SortedMap::new();
         for (id, group) in &self.0 {
             for eviction in group.evictions.iter().filter(|eviction| !eviction.is_expected) {
                 merged.entry((id, &eviction.client, eviction.timeout)).or_default().push(eviction);

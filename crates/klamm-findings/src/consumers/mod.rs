@@ -9,9 +9,8 @@ mod members;
 mod progress;
 mod readers;
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::{ConnectionId, GroupEvent};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Compression, Request, Response, StrBytes};
 use klamm_world::World;
@@ -63,7 +62,7 @@ pub(crate) struct Read<'a> {
     pub(crate) uncommitted_start: Option<(i64, Moment)>,
     /// The highest offset that was reached.
     pub(crate) position: i64,
-    pub(crate) delivered: &'a BTreeMap<EntryId, Received>,
+    pub(crate) delivered: &'a SortedMap<EntryId, Received>,
     /// The codec of the latest delivery, if the consumer may lack it.
     pub(crate) doubtful_codec: Option<Compression>,
     /// The connections on which the records were fetched.
@@ -101,9 +100,9 @@ pub(crate) fn failing_record(doubtful_codec: Option<Compression>) -> (String, Fi
 pub(crate) struct Consumers {
     members: Members,
     readers: Readers,
-    progress: BTreeMap<(Owner, LogId), Progress>,
+    progress: SortedMap<(Owner, LogId), Progress>,
     /// The groups that commit offsets in transactions.
-    transactional: BTreeSet<StrBytes>,
+    transactional: SortedSet<StrBytes>,
 }
 
 impl Consumers {

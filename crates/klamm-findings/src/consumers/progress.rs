@@ -1,8 +1,8 @@
 //! The progress of one group or standalone consumer in one partition.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Compression, StrBytes};
 
 use super::commits::Commit;
@@ -130,16 +130,16 @@ pub(super) struct Progress {
     pub(super) frontier: Option<i64>,
     /// Set if a truncation lowered `frontier`, with the fault that caused it.
     truncation: Option<Option<FaultRef>>,
-    pub(super) delivered: BTreeMap<EntryId, Received>,
+    pub(super) delivered: SortedMap<EntryId, Received>,
     /// The codec of the latest delivery, and those that a consumer has continued after.
     codec: Option<Compression>,
     known_codecs: Vec<Compression>,
     /// The records that were returned only in stale responses.
-    discarded: BTreeSet<EntryId>,
+    discarded: SortedSet<EntryId>,
     /// The times of the first and the latest response with records.
     pub(super) deliveries: Option<(Moment, Moment)>,
     /// The records that were returned with `read_uncommitted`, with the time of the first delivery.
-    pub(super) read_uncommitted: BTreeMap<EntryId, Moment>,
+    pub(super) read_uncommitted: SortedMap<EntryId, Moment>,
     /// The latest accepted commit.
     pub(super) committed: Option<Commit>,
     pub(super) commits: Vec<AcceptedCommit>,
@@ -156,7 +156,7 @@ pub(super) struct Progress {
     is_redelivering: bool,
     /// Whether the next delivery counts towards `repetitions`.
     may_repeat: bool,
-    pub(super) repetitions: BTreeMap<EntryId, Repetition>,
+    pub(super) repetitions: SortedMap<EntryId, Repetition>,
 }
 
 impl Progress {

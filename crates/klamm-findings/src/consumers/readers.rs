@@ -5,9 +5,8 @@
 //! belongs to a group if the same client id looked up the partition for that group, and the fetch
 //! starts at the committed offset, or at any offset if there is none.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::{ConnectionId, TopicPartition};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{
     FetchRequest, ListOffsetsRequest, ListOffsetsResponse, OffsetFetchRequest, OffsetFetchResponse,
 };
@@ -55,10 +54,10 @@ impl Reader {
 /// The readers and pending lookups of all partitions.
 #[derive(Debug, Default)]
 pub(super) struct Readers {
-    readers: BTreeMap<LogId, BTreeMap<ConnectionId, Reader>>,
-    lookups: BTreeMap<LogId, Vec<Lookup>>,
+    readers: SortedMap<LogId, SortedMap<ConnectionId, Reader>>,
+    lookups: SortedMap<LogId, Vec<Lookup>>,
     /// The offsets that each client has received as the end of a log.
-    latest_offsets: BTreeSet<(StrBytes, LogId, i64)>,
+    latest_offsets: SortedSet<(StrBytes, LogId, i64)>,
 }
 
 impl Readers {
@@ -110,7 +109,7 @@ impl Readers {
             let requested = request.topics.iter().filter(|requested| requested.name == topic.name);
             let requested = requested.flat_map(|requested| &requested.partitions);
             let latest = requested.filter(|data| data.timestamp == LATEST_TIMESTAMP);
-            let latest: BTreeSet<_> = latest.map(|data| data.partition_index).collect();
+            let latest: SortedSet<_> = latest.map(|data| data.partition_index).collect();
             for data in topic.partitions.iter().filter(|data| latest.contains(&data.partition_index)) {
                 if let Some(log) =
                     model.logs.find(&TopicPartition::new(topic.name.0.clone(), data.partition_index))

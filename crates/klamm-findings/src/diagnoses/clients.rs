@@ -1,9 +1,8 @@
 //! Diagnoses about connections: clients that could not connect, and those that connect too often.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::trace::phrases::List;
 use klamm_common::{ConnectionId, TraceKind};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
@@ -28,12 +27,12 @@ pub(super) struct Client {
     pub(super) is_past_bootstrap: bool,
     is_remote: bool,
     /// The number of times that it has requested each topic's metadata by name.
-    pub(super) looked_up: BTreeMap<StrBytes, usize>,
+    pub(super) looked_up: SortedMap<StrBytes, usize>,
     /// The topics that did not exist when it requested them without creating them, as consumers do.
-    pub(super) missed: BTreeSet<StrBytes>,
+    pub(super) missed: SortedSet<StrBytes>,
     needs_coordinator: bool,
     produce_requests: usize,
-    produce_connections: BTreeSet<ConnectionId>,
+    produce_connections: SortedSet<ConnectionId>,
 }
 
 /// The attempts to connect that failed for one reason.
@@ -46,16 +45,16 @@ struct Failures {
 /// The external clients of the current test.
 #[derive(Debug, Default)]
 pub(super) struct Clients {
-    pub(super) by_id: BTreeMap<StrBytes, Client>,
+    pub(super) by_id: SortedMap<StrBytes, Client>,
     pub(super) has_simulated: bool,
     has_earlier_clients: bool,
     test_start: Moment,
     /// The client and the connection of the latest request.
     latest: Option<(StrBytes, ConnectionId)>,
-    principals: BTreeMap<ConnectionId, String>,
+    principals: SortedMap<ConnectionId, String>,
     /// The failures since each client last authenticated, by client and reason.
-    logins: BTreeMap<(StrBytes, String), Failures>,
-    handshakes: BTreeMap<StrBytes, Failures>,
+    logins: SortedMap<(StrBytes, String), Failures>,
+    handshakes: SortedMap<StrBytes, Failures>,
     /// The number of the world's failed handshakes that have been observed.
     known_handshakes: usize,
     /// The host and the port in the latest Metadata response, for each broker.

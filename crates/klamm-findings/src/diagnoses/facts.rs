@@ -1,7 +1,6 @@
 //! The facts of a test for which there is no likely cause: its clients, topics and groups.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
 use super::{Case, Reader};
@@ -41,7 +40,7 @@ impl Case<'_> {
     }
 
     fn topic_facts(&self) -> Vec<String> {
-        let mut topics: BTreeMap<&StrBytes, TopicFacts> = BTreeMap::new();
+        let mut topics: SortedMap<&StrBytes, TopicFacts> = SortedMap::new();
         for log in self.model.logs.latest() {
             let topic = topics.entry(self.topic_of(log)).or_default();
             topic.partitions += 1;
@@ -55,7 +54,7 @@ impl Case<'_> {
             |name: &StrBytes| clients.by_id.values().any(|client| client.looked_up.contains_key(name));
         let mut topics = Vec::from_iter(topics);
         topics.retain(|(name, topic)| topic.written > 0 || topic.is_fetched || is_looked_up(name));
-        topics.sort_by_key(|(_, topic)| topic.written == 0);
+        topics.dyn_sort_by_key(|(_, topic)| topic.written == 0);
 
         let mut facts = Vec::new();
         for (name, TopicFacts { partitions, written, is_fetched }) in topics {
@@ -75,7 +74,7 @@ impl Case<'_> {
         let logs = &self.model.logs;
         let current =
             self.reads.iter().filter(|read| self.is_in_test(read.last_fetch) && logs[read.log].end > 0);
-        let subjects: BTreeSet<_> =
+        let subjects: SortedSet<_> =
             current.filter_map(|read| Some((read.group?, self.topic_of(read.log)))).collect();
 
         let mut facts = Vec::new();

@@ -1,10 +1,10 @@
 //! Tracks the consumers of each group from their first attempt to join: what they subscribed to,
 //! what they were assigned, and when they stopped.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, GroupEvent, TopicPartition};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
@@ -21,7 +21,7 @@ pub(super) struct Member {
     id: StrBytes,
     /// The latest connection to the coordinator.
     connection: ConnectionId,
-    pub(super) topics: BTreeSet<StrBytes>,
+    pub(super) topics: SortedSet<StrBytes>,
     /// The rebalance timeout, which is `max.poll.interval.ms`.
     pub(super) poll_interval: Duration,
     pub(super) joined: Moment,
@@ -81,10 +81,10 @@ impl Member {
 
 /// The members that each group has had, in the order in which they joined.
 #[derive(Debug, Default)]
-pub(super) struct Groups(pub(super) BTreeMap<StrBytes, Vec<Member>>);
+pub(super) struct Groups(pub(super) SortedMap<StrBytes, Vec<Member>>);
 
 /// Returns the topics of a `ConsumerProtocolSubscription`, which come first in every version.
-fn subscribed_topics(subscription: &[u8]) -> Option<BTreeSet<StrBytes>> {
+fn subscribed_topics(subscription: &[u8]) -> Option<SortedSet<StrBytes>> {
     let (count, mut rest) = subscription.get(2..)?.split_first_chunk()?;
     let mut next = || {
         let (length, after) = rest.split_first_chunk()?;
@@ -116,7 +116,7 @@ impl Groups {
                 client: sent.client.clone(),
                 id: id.clone(),
                 connection: sent.connection,
-                topics: BTreeSet::new(),
+                topics: SortedSet::new(),
                 poll_interval: u64::try_from(timeout_ms).map_or(Duration::MAX, Duration::from_millis),
                 joined: sent.at,
                 assignments: Vec::new(),
@@ -241,7 +241,7 @@ impl Groups {
     pub(super) fn of_reader(&self, client: &StrBytes, partition: &TopicPartition) -> Option<&StrBytes> {
         let owners =
             self.members().filter(|(_, member)| member.client == *client && member.was_assigned(partition));
-        let mut groups = BTreeSet::from_iter(owners.map(|(group, _)| group));
+        let mut groups = SortedSet::from_iter(owners.map(|(group, _)| group));
         groups.pop_first().filter(|_| groups.is_empty())
     }
 }
@@ -253,7 +253,7 @@ mod tests {
     #[test]
     fn subscription_is_read_unless_it_is_truncated() {
         let subscription = b"\0\x03\0\0\0\x02\0\x01a\0\x02bc\xff\xff\xff\xff";
-        assert_eq!(subscribed_topics(subscription), Some(BTreeSet::from(["a".into(), "bc".into()])));
+        assert_eq!(subscribed_topics(subscription), Some(SortedSet::from(["a".into(), "bc".into()])));
         assert_eq!(subscribed_topics(&subscription[..12]), None);
         assert_eq!(subscribed_topics(b"\0\0\xff\xff\xff\xff"), None);
     }

@@ -19,6 +19,7 @@ mod topics;
 use std::time::Duration;
 
 use klamm_common::{TraceEvent, TraceKind};
+use klamm_sorted::DynSort as _;
 use klamm_wire::{Response, StrBytes};
 use klamm_world::World;
 
@@ -104,7 +105,7 @@ fn leads_to(cause: &Finding, effect: &Finding) -> bool {
 
 /// Sorts diagnoses by their rank. A cause takes the place in front of its best consequence.
 fn sort(ranked: &mut Vec<Diagnosis>) {
-    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.dyn_sort_by_key(|(rank, _)| *rank);
     for index in 1..ranked.len() {
         let is_consequence = |(_, earlier): &Diagnosis| leads_to(&ranked[index].1, earlier);
         if let Some(position) = ranked[..index].iter().position(is_consequence) {

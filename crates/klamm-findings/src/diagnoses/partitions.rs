@@ -1,8 +1,9 @@
 //! Diagnoses about the choice of partitions: one that does not exist, and the order of records.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use klamm_common::TopicPartition;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, StrBytes};
 use klamm_world::World;
 
@@ -21,7 +22,7 @@ const REPEATED_LOOKUPS: usize = 4;
 /// The partitions that did not exist when a client requested their committed offsets. A client that
 /// knows the metadata sends no other request for them.
 #[derive(Debug, Default)]
-pub(super) struct MissingPartitions(BTreeMap<(StrBytes, TopicPartition), Moment>);
+pub(super) struct MissingPartitions(SortedMap<(StrBytes, TopicPartition), Moment>);
 
 impl MissingPartitions {
     pub(super) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
@@ -109,11 +110,12 @@ impl Case<'_> {
 
     /// Finds the best evidence that the records of one key are in several partitions.
     fn split_key(&self) -> Option<Diagnosis> {
+        // These can get millions of keys in random order, for which B-trees are faster.
         let mut first_of_key: BTreeMap<(&StrBytes, u64), Keyed<'_>> = BTreeMap::new();
         let mut partition_of_key: BTreeMap<(&StrBytes, &StrBytes, u64), i32> = BTreeMap::new();
         // The clients that choose partitions without regard to the key.
-        let mut spreading = BTreeSet::new();
-        let mut splits = BTreeMap::new();
+        let mut spreading = SortedSet::new();
+        let mut splits = SortedMap::new();
         for attempt in self.producers.attempts().iter().filter(|attempt| self.is_in_test(attempt.sent)) {
             let TopicPartition { topic, partition } = &attempt.partition;
             for &id in &attempt.appended {
@@ -137,7 +139,7 @@ impl Case<'_> {
         &self,
         first: Keyed<'_>,
         second: Keyed<'_>,
-        spreading: &BTreeSet<&StrBytes>,
+        spreading: &SortedSet<&StrBytes>,
     ) -> Diagnosis {
         let (logs, one, two) = (&self.model.logs, first.attempt, second.attempt);
         let has_grown = logs
@@ -170,7 +172,7 @@ impl Case<'_> {
 
     /// Finds a consumer that received the records of a topic from several partitions.
     fn spread(&self) -> Option<Diagnosis> {
-        let mut partitions: BTreeMap<_, BTreeSet<LogId>> = BTreeMap::new();
+        let mut partitions: SortedMap<_, SortedSet<LogId>> = SortedMap::new();
         for read in &self.reads {
             let Some(at) = read.last_delivery.filter(|at| self.is_in_test(*at)) else { continue };
             let topic = self.topic_of(read.log);

@@ -1,9 +1,9 @@
 //! Diagnoses about a consumer that had a partition: why it got no records, or the wrong ones.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
+use klamm_sorted::SortedMap;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::World;
 
@@ -51,9 +51,9 @@ struct Blocked {
 /// The settings and results of each client's Fetch requests.
 #[derive(Debug, Default)]
 pub(super) struct Fetches {
-    minimums: BTreeMap<StrBytes, Minimum>,
-    blocked: BTreeMap<(StrBytes, LogId), Blocked>,
-    transactional_ids: BTreeMap<i64, StrBytes>,
+    minimums: SortedMap<StrBytes, Minimum>,
+    blocked: SortedMap<(StrBytes, LogId), Blocked>,
+    transactional_ids: SortedMap<i64, StrBytes>,
 }
 
 impl Fetches {
@@ -124,7 +124,7 @@ impl<'a> Case<'a> {
 
     /// Returns the notes about assigned partitions that are not fetched, for no known reason.
     pub(crate) fn unfetched_partitions(&self) -> Vec<Finding> {
-        let (model, mut findings) = (self.model, BTreeMap::new());
+        let (model, mut findings) = (self.model, SortedMap::new());
         for (group, member) in self.evidence.groups.members() {
             let end = member.end(model);
             let Some((assigned, partitions)) = member.assignment_at(end) else { continue };

@@ -1,10 +1,10 @@
 //! Diagnoses about requests that were rejected, and did not succeed later.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{ConnectionId, TopicPartition, TraceKind};
+use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes, Uuid};
@@ -85,11 +85,11 @@ type Key = (StrBytes, Resource, &'static str);
 
 #[derive(Debug, Default)]
 pub(super) struct Rejections {
-    streaks: BTreeMap<Key, Streak>,
+    streaks: SortedMap<Key, Streak>,
     /// The streaks without a backoff, including those that ended.
-    hurried: BTreeMap<Key, Streak>,
+    hurried: SortedMap<Key, Streak>,
     /// The controller's message for each topic that could not be created automatically.
-    not_created: BTreeMap<StrBytes, String>,
+    not_created: SortedMap<StrBytes, String>,
 }
 
 /// Returns the resources in a response, with their error codes and messages.

@@ -1,9 +1,8 @@
 //! The progress of share groups (KIP-932), and diagnoses about the records that they did not
 //! accept.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::ShareEvent;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
 use super::{Case, Diagnosis, Rank, note};
@@ -43,12 +42,12 @@ struct SharePartition {
     start_offset: i64,
     /// Whether `start_offset` was the end of the log.
     started_at_end: bool,
-    records: BTreeMap<EntryId, SharedRecord>,
+    records: SortedMap<EntryId, SharedRecord>,
 }
 
 /// The progress of all share groups.
 #[derive(Debug, Default)]
-pub(super) struct Shares(BTreeMap<(StrBytes, LogId), SharePartition>);
+pub(super) struct Shares(SortedMap<(StrBytes, LogId), SharePartition>);
 
 impl Shares {
     pub(super) fn on_event(&mut self, model: &Model, event: &ShareEvent) {
@@ -60,7 +59,7 @@ impl Shares {
                     started: model.now,
                     start_offset: *start_offset,
                     started_at_end: !model.logs.surviving(log, *start_offset..i64::MAX).any(is_readable),
-                    records: BTreeMap::new(),
+                    records: SortedMap::new(),
                 });
                 return;
             }
@@ -232,7 +231,7 @@ impl Case<'_> {
     /// Returns the progress of each share group in each topic.
     pub(super) fn share_group_facts(&self) -> Vec<String> {
         let (logs, shares) = (&self.model.logs, &self.evidence.shares.0);
-        let mut subjects = BTreeSet::new();
+        let mut subjects = SortedSet::new();
         for ((group, log), partition) in shares {
             if self.is_in_test(partition.started) || self.shared_records(partition, |_| true).is_some() {
                 subjects.insert((group, self.topic_of(*log)));

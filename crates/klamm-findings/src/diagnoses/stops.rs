@@ -1,10 +1,10 @@
 //! Diagnoses about clients that stopped working after a fault.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::ConnectionId;
 use klamm_common::trace::phrases::seconds;
+use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::{Request, StrBytes};
 
@@ -40,7 +40,7 @@ struct LastRequest {
 
 /// The latest request of each producer, by `client.id`.
 #[derive(Debug, Default)]
-pub(super) struct Senders(BTreeMap<StrBytes, LastRequest>);
+pub(super) struct Senders(SortedMap<StrBytes, LastRequest>);
 
 impl Senders {
     /// Observes the start or the end of a request.

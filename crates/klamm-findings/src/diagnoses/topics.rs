@@ -1,10 +1,10 @@
 //! Diagnoses about topics: records that went elsewhere, never arrived, expired or are malformed.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::config::edit_distance;
 use klamm_common::trace::phrases::seconds;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 
 use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
@@ -34,7 +34,7 @@ fn are_similar(one: &str, other: &str) -> bool {
     let tolerated = (one_letters.len().min(other_letters.len()) / 4).min(2);
     let sorted = |letters: &str| {
         let mut bytes = letters.as_bytes().to_vec();
-        bytes.sort_unstable();
+        bytes.dyn_sort();
         bytes
     };
     // Two swapped letters count as two edits.
@@ -75,7 +75,7 @@ impl<'a> Case<'a> {
     }
 
     /// Returns the topics without new records whose consumer has received nothing else either.
-    fn awaited_empty_topics(&self) -> BTreeMap<&'a StrBytes, Waiting<'a>> {
+    fn awaited_empty_topics(&self) -> SortedMap<&'a StrBytes, Waiting<'a>> {
         let has_received = |reader: Reader<'_>| {
             self.reads.iter().any(|read| {
                 Reader::of(read) == reader && read.last_delivery.is_some_and(|at| self.is_in_test(at))
@@ -96,7 +96,7 @@ impl<'a> Case<'a> {
     }
 
     /// Finds a topic that no consumer reads, while a consumer waits for another.
-    fn unread(&self, empty: &BTreeMap<&StrBytes, Waiting<'_>>) -> Option<Diagnosis> {
+    fn unread(&self, empty: &SortedMap<&StrBytes, Waiting<'_>>) -> Option<Diagnosis> {
         let is_wanted = |topic: &StrBytes| {
             self.evidence.clients.has_simulated
                 || self.model.logs.of_topic(topic).any(|log| self.evidence.shares.reads(log))
@@ -141,7 +141,7 @@ impl<'a> Case<'a> {
     }
 
     /// Finds a topic that a consumer waits for, and a producer that may have meant to write to it.
-    fn unwritten(&self, empty: &BTreeMap<&StrBytes, Waiting<'_>>) -> Option<Diagnosis> {
+    fn unwritten(&self, empty: &SortedMap<&StrBytes, Waiting<'_>>) -> Option<Diagnosis> {
         let silent = |topic: &StrBytes| {
             let mut clients = self.evidence.clients.by_id.iter();
             clients

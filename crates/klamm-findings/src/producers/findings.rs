@@ -1,8 +1,7 @@
 //! Findings about producers: lost, duplicated, reordered and abandoned records, and weak settings.
 
-use std::collections::BTreeMap;
-
 use klamm_common::TopicPartition;
+use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::inputs::CommittedInput;
@@ -124,7 +123,7 @@ impl Producers {
                 None => not_retried(&record, self.committed_input(model, reads, &record)),
             });
         }
-        let mut merged: BTreeMap<_, Vec<&Incident<'_>>> = BTreeMap::new();
+        let mut merged: SortedMap<_, Vec<&Incident<'_>>> = SortedMap::new();
         for it in &incidents {
             let key = (it.kind, it.severity, &it.attempt.client, &it.attempt.partition, &it.cause, it.fault);
             merged.entry(key).or_default().push(it);
@@ -135,7 +134,7 @@ impl Producers {
     /// Returns the records whose last attempt failed, and that are not in the log.
     pub(super) fn unwritten<'a>(&self, model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Unwritten<'a>> {
         // The time at which a new record that was acknowledged was last sent.
-        let (mut by_client, mut by_connection) = (BTreeMap::new(), BTreeMap::new());
+        let (mut by_client, mut by_connection) = (SortedMap::new(), SortedMap::new());
         for tries in records {
             if let [Try { attempt: first, .. }, ..] = tries[..]
                 && tries.iter().any(|tried| tried.attempt.outcome == Outcome::Acknowledged)
@@ -144,7 +143,7 @@ impl Producers {
                 by_connection.insert(first.connection, first.sent);
             }
         }
-        let mut exited = BTreeMap::new();
+        let mut exited = SortedMap::new();
         let mut unwritten = Vec::new();
         for tries in records {
             let Some(&last) = tries.last() else { continue };
@@ -199,7 +198,7 @@ impl Producers {
 
     /// Returns one note for each client and weak setting. klamm's own client has no settings.
     fn settings(&self) -> impl Iterator<Item = Finding> {
-        let mut first: BTreeMap<(FindingKind, &StrBytes), &Attempt> = BTreeMap::new();
+        let mut first: SortedMap<(FindingKind, &StrBytes), &Attempt> = SortedMap::new();
         for attempt in self.attempts.iter().filter(|attempt| &*attempt.client != KLAMM_CLIENT) {
             if matches!(attempt.acks, 0 | 1) {
                 first.entry((FindingKind::WeakAcks, &attempt.client)).or_insert(attempt);
@@ -316,7 +315,7 @@ fn not_retried<'a>(record: &Unwritten<'a>, input: Option<CommittedInput<'_>>) ->
 fn reordered<'a>(model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Incident<'a>> {
     // Producers can share a client id, so only records on the same connection are compared. This
     // has the first log entry among the later records of each connection.
-    let mut earliest: BTreeMap<(_, &TopicPartition), EntryId> = BTreeMap::new();
+    let mut earliest: SortedMap<(_, &TopicPartition), EntryId> = SortedMap::new();
     let mut incidents = Vec::new();
     for tries in records.iter().rev() {
         let Some((written, entry)) = surviving(model, tries).min_by_key(|(_, id)| *id) else { continue };

@@ -4,8 +4,9 @@
 //! therefore one of the records that a group had received before it: those with the same value, or
 //! else those with the same key, or else any of them. It is committed only if all of those are.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
 use super::findings::Unwritten;
@@ -95,7 +96,8 @@ impl Producers {
         if !output.is_abandoned() || attempt.is_transactional() {
             return None;
         }
-        let mut candidates: BTreeMap<Link, BTreeMap<&StrBytes, Vec<Source<'a>>>> = BTreeMap::new();
+        // This can get millions of keys in random order, for which a B-tree is faster.
+        let mut candidates: BTreeMap<Link, SortedMap<&StrBytes, Vec<Source<'a>>>> = BTreeMap::new();
         for read in
             reads.iter().filter(|read| model.logs[read.log].partition.topic != attempt.partition.topic)
         {
@@ -151,7 +153,7 @@ impl Producers {
     /// Returns one diagnosis for each partition whose records were committed before their output
     /// was acknowledged.
     pub(crate) fn premature_commits(&self, model: &Model, reads: &[Read<'_>]) -> Vec<Finding> {
-        let mut premature: BTreeMap<(&StrBytes, LogId), PrematureCommit<'_>> = BTreeMap::new();
+        let mut premature: SortedMap<(&StrBytes, LogId), PrematureCommit<'_>> = SortedMap::new();
         let records = super::retries::link(&self.attempts);
         let outputs = self.unwritten(model, &records);
         for output in outputs.iter().filter(|output| output.last.attempt.ended >= model.test_start) {
@@ -165,7 +167,7 @@ impl Producers {
             }
             for source in sources {
                 let Some(commit) = source.commit else { continue };
-                let (link, fix, records) = (input.link, input.fix, BTreeSet::new());
+                let (link, fix, records) = (input.link, input.fix, SortedSet::new());
                 let entry = premature.entry((input.group, source.read.log));
                 let entry = entry.or_insert(PrematureCommit { output, link, fix, commit, records });
                 entry.records.insert(source.id);
@@ -186,7 +188,7 @@ impl Producers {
         input: &CommittedInput<'_>,
         failed: &Attempt,
     ) -> Vec<Source<'a>> {
-        let mut copied = BTreeSet::new();
+        let mut copied = SortedSet::new();
         for attempt in
             self.attempts.iter().filter(|other| other.client == failed.client && other.has_succeeded())
         {
@@ -222,7 +224,7 @@ struct PrematureCommit<'a> {
     fix: Option<Fix>,
     /// The commit that moved past the last of the records.
     commit: &'a AcceptedCommit,
-    records: BTreeSet<EntryId>,
+    records: SortedSet<EntryId>,
 }
 
 impl PrematureCommit<'_> {

@@ -5,9 +5,8 @@ mod findings;
 mod inputs;
 mod retries;
 
-use std::collections::BTreeMap;
-
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, StrBytes};
@@ -84,7 +83,7 @@ pub(crate) struct Producers {
     /// The attempts in the order in which they were sent.
     attempts: Vec<Attempt>,
     /// The indexes of the attempts that a broker may still append.
-    unappended: BTreeMap<(TopicPartition, NodeId), Vec<usize>>,
+    unappended: SortedMap<(TopicPartition, NodeId), Vec<usize>>,
 }
 
 impl Producers {
@@ -184,7 +183,7 @@ impl Producers {
         sent: &Sent,
         response: Option<&Response>,
     ) {
-        let mut errors = BTreeMap::new();
+        let mut errors = SortedMap::new();
         if let Some(Response::Other(response)) = response
             && let ResponseKind::Produce(response) = &**response
         {

@@ -5,7 +5,9 @@
 //! acknowledgement. If the first one was not written, its partition and its tracing headers can
 //! differ. A record that is sent again after its acknowledgement is a new record.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+
+use klamm_sorted::SortedMap;
 
 use super::{Attempt, Outcome};
 use crate::logs::{Content, EntryId};
@@ -22,7 +24,7 @@ pub(super) struct Try<'a> {
 /// Returns the tries of each record, in the order in which the records were first sent.
 pub(super) fn link(attempts: &[Attempt]) -> Vec<Vec<Try<'_>>> {
     let mut records: Vec<Vec<Try<'_>>> = Vec::new();
-    let mut failed: BTreeMap<_, VecDeque<(usize, Try<'_>)>> = BTreeMap::new();
+    let mut failed: SortedMap<_, VecDeque<(usize, Try<'_>)>> = SortedMap::new();
     for attempt in attempts {
         for (position, content) in attempt.records.iter().enumerate() {
             let key = (&attempt.client, &attempt.partition.topic, content.hash);

@@ -1,11 +1,11 @@
 //! The running engines, and the limits on their number and lifetime.
 
-use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
+use klamm_sorted::SortedMap;
 use parking_lot::Mutex;
 
 use super::process::{EngineCommand, EngineProcess};
@@ -22,7 +22,7 @@ const EVICTION_IDLE_TIME: Duration = Duration::from_secs(10);
 /// only time.
 pub(crate) struct EnginePool {
     command: EngineCommand,
-    engines: Mutex<BTreeMap<String, Engine>>,
+    engines: Mutex<SortedMap<String, Engine>>,
 }
 
 /// An engine in the pool. Dropping it kills its process.

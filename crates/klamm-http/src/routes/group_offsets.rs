@@ -1,8 +1,7 @@
 //! Endpoints that report a group's lag and reset its offsets.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::TopicPartition;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::{
@@ -88,7 +87,7 @@ fn max_lag(world: &World, group: &GroupView, at: &TopicPartition) -> Option<i64>
 /// Returns all partitions of the topics in which a group has an assignment or a committed offset.
 fn topic_partitions(world: &World, group: &GroupView) -> Vec<TopicPartition> {
     let used = group.offsets.keys().chain(group.assigned.values().flatten());
-    let used: BTreeSet<_> = used.map(|at| &at.topic).collect();
+    let used: SortedSet<_> = used.map(|at| &at.topic).collect();
     let topics = world.topics().into_iter().filter(|(topic, _)| used.contains(topic));
     topics
         .flat_map(|(topic, count)| (0..count).map(move |index| TopicPartition::new(topic.clone(), index)))
@@ -108,7 +107,7 @@ fn partition_lags(world: &World, id: &str, query: LagQuery) -> Result<Page<Parti
     let LagQuery { all_partitions, skip, limit } = query;
     let group = group(world, id)?.group;
     let others = if all_partitions { topic_partitions(world, &group) } else { Vec::new() };
-    let mut members: BTreeMap<_, _> = group.offsets.keys().chain(&others).map(|at| (at, None)).collect();
+    let mut members: SortedMap<_, _> = group.offsets.keys().chain(&others).map(|at| (at, None)).collect();
     for (member, assigned) in &group.assigned {
         members.extend(assigned.iter().map(|at| (at, Some(member))));
     }
@@ -188,8 +187,8 @@ impl OffsetReset {
         &self,
         hosted: &HostedCluster,
         group: &GroupView,
-    ) -> Result<BTreeMap<String, Vec<i32>>, ApiError> {
-        let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
+    ) -> Result<SortedMap<String, Vec<i32>>, ApiError> {
+        let mut topics: SortedMap<String, Vec<i32>> = SortedMap::new();
         if let Some(topic) = &self.topic {
             let request = ApiRequest { path_params: vec![topic.clone()], ..ApiRequest::default() };
             topics.insert(topic.clone(), selected_partitions(hosted, &request, self.partition)?.collect());

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_server::Server;
+use klamm_sorted::DynSort as _;
 use klamm_views::Partition;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
@@ -110,7 +111,7 @@ fn configs(hosted: &HostedCluster, request: &ApiRequest) -> Result<Vec<TopicConf
         },
     });
     let mut configs: Vec<_> = configs.collect();
-    configs.sort_by(|a, b| a.name.cmp(&b.name));
+    configs.dyn_sort_by(|a, b| a.name.cmp(&b.name));
     Ok(configs)
 }
 

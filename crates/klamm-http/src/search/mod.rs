@@ -11,8 +11,9 @@ mod found;
 mod reader;
 mod scan;
 
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BinaryHeap;
 
+use klamm_sorted::SortedMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -81,7 +82,7 @@ impl Search<'_> {
         reader: &mut TopicReader<'_>,
         logs: Vec<(i32, Result<LeaderLog, ApiError>)>,
     ) -> SearchResult {
-        let (mut scans, mut errors, mut end) = (Vec::new(), BTreeMap::new(), self.since.clone());
+        let (mut scans, mut errors, mut end) = (Vec::new(), SortedMap::new(), self.since.clone());
         for (partition, log) in logs {
             match log {
                 Ok(log) => {
@@ -93,7 +94,7 @@ impl Search<'_> {
         }
         let (page, has_more) = self.merge(reader, &mut scans, &mut errors);
 
-        let mut records = BTreeMap::new();
+        let mut records = SortedMap::new();
         for (index, offsets) in group_by_scan(&page) {
             let PartitionScan { partition, log, .. } = &scans[index];
             match read_records(reader, *partition, log, &offsets, self) {
@@ -123,7 +124,7 @@ impl Search<'_> {
         &self,
         reader: &mut TopicReader<'_>,
         scans: &mut [PartitionScan],
-        errors: &mut BTreeMap<i32, ApiError>,
+        errors: &mut SortedMap<i32, ApiError>,
     ) -> (Vec<(usize, i64)>, bool) {
         let mut head = |index: usize, scan: &mut PartitionScan| {
             let found = scan.peek(self, reader).unwrap_or_else(|error| {
@@ -153,8 +154,8 @@ impl Search<'_> {
 }
 
 /// Returns the ascending offsets of a page for each scan.
-fn group_by_scan(page: &[(usize, i64)]) -> BTreeMap<usize, Vec<i64>> {
-    let mut groups: BTreeMap<usize, Vec<i64>> = BTreeMap::new();
+fn group_by_scan(page: &[(usize, i64)]) -> SortedMap<usize, Vec<i64>> {
+    let mut groups: SortedMap<usize, Vec<i64>> = SortedMap::new();
     page.iter().for_each(|(index, offset)| groups.entry(*index).or_default().push(*offset));
     groups.values_mut().for_each(|offsets| offsets.sort_unstable());
     groups

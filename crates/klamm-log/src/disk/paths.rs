@@ -1,5 +1,6 @@
 //! A map from paths to files, organized by directory.
 
+use klamm_sorted::DynSort as _;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
@@ -124,7 +125,7 @@ impl<T> Paths<T> {
         let mut entries: Vec<_> = files.collect();
         let created = self.dirs_in(path).into_iter().filter(|dir| self.has_dir(dir));
         entries.extend(created.map(|dir| DirEntry { name: split(&dir).1.to_owned(), is_dir: true }));
-        entries.sort();
+        entries.dyn_sort();
         entries
     }
 
@@ -159,7 +160,7 @@ impl<T> Paths<T> {
             dir.files.iter().map(move |(name, _)| format!("{path}{}", name.as_str()))
         });
         let mut paths: Vec<_> = in_dirs.collect();
-        paths.sort_unstable();
+        paths.dyn_sort();
         paths.into_iter().filter_map(|path| Some((path.clone(), self.get(&path)?))).collect()
     }
 
@@ -182,7 +183,7 @@ impl<T> Paths<T> {
         }
         let is_in = |dir: &str| dir != "." && !dir.is_empty() && split(dir).0 == path;
         let mut found: Vec<_> = self.dirs.keys().filter(|dir| is_in(dir)).cloned().collect();
-        found.sort_unstable();
+        found.dyn_sort();
         found
     }
 

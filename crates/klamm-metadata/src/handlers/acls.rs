@@ -1,7 +1,7 @@
 //! DescribeAcls (key 29), CreateAcls (30) and DeleteAcls (31): the handling shared by brokers and
 //! controllers (`AclApis`).
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::messages::describe_acls_response::{AclDescription, DescribeAclsResource};
 use klamm_wire::messages::{DescribeAclsRequest, DescribeAclsResponse, ResponseKind};
 use klamm_wire::{ErrorCode, Request, StrBytes};
@@ -28,7 +28,7 @@ pub fn describe(acls: &AclsImage, request: &DescribeAclsRequest) -> ResponseKind
         resources.entry((acl.resource, acl.pattern, &acl.name)).or_default().push(acl);
     }
     let resources = resources.into_iter().map(|((resource, pattern, name), mut acls)| {
-        acls.sort_unstable();
+        acls.dyn_sort();
         DescribeAclsResource::default()
             .with_resource_type(resource.code())
             .with_pattern_type(pattern.code())

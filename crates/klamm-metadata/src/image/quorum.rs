@@ -5,6 +5,7 @@
 
 use bytes::{Bytes, BytesMut};
 use klamm_common::NodeId;
+use klamm_sorted::DynSort as _;
 use klamm_wire::Uuid;
 use klamm_wire::internal::codec::Schema;
 use klamm_wire::internal::quorum::voters_record::Voter as VoterRecord;
@@ -93,7 +94,7 @@ impl QuorumImage {
                     let voter =
                         |v: VoterRecord| Voter { id: NodeId(v.voter_id), directory_id: v.voter_directory_id };
                     self.voters = record.voters.into_iter().map(voter).collect();
-                    self.voters.sort_unstable();
+                    self.voters.dyn_sort();
                     changed = true;
                 }
                 _ => {}

@@ -1,11 +1,11 @@
 //! A cluster client: broker addresses, partition leaders, and lazily opened broker connections.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail, ensure};
 use kafka_protocol::protocol::{Request, StrBytes};
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
@@ -78,8 +78,8 @@ pub struct Cluster {
     in_process: Option<InProcess>,
     retry_timeout: Duration,
     bootstrap_connection: Connection,
-    brokers: BTreeMap<i32, String>,
-    connections: BTreeMap<i32, Connection>,
+    brokers: SortedMap<i32, String>,
+    connections: SortedMap<i32, Connection>,
 }
 
 impl Cluster {
@@ -120,8 +120,8 @@ impl Cluster {
             in_process: None,
             retry_timeout: DEFAULT_RETRY_TIMEOUT,
             bootstrap_connection,
-            brokers: BTreeMap::new(),
-            connections: BTreeMap::new(),
+            brokers: SortedMap::new(),
+            connections: SortedMap::new(),
         }
     }
 
@@ -176,7 +176,7 @@ impl Cluster {
         if self.bootstrap_connection.is_broken() {
             let mut addresses: Vec<_> = self.brokers.values().map(String::as_str).collect();
             addresses.push(&self.bootstrap);
-            addresses.sort_by_key(|address| *address == self.bootstrap_connection.address());
+            addresses.dyn_sort_by_key(|address| *address == self.bootstrap_connection.address());
             self.bootstrap_connection =
                 Connection::open_any(&addresses.join(","), &self.security, Timeouts::default())?;
         }
@@ -196,8 +196,8 @@ impl Cluster {
         let address = self.brokers.get(&id).ok_or_else(missing)?;
         self.connections.retain(|_, connection| !connection.is_broken());
         match self.connections.entry(id) {
-            std::collections::btree_map::Entry::Occupied(entry) => Ok(entry.into_mut()),
-            std::collections::btree_map::Entry::Vacant(entry) => Ok(entry.insert(match &self.in_process {
+            klamm_sorted::Entry::Occupied(entry) => Ok(entry.into_mut()),
+            klamm_sorted::Entry::Vacant(entry) => Ok(entry.insert(match &self.in_process {
                 Some(brokers) => Connection::in_process(brokers, Some(id))?,
                 None => Connection::open(address, &self.security, Timeouts::default())?,
             })),
@@ -271,7 +271,7 @@ impl Cluster {
         let mut partitions: Vec<_> = partitions
             .map(|partition| Partition { index: partition.partition_index, leader: partition.leader_id.0 })
             .collect();
-        partitions.sort_by_key(|partition| partition.index);
+        partitions.dyn_sort_by_key(|partition| partition.index);
         Ok(Topic { partitions })
     }
 
@@ -280,7 +280,7 @@ impl Cluster {
     /// # Errors
     ///
     /// See [`fetch_topic`](Self::fetch_topic) and [`offsets`](Self::offsets).
-    pub fn offset_ranges(&mut self, name: &str) -> anyhow::Result<BTreeMap<i32, Range<i64>>> {
+    pub fn offset_ranges(&mut self, name: &str) -> anyhow::Result<SortedMap<i32, Range<i64>>> {
         let mut partitions = self.fetch_topic(name, false)?.partitions;
         partitions.retain(|partition| partition.leader >= 0);
         let starts = self.offsets(name, &partitions, OffsetSpec::Earliest)?;
@@ -299,9 +299,9 @@ impl Cluster {
         name: &str,
         partitions: &[Partition],
         position: OffsetSpec,
-    ) -> anyhow::Result<BTreeMap<i32, i64>> {
-        let mut offsets = BTreeMap::new();
-        let mut by_leader: BTreeMap<i32, Vec<ListOffsetsPartition>> = BTreeMap::new();
+    ) -> anyhow::Result<SortedMap<i32, i64>> {
+        let mut offsets = SortedMap::new();
+        let mut by_leader: SortedMap<i32, Vec<ListOffsetsPartition>> = SortedMap::new();
         for partition in partitions {
             let query = ListOffsetsPartition::default()
                 .with_partition_index(partition.index)

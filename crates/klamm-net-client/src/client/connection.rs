@@ -1,12 +1,12 @@
 //! A connection to one broker.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::protocol::{Decodable, Encodable, Request, StrBytes};
+use klamm_sorted::SortedMap;
 use klamm_wire::api::split_response;
 use klamm_wire::messages::{ApiVersionsRequest, RequestHeader};
 use klamm_wire::{Api, FrameError};
@@ -40,7 +40,7 @@ pub struct Connection {
     security: ClientSecurityConfig,
     transport: Transport,
     timeouts: Timeouts,
-    versions: BTreeMap<i16, (i16, i16)>,
+    versions: SortedMap<i16, (i16, i16)>,
     correlation_id: i32,
     /// Whether the connection is unusable, because the next frame may be the response to an earlier
     /// request.
@@ -82,7 +82,7 @@ impl Connection {
             security: security.clone(),
             transport,
             timeouts,
-            versions: BTreeMap::new(),
+            versions: SortedMap::new(),
             correlation_id: 0,
             is_broken: false,
             reconnect_error: None,

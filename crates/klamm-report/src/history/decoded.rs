@@ -1,9 +1,8 @@
 //! The keys and values that were decoded with their schemas.
 
-use std::collections::BTreeMap;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use klamm_sorted::SortedMap;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -20,11 +19,11 @@ struct Entry {
 /// The decoded payloads, by their schema id header and their bytes.
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(from = "Vec<Entry>")]
-pub struct DecodedPayloads(BTreeMap<(Option<String>, String), Value>);
+pub struct DecodedPayloads(SortedMap<(Option<String>, String), Value>);
 
 impl From<Vec<Entry>> for DecodedPayloads {
     fn from(entries: Vec<Entry>) -> Self {
-        let mut payloads = BTreeMap::new();
+        let mut payloads = SortedMap::new();
         for Entry { id_header, bytes, decoded } in entries {
             payloads.insert((id_header, bytes), decoded);
         }

@@ -1,9 +1,10 @@
 //! The notable trace events of a run, and the outages of its nodes.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use klamm_common::TraceKind;
 use klamm_common::trace::importance::importance;
+use klamm_sorted::{DynSort as _, SortedMap};
 use serde::Serialize;
 
 use super::{Instant, millis, set_value};
@@ -26,7 +27,7 @@ pub(super) struct Event {
 }
 
 /// For each node id, the changes of the reason that the node is down, such as `crash`.
-type Outages = BTreeMap<i32, Vec<(u32, Option<&'static str>)>>;
+type Outages = SortedMap<i32, Vec<(u32, Option<&'static str>)>>;
 
 /// The latest notable events.
 #[derive(Debug, Default)]
@@ -86,7 +87,7 @@ impl Events {
     /// Returns the events, in order.
     pub(super) fn kept(&self) -> Vec<&Event> {
         let mut all: Vec<_> = self.faults.iter().chain(&self.others).collect();
-        all.sort_by_key(|event| event.id);
+        all.dyn_sort_by_key(|event| event.id);
         all
     }
 

@@ -1,8 +1,7 @@
 //! The committed offsets of consumer groups over time.
 
-use std::collections::BTreeMap;
-
 use klamm_common::{TopicPartition, TraceKind};
+use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
 use super::{Instant, set_value};
@@ -12,7 +11,7 @@ pub(super) type Changes = Vec<(u32, Option<i64>)>;
 
 /// The committed offsets of each partition, by group.
 #[derive(Debug, Default)]
-pub(super) struct CommittedOffsets(BTreeMap<TopicPartition, BTreeMap<StrBytes, Changes>>);
+pub(super) struct CommittedOffsets(SortedMap<TopicPartition, SortedMap<StrBytes, Changes>>);
 
 impl CommittedOffsets {
     pub(super) fn observe(&mut self, instant: &Instant<'_>) {
@@ -25,7 +24,7 @@ impl CommittedOffsets {
         }
         // A group whose coordinator is down is not listed, and keeps its last known offsets.
         for (group, status) in instant.world.groups() {
-            let mut current = BTreeMap::new();
+            let mut current = SortedMap::new();
             for (partition, offset) in &status.group.offsets {
                 self.0.entry(partition.clone()).or_default().entry(group.clone()).or_default();
                 current.insert(partition, *offset);

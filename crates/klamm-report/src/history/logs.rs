@@ -1,10 +1,10 @@
 //! Follows the logs of all partitions. Trace events only indicate where to look: the contents are
 //! read from the brokers.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use klamm_common::{Timestamp, TopicPartition, TraceKind};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_world::World;
 
@@ -20,7 +20,7 @@ const COMMIT_TIME: Duration = Duration::from_secs(5);
 pub(super) struct Logs {
     partitions: Vec<Partition>,
     /// The topic id and the index of each partition that exists.
-    current: BTreeMap<TopicPartition, (Uuid, usize)>,
+    current: SortedMap<TopicPartition, (Uuid, usize)>,
     /// The offset of the metadata that was read last.
     metadata_offset: Option<i64>,
     /// The time until which new metadata is read.
@@ -56,7 +56,7 @@ impl Logs {
         if instant.events.iter().any(|event| changes_metadata(&event.kind)) {
             self.watch_metadata_until = world.now() + COMMIT_TIME;
         }
-        let mut changed = BTreeSet::new();
+        let mut changed = SortedSet::new();
         if self.has_new_metadata(world) {
             self.read_topics(world, moment);
             changed.extend(self.current.values().map(|(_, index)| *index));

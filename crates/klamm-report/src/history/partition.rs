@@ -1,9 +1,9 @@
 //! The history of one partition: its leaders, its records, and which replica had them when.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::{ReplicaStatus, World};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -34,7 +34,7 @@ type Offsets = [i64; 4];
 #[derive(Serialize)]
 pub(super) struct ExportedLog<'a> {
     assignments: &'a [(u32, Assignment)],
-    replicas: BTreeMap<i32, Vec<(u32, Offsets)>>,
+    replicas: SortedMap<i32, Vec<(u32, Offsets)>>,
     committed: Vec<(&'a str, &'a Changes)>,
     /// The records, ordered by offset and leader epoch.
     records: Vec<Preview>,
@@ -56,15 +56,15 @@ pub(super) struct Partition {
     created: u32,
     pub(super) deleted: Option<u32>,
     assignments: Vec<(u32, Assignment)>,
-    replicas: BTreeMap<NodeId, Vec<(u32, ReplicaStatus)>>,
+    replicas: SortedMap<NodeId, Vec<(u32, ReplicaStatus)>>,
     /// The records by offset and leader epoch.
-    records: BTreeMap<(i64, i32), Record>,
+    records: SortedMap<(i64, i32), Record>,
     /// The number of records that were appended, including those that are no longer kept.
     pub(super) appended: usize,
     /// The epoch of the latest broker that became the leader.
     epoch: i32,
     /// The brokers whose log may have changed other than by an append.
-    pub(super) rewritten: BTreeSet<NodeId>,
+    pub(super) rewritten: SortedSet<NodeId>,
 }
 
 fn keys(offsets: Range<i64>) -> Range<(i64, i32)> {

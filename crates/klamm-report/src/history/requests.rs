@@ -1,10 +1,10 @@
 //! The requests of external clients, and their outcomes.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId, TopicPartition, TraceKind};
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::fault::FiredRequest;
@@ -125,10 +125,10 @@ pub(super) struct Requests {
     /// The requests that are kept, ordered by id.
     kept: Vec<Exchange>,
     count: u32,
-    connections: BTreeMap<ConnectionId, Connection>,
+    connections: SortedMap<ConnectionId, Connection>,
     unappended: Vec<Unappended>,
     /// The transactional id of each producer id that has sent a transactional batch.
-    transactional_ids: BTreeMap<i64, StrBytes>,
+    transactional_ids: SortedMap<i64, StrBytes>,
 }
 
 fn find(kept: &mut [Exchange], id: u32) -> Option<&mut Exchange> {
@@ -279,7 +279,7 @@ impl Requests {
         }
     }
 
-    pub(super) const fn transactional_ids(&self) -> &BTreeMap<i64, StrBytes> {
+    pub(super) const fn transactional_ids(&self) -> &SortedMap<i64, StrBytes> {
         &self.transactional_ids
     }
 
@@ -338,7 +338,7 @@ impl Requests {
             unwritten: None,
         }));
         let mut ranked = Vec::from_iter(self.kept.iter().zip(&mut rows));
-        ranked.sort_by_key(|(exchange, _)| Reverse(rank(exchange)));
+        ranked.dyn_sort_by_key(|(exchange, _)| Reverse(rank(exchange)));
         let mut size = 0;
         for (exchange, row) in ranked.iter_mut().filter(|(exchange, _)| !exchange.unwritten.is_empty()) {
             let mut records = Vec::new();

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use klamm_common::TopicPartition;
+use klamm_sorted::DynSort as _;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::request_topics::{TopicRef, any_topic_matches};
 use klamm_wire::{BatchIter, FetchResponse, Request, Response, StrBytes, Uuid};
@@ -202,7 +203,7 @@ pub(super) fn response(world: &World, request: &Request, response: &Response) ->
         Response::Other(response) => (results(world, response), error_codes(response), Vec::new()),
     };
     let mut errors: Vec<_> = codes.into_iter().filter_map(error_name).collect();
-    errors.sort();
+    errors.dyn_sort();
     errors.dedup();
     Summary { text: list(parts), errors, fetched }
 }

@@ -1,6 +1,7 @@
 //! Sends the requests of admin steps, and checks their results.
 
 use klamm_common::NodeId;
+use klamm_sorted::DynSort as _;
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{ADMIN_CLIENT, Runner, requests, result_lines};
@@ -40,7 +41,7 @@ impl<T: Backend> Runner<T> {
             // DeleteRecords must go to the leader.
             let status = self.backend.partition(&partition.topic, partition.partition);
             let leader = status.and_then(|status| status.leader);
-            brokers.sort_by_key(|broker| Some(*broker) != leader);
+            brokers.dyn_sort_by_key(|broker| Some(*broker) != leader);
         }
         if let AdminOp::Metadata { broker: Some(requested), .. } = op {
             brokers.retain(|broker| broker == requested);

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_common::{NodeId, TopicPartition, TraceEvent, TracePattern};
 use klamm_metadata::{BrokerRegistration, LeaderRecoveryState};
+use klamm_sorted::DynSort as _;
 
 use super::producer::Producer;
 use super::quorum::controller_capability;
@@ -522,7 +523,7 @@ impl Check {
     fn set(&mut self, name: &str, expected: &[NodeId], actual: &[NodeId]) {
         let sorted = |ids: &[NodeId]| {
             let mut ids = ids.to_vec();
-            ids.sort_unstable();
+            ids.dyn_sort();
             ids
         };
         self.text(name, &nodes(&sorted(expected)), &nodes(&sorted(actual)));

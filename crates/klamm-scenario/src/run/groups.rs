@@ -1,5 +1,7 @@
 //! Checks expectations about groups and their members.
 
+use klamm_sorted::DynSort as _;
+
 use super::Runner;
 use super::check::{Check, node, or_empty};
 use crate::backend::Backend;
@@ -27,8 +29,8 @@ impl<T: Backend> Runner<T> {
                     let names = |partitions: Vec<String>| or_empty(partitions.join(" "));
                     let mut expected: Vec<_> = expected.iter().map(ToString::to_string).collect();
                     let mut actual: Vec<_> = actual.keys().map(ToString::to_string).collect();
-                    expected.sort();
-                    actual.sort();
+                    expected.dyn_sort();
+                    actual.dyn_sort();
                     check.text("assigned", &names(expected), &names(actual));
                 }
             }

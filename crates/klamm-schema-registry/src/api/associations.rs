@@ -1,7 +1,6 @@
 //! The handlers of `/associations`, which Confluent's serializers use to find a topic's subject.
 
-use std::collections::BTreeSet;
-
+use klamm_sorted::SortedSet;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};
@@ -157,7 +156,7 @@ impl Call<'_, '_> {
             self.queried_associations().filter(|it| it.resource_id == id).cloned().collect();
         let cascade = self.query.flag("cascadeLifecycle");
         let owned = deleted.iter().filter(|it| cascade && it.lifecycle == Lifecycle::Strong);
-        let owned: BTreeSet<_> = owned.map(|association| association.subject.clone()).collect();
+        let owned: SortedSet<_> = owned.map(|association| association.subject.clone()).collect();
         for association in &deleted {
             self.store().check_writable(&association.subject)?;
         }

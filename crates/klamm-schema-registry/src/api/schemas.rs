@@ -1,7 +1,6 @@
 //! The handlers of `/schemas`: schemas by id and by GUID.
 
-use std::collections::BTreeSet;
-
+use klamm_sorted::SortedSet;
 use serde_json::json;
 
 use super::Call;
@@ -53,7 +52,7 @@ impl Call<'_, '_> {
     }
 
     pub(super) fn subjects_of_id(&self, id: &str) -> Result<Reply, Error> {
-        let subjects: BTreeSet<_> = self.users_of_id(id)?.map(|version| &version.subject).collect();
+        let subjects: SortedSet<_> = self.users_of_id(id)?.map(|version| &version.subject).collect();
         self.query.page(subjects).map(Reply::json)
     }
 
@@ -72,7 +71,7 @@ impl Call<'_, '_> {
 
     pub(super) fn ids_of_guid(&self, guid: &str) -> Result<Reply, Error> {
         let versions = self.store().with_guid(self.by_guid(guid)?.definition.guid);
-        let ids: BTreeSet<_> = versions.map(|version| (version.subject.context(), version.id)).collect();
+        let ids: SortedSet<_> = versions.map(|version| (version.subject.context(), version.id)).collect();
         self.query
             .page(ids.iter().map(|(context, id)| json!({"context": context, "id": id})))
             .map(Reply::json)

@@ -1,7 +1,6 @@
 //! The handlers of `/subjects` and `/compatibility`.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::json;
 
 use super::Call;
@@ -14,7 +13,7 @@ use crate::store::{Subject, Version};
 impl Call<'_, '_> {
     pub(super) fn list_subjects(&self) -> Result<Reply, Error> {
         // A subject is deleted if all of its versions are.
-        let mut subjects: BTreeMap<&Subject, bool> = BTreeMap::new();
+        let mut subjects: SortedMap<&Subject, bool> = SortedMap::new();
         for version in self.with_prefix() {
             *subjects.entry(&version.subject).or_insert(true) &= version.deleted;
         }
@@ -51,7 +50,7 @@ impl Call<'_, '_> {
     pub(super) fn referenced_by(&self, name: &str, version: &str) -> Result<Reply, Error> {
         let version = self.store().version(&self.subject(name), parse_version(version)?, true)?;
         let referrers = self.store().referrers(version).filter(|referrer| !referrer.deleted);
-        self.query.page(referrers.map(|referrer| referrer.id).collect::<BTreeSet<_>>()).map(Reply::json)
+        self.query.page(referrers.map(|referrer| referrer.id).collect::<SortedSet<_>>()).map(Reply::json)
     }
 
     pub(super) fn latest_with_metadata(&self, name: &str) -> Result<Reply, Error> {

@@ -1,9 +1,9 @@
 //! Finds and reads the schema files of a directory.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use klamm_sorted::{DynSort as _, SortedSet};
 use regex::RegexSet;
 use serde_json::Value;
 
@@ -68,8 +68,8 @@ pub(super) fn read_all(
 ) -> Result<Vec<File>, Error> {
     let patterns =
         compile(excluded).map_err(|error| invalid(directory, format!("invalid pattern: {error}")))?;
-    let mut unused = BTreeSet::from_iter(0..excluded.len());
-    let (mut files, mut visited) = (Vec::new(), BTreeSet::new());
+    let mut unused = SortedSet::from_iter(0..excluded.len());
+    let (mut files, mut visited) = (Vec::new(), SortedSet::new());
     let mut pending = vec![(directory.to_owned(), String::new())];
     while let Some((directory, prefix)) = pending.pop() {
         let unreadable = |error| invalid(&directory, format!("cannot read the directory: {error}"));
@@ -79,7 +79,7 @@ pub(super) fn read_all(
         }
         let entries = fs::read_dir(&directory).map_err(unreadable)?;
         let names = entries.map(|entry| entry.map(|entry| entry.file_name()));
-        for name in names.collect::<Result<BTreeSet<_>, _>>().map_err(unreadable)? {
+        for name in names.collect::<Result<SortedSet<_>, _>>().map_err(unreadable)? {
             let (location, name) = (directory.join(&name), name.to_string_lossy());
             let matches = patterns.matches(&format!("{prefix}{name}"));
             unused.retain(|index| !matches.matched(*index));
@@ -96,7 +96,7 @@ pub(super) fn read_all(
     warnings.extend(
         unused.into_iter().map(|index| format!("the pattern {:?} excludes nothing", excluded[index])),
     );
-    files.sort_by(|a, b| a.path.cmp(&b.path));
+    files.dyn_sort_by(|a, b| a.path.cmp(&b.path));
     Ok(files)
 }
 

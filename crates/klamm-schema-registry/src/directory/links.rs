@@ -3,8 +3,7 @@
 //! The files cannot be parsed before their references are known, so this only scans them. A name
 //! that matches no file is left for the parser, which knows the built-in ones and reports the rest.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::Value;
 
 use super::files::{File, invalid};
@@ -17,7 +16,7 @@ pub(super) type Link = (String, usize);
 /// Returns each file's references, in the order of their first use.
 pub(super) fn find(files: &[File]) -> Result<Vec<Vec<Link>>, Error> {
     let avro: Vec<AvroNames> = files.iter().map(AvroNames::of).collect();
-    let mut definers: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    let mut definers: SortedMap<&str, Vec<usize>> = SortedMap::new();
     for (index, names) in avro.iter().enumerate() {
         names.defined.iter().for_each(|name| definers.entry(name).or_default().push(index));
     }
@@ -170,7 +169,7 @@ fn external_refs(schema: &Value) -> Vec<String> {
 #[derive(Default)]
 struct AvroNames {
     top_level: Option<String>,
-    defined: BTreeSet<String>,
+    defined: SortedSet<String>,
     used: Vec<String>,
 }
 
@@ -226,7 +225,7 @@ impl AvroNames {
 
 /// Returns the files that define an Avro type, preferably as their top-level type. A name that no
 /// file defines in its namespace is looked up without the namespace, as Avro's Java parser does.
-fn avro_files(name: &str, definers: &BTreeMap<&str, Vec<usize>>, names: &[AvroNames]) -> Vec<usize> {
+fn avro_files(name: &str, definers: &SortedMap<&str, Vec<usize>>, names: &[AvroNames]) -> Vec<usize> {
     let short = name.rsplit_once('.').map_or(name, |(_, short)| short);
     let Some((name, all)) = definers.get_key_value(name).or_else(|| definers.get_key_value(short)) else {
         return Vec::new();

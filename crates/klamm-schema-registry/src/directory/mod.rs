@@ -3,9 +3,9 @@
 mod files;
 mod links;
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
+use klamm_sorted::SortedMap;
 use regex::Regex;
 
 use self::files::{File, invalid};
@@ -45,7 +45,7 @@ pub(crate) fn register(
     }
     let links = links::find(&files)?;
     let subjects = subjects(&files, &links, &mut warnings)?;
-    let mut loader = Loader { files: &files, links: &links, subjects: &subjects, versions: BTreeMap::new() };
+    let mut loader = Loader { files: &files, links: &links, subjects: &subjects, versions: SortedMap::new() };
     (0..files.len()).try_for_each(|index| loader.register(writer, index, &mut Vec::new()))?;
     Ok(warnings)
 }
@@ -78,7 +78,7 @@ fn subjects(
             subjects[*target].push(name.clone());
         }
     }
-    let mut namesakes: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    let mut namesakes: SortedMap<&str, Vec<usize>> = SortedMap::new();
     for (index, file) in files.iter().enumerate() {
         let name = without_extension(file.path.rsplit('/').next().unwrap_or_default());
         if subjects[index].is_empty() || name.ends_with("-key") || name.ends_with("-value") {
@@ -104,7 +104,7 @@ fn subjects(
             warnings.push(format!("several files are named {name}, so their paths are their subjects; exclude all but one to get the subject {name}"));
         }
     }
-    let mut owners = BTreeMap::new();
+    let mut owners = SortedMap::new();
     for (file, subjects) in files.iter().zip(&subjects) {
         for subject in subjects {
             if let Some(other) = owners.insert(subject, &file.path) {
@@ -136,7 +136,7 @@ struct Loader<'a> {
     links: &'a [Vec<Link>],
     subjects: &'a [Vec<String>],
     /// The version of each subject that has been registered.
-    versions: BTreeMap<&'a str, u32>,
+    versions: SortedMap<&'a str, u32>,
 }
 
 impl Loader<'_> {

@@ -8,11 +8,11 @@ mod json;
 pub mod limits;
 mod protobuf;
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use klamm_sorted::SortedSet;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -270,7 +270,7 @@ fn check_limits(text: &str, references: &[(String, Arc<Schema>)]) -> Result<usiz
     }
     let mut pending: Vec<&Arc<Schema>> = references.iter().map(|(_, schema)| schema).collect();
     // A caller may have parsed the same reference more than once.
-    let (mut visited, mut texts) = (BTreeSet::new(), BTreeSet::new());
+    let (mut visited, mut texts) = (SortedSet::new(), SortedSet::new());
     while let Some(schema) = pending.pop() {
         if visited.insert(Arc::as_ptr(schema)) {
             texts.insert(schema.text());

@@ -5,8 +5,9 @@ mod definition;
 mod settings;
 mod subject;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 pub use self::change::Change;
 pub(crate) use self::change::{Association, Lifecycle, Operation};
@@ -35,17 +36,17 @@ type Key = (Subject, u32);
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Store {
-    versions: BTreeMap<Key, Version>,
-    by_id: BTreeMap<u32, BTreeSet<Key>>,
-    by_guid: BTreeMap<Guid, BTreeSet<Key>>,
+    versions: SortedMap<Key, Version>,
+    by_id: SortedMap<u32, SortedSet<Key>>,
+    by_guid: SortedMap<Guid, SortedSet<Key>>,
     /// The versions that refer to each version.
-    referrers: BTreeMap<Key, BTreeSet<Key>>,
+    referrers: SortedMap<Key, SortedSet<Key>>,
     /// The highest id that each context has used. Ids are not reused after a deletion.
-    max_ids: BTreeMap<String, u32>,
-    configs: BTreeMap<Subject, Config>,
-    modes: BTreeMap<Subject, Mode>,
+    max_ids: SortedMap<String, u32>,
+    configs: SortedMap<Subject, Config>,
+    modes: SortedMap<Subject, Mode>,
     /// The associations by resource id and association type.
-    associations: BTreeMap<(String, String), Association>,
+    associations: SortedMap<(String, String), Association>,
 }
 
 impl Store {
@@ -130,7 +131,7 @@ impl Store {
         }
         let mut versions: Vec<_> = self.all().collect();
         // A schema follows the schemas that it references.
-        versions.sort_by_key(|version| version.definition.depth);
+        versions.dyn_sort_by_key(|version| version.definition.depth);
         for version in versions {
             operations.push(version.registration());
             operations.extend(version.deleted.then(|| version.deletion(false)));
@@ -199,7 +200,7 @@ impl Store {
         self.indexed(self.referrers.get(&version.key()))
     }
 
-    fn indexed<'a>(&'a self, keys: Option<&'a BTreeSet<Key>>) -> impl Iterator<Item = &'a Version> {
+    fn indexed<'a>(&'a self, keys: Option<&'a SortedSet<Key>>) -> impl Iterator<Item = &'a Version> {
         keys.into_iter().flatten().filter_map(|key| self.versions.get(key))
     }
 
@@ -225,7 +226,7 @@ impl Store {
         self.max_ids.get(context).copied().unwrap_or(0)
     }
 
-    pub(crate) fn contexts(&self) -> BTreeSet<&str> {
+    pub(crate) fn contexts(&self) -> SortedSet<&str> {
         self.max_ids.keys().map(String::as_str).chain([DEFAULT_CONTEXT]).collect()
     }
 
@@ -313,14 +314,14 @@ pub(crate) fn schema_not_found(id: impl std::fmt::Display) -> Error {
     Code::SchemaNotFound.error(format!("Schema {id} not found"))
 }
 
-fn set<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: Option<V>) {
+fn set<K: Ord, V>(map: &mut SortedMap<K, V>, key: K, value: Option<V>) {
     match value {
         Some(value) => map.insert(key, value),
         None => map.remove(&key),
     };
 }
 
-fn unindex<K: Ord>(index: &mut BTreeMap<K, BTreeSet<Key>>, entry: &K, key: &Key) {
+fn unindex<K: Ord>(index: &mut SortedMap<K, SortedSet<Key>>, entry: &K, key: &Key) {
     if let Some(keys) = index.get_mut(entry) {
         keys.remove(key);
         if keys.is_empty() {

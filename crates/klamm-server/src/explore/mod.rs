@@ -12,13 +12,13 @@ mod schema_registry;
 mod service;
 mod sightings;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use klamm_common::{ConnectionId, NodeId, Timestamp};
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Request;
 use klamm_world::{ClientRequest, Command, FaultError};
 
@@ -126,7 +126,7 @@ impl Progress {
 /// The state of an explored cluster.
 #[derive(Debug, Default)]
 pub(crate) struct Explorer {
-    pub(crate) plans: BTreeMap<Source, Progress>,
+    pub(crate) plans: SortedMap<Source, Progress>,
     clients: Clients,
     services: Services,
     /// The number of requests so far.
@@ -134,11 +134,11 @@ pub(crate) struct Explorer {
     last_request_at: Timestamp,
     /// The number of requests to the Schema Registry so far, for each user, kind and subject.
     #[cfg(feature = "schema-registry")]
-    registry_requests: BTreeMap<klamm_explore_plan::Point, i64>,
+    registry_requests: SortedMap<klamm_explore_plan::Point, i64>,
     /// The brokers that a failover takes down, until they are started again.
     crashed: Vec<NodeId>,
     /// The end of an [`Action::Delay`], and the connections that already wait for it.
-    delay: Option<(Timestamp, BTreeSet<ConnectionId>)>,
+    delay: Option<(Timestamp, SortedSet<ConnectionId>)>,
     /// The topic that a fault has deleted or is about to, and that must not be created on demand.
     missing_topic: Option<String>,
     /// Whether a client has connected to a listener with SASL.
@@ -202,7 +202,7 @@ impl Explorer {
     pub(crate) fn for_run(dir: RunDir) -> Box<Self> {
         let tracker = Tracker::new(dir.plan.clone(), dir.has_service());
         let progress = Progress { tracker, journal: Journal::default(), dir: Some(dir) };
-        Box::new(Self { plans: BTreeMap::from([(Source::Command, progress)]), ..Self::default() })
+        Box::new(Self { plans: SortedMap::from([(Source::Command, progress)]), ..Self::default() })
     }
 
     fn fire_at_start(&mut self, state: &mut State) {
@@ -247,7 +247,7 @@ impl Explorer {
             let inject = |action: Action, target: &Target| match action {
                 Action::Delay { millis } => {
                     self.delay =
-                        Some((state.current_time() + Duration::from_millis(millis.into()), BTreeSet::new()));
+                        Some((state.current_time() + Duration::from_millis(millis.into()), SortedSet::new()));
                     Ok(None)
                 }
                 _ if action.is_lasting() => {

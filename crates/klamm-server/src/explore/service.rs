@@ -1,8 +1,7 @@
 //! The connections and group members of the services that `klamm explore` starts and kills.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::ConnectionId;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, StrBytes};
 use klamm_world::fault::ClusterFault;
 use klamm_world::{ClientRequest, Fault, FaultId};
@@ -19,15 +18,15 @@ pub(super) struct ServiceProcess {
 
 /// The services, by name.
 #[derive(Debug, Default)]
-pub(super) struct Services(BTreeMap<String, Service>);
+pub(super) struct Services(SortedMap<String, Service>);
 
 /// The current process of a service.
 #[derive(Debug, Default)]
 struct Service {
     starts: u32,
-    connections: BTreeSet<ConnectionId>,
+    connections: SortedSet<ConnectionId>,
     /// The group id and member id of each of its consumers.
-    members: BTreeSet<(StrBytes, StrBytes)>,
+    members: SortedSet<(StrBytes, StrBytes)>,
     /// The fault that ends when the next process connects.
     heal_at_restart: Option<FaultId>,
 }

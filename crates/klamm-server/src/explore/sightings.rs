@@ -1,10 +1,9 @@
 //! Names client requests by their content.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use klamm_common::{ConnectionId, TopicPartition};
 use klamm_explore_plan::{Api, Point, Sighting, Traits};
 use klamm_metadata::ConfigResource;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{FetchRequest, ProduceRequest};
 use klamm_wire::{BatchIter, Request, StrBytes, Uuid};
 use klamm_world::{ClientRequest, World};
@@ -35,17 +34,17 @@ struct Client {
 #[derive(Debug, Default)]
 pub(super) struct Clients {
     /// The group that a client joined last.
-    groups: BTreeMap<Client, StrBytes>,
+    groups: SortedMap<Client, StrBytes>,
     /// The number of EndTxn requests that commit.
-    transactions: BTreeMap<Client, i64>,
+    transactions: SortedMap<Client, i64>,
     /// The connections that have sent a Metadata request.
-    with_metadata: BTreeSet<ConnectionId>,
+    with_metadata: SortedSet<ConnectionId>,
     /// The topics that each connection has fetched.
-    fetched: BTreeSet<(ConnectionId, String)>,
+    fetched: SortedSet<(ConnectionId, String)>,
     /// The topics that are known to have records.
-    written: BTreeSet<String>,
+    written: SortedSet<String>,
     /// For each group that has committed, whether it then read more than another group.
-    reads_more: BTreeMap<String, bool>,
+    reads_more: SortedMap<String, bool>,
 }
 
 /// Returns the topics that a request creates or looks up.
@@ -157,10 +156,10 @@ fn reads_more(world: &World, group: &str) -> bool {
     let topics = groups.iter().map(|(id, status)| {
         (
             &**id,
-            BTreeSet::from_iter(status.group.assigned.values().flatten().map(|partition| &partition.topic)),
+            SortedSet::from_iter(status.group.assigned.values().flatten().map(|partition| &partition.topic)),
         )
     });
-    let topics: BTreeMap<_, _> = topics.filter(|(_, topics)| !topics.is_empty()).collect();
+    let topics: SortedMap<_, _> = topics.filter(|(_, topics)| !topics.is_empty()).collect();
     topics
         .get(group)
         .is_some_and(|own| topics.values().any(|other| other.len() < own.len() && other.is_subset(own)))

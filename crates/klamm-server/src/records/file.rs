@@ -1,6 +1,5 @@
 //! The files of initial records, and their conversion to record batches.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
@@ -9,6 +8,7 @@ use std::sync::Arc;
 
 use crate::{InitialRecords, RecordBatch, Server};
 use klamm_common::TopicPartition;
+use klamm_sorted::SortedMap;
 use klamm_wire::BatchBuilder;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
@@ -230,7 +230,7 @@ pub fn initial(files: Vec<RecordsFile>) -> InitialRecords {
 }
 
 fn batch(entries: &[Entry<'_>], partitions: i32, batches: &mut Vec<RecordBatch>) -> Result<(), String> {
-    let mut open: BTreeMap<TopicPartition, (&Entry<'_>, BatchBuilder)> = BTreeMap::new();
+    let mut open: SortedMap<TopicPartition, (&Entry<'_>, BatchBuilder)> = SortedMap::new();
     for (number, entry) in (0..).zip(entries) {
         let partition = entry.partition(number, partitions)?;
         let size = entry.record.value.as_ref().map_or(0, |value| value.len());

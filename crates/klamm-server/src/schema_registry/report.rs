@@ -3,12 +3,13 @@
 //! The report's WebAssembly engine has no schema parsers, to keep its download small. It
 //! looks up keys and values by their bytes in a table that is built here.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_schema_registry::framing::{self, KEY_SCHEMA_ID_HEADER, VALUE_SCHEMA_ID_HEADER};
 use klamm_schema_registry::{Change, Registry};
+use klamm_sorted::SortedSet;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{BatchIter, Request};
@@ -138,7 +139,7 @@ impl Run {
     fn decode(&mut self, last: &Registry) -> Vec<Value> {
         let (mut registry, mut applied) = (Registry::new(), 0);
         let (mut entries, mut size) = (VecDeque::new(), 0);
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let distinct = self.payloads.iter().rev().filter(|it| seen.insert((&it.id_header, &it.bytes)));
         for Payload { id_header, bytes, changes } in distinct.collect::<Vec<_>>().into_iter().rev() {
             // `json` reports a change that cannot be applied.

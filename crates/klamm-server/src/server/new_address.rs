@@ -3,6 +3,7 @@
 use std::sync::OnceLock;
 
 use klamm_common::{Address, NodeId};
+use klamm_sorted::DynSort as _;
 use klamm_world::{FaultError, FaultSpec};
 
 use super::Core;
@@ -42,7 +43,7 @@ impl Endpoints {
             let mut brokers: Vec<_> =
                 latest.brokers.iter().filter(|other| other.id != node.0).cloned().collect();
             brokers.push(BrokerEndpoint { id: node.0, host: address.host.to_string(), port: address.port });
-            brokers.sort_by_key(|broker| broker.id);
+            brokers.dyn_sort_by_key(|broker| broker.id);
             if latest.next.set(Box::new(Self::new(brokers))).is_ok() {
                 return;
             }

@@ -1,5 +1,6 @@
 //! Spawns a server's background tasks, which it waits for during shutdown.
 
+use std::pin::Pin;
 use std::sync::Arc;
 
 use klamm_common::NodeId;
@@ -16,10 +17,12 @@ pub(crate) fn spawn(
     task: impl Future<Output = ()> + Send + 'static,
 ) {
     let alive = alive.clone();
-    driver.threads.main().spawn(async move {
+    // Boxed, because tokio's code for a task is compiled again for each type of future.
+    let task: Pin<Box<dyn Future<Output = ()> + Send>> = Box::pin(async move {
         task.await;
         drop(alive);
     });
+    driver.threads.main().spawn(task);
 }
 
 pub(crate) async fn unless_stopped(task: impl Future<Output = ()>, mut stop: watch::Receiver<bool>) {

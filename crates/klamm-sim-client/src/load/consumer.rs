@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response, StrBytes};
 
 use super::leaders::Leaders;
@@ -61,7 +62,7 @@ pub(crate) struct Consumer {
     leaders: Leaders,
     partitions: Vec<Partition>,
     /// The destination broker of each in-flight fetch, by correlation id. At most one per broker.
-    fetching: BTreeMap<i32, NodeId>,
+    fetching: SortedMap<i32, NodeId>,
     report: ConsumerReport,
     pub(crate) observations: Observations,
 }
@@ -78,7 +79,7 @@ impl Consumer {
             leaders: Leaders::new(spec.topic.clone()),
             spec,
             partitions: Vec::new(),
-            fetching: BTreeMap::new(),
+            fetching: SortedMap::new(),
             report: ConsumerReport::default(),
             observations: Observations::default(),
         }

@@ -269,14 +269,7 @@ impl<T: Field> Field for Option<Vec<T>> {
     }
 
     fn read(bytes: &mut Bytes, form: Form) -> Result<Self, SchemaError> {
-        let count = match read_length(bytes, form)? {
-            -1 => return Ok(None),
-            count => usize::try_from(count).map_err(|_| SchemaError::InvalidLength(count))?,
-        };
-        // Every element takes at least one byte.
-        if count > bytes.len() {
-            return Err(SchemaError::TooShort);
-        }
+        let Some(count) = read_count(bytes, form)? else { return Ok(None) };
         // Reserve no more than pushing the first element would.
         let mut elements = Vec::with_capacity(count.min(4));
         for _ in 0..count {
@@ -318,8 +311,12 @@ fn write_array<T: Field, B: BufMut>(
     out: &mut B,
     form: Form,
 ) -> Result<(), SchemaError> {
-    write_length(elements.map(<[T]>::len), out, form)?;
-    elements.unwrap_or_default().iter().try_for_each(|element| element.write(out, form))
+    let Some(elements) = elements else { return write_length(None, out, form) };
+    write_length(Some(elements.len()), out, form)?;
+    for element in elements {
+        element.write(out, form)?;
+    }
+    Ok(())
 }
 
 fn write_length<B: BufMut>(len: Option<usize>, out: &mut B, form: Form) -> Result<(), SchemaError> {
@@ -343,6 +340,19 @@ const fn too_long(len: usize) -> SchemaError {
 
 fn read_length(bytes: &mut Bytes, form: Form) -> Result<i64, SchemaError> {
     if form.flexible { read_compact(bytes) } else { Ok(i64::from(i32::read(bytes, form)?)) }
+}
+
+/// Reads the number of elements in an array, or `None` if the array is null.
+fn read_count(bytes: &mut Bytes, form: Form) -> Result<Option<usize>, SchemaError> {
+    let count = match read_length(bytes, form)? {
+        -1 => return Ok(None),
+        count => usize::try_from(count).map_err(|_| SchemaError::InvalidLength(count))?,
+    };
+    // Every element takes at least one byte.
+    if count > bytes.len() {
+        return Err(SchemaError::TooShort);
+    }
+    Ok(Some(count))
 }
 
 fn read_compact(bytes: &mut Bytes) -> Result<i64, SchemaError> {

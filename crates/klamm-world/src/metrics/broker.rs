@@ -2,6 +2,7 @@
 
 use klamm_broker::{Broker, TopicMetrics};
 use klamm_common::NodeId;
+use klamm_sorted::DynSort as _;
 
 use super::table::*;
 use super::{Collector, MetricValue, Series};
@@ -78,7 +79,7 @@ fn replicas(to: &mut Collector, broker: &Broker, now_ms: i64) {
         .inspect()
         .map(|replica| (replica.name().clone(), broker.replica_state(&replica, now_ms)))
         .collect();
-    replicas.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
+    replicas.dyn_sort_by(|(a, _), (b, _)| a.cmp(b));
     let offline = broker.offline_replicas();
     let count =
         |is: fn(&klamm_broker::ReplicaState) -> bool| replicas.iter().filter(|(_, state)| is(state)).count();

@@ -1,6 +1,7 @@
 //! A latency histogram with quantiles over the last few minutes.
 
 use klamm_common::Timestamp;
+use klamm_sorted::DynSort as _;
 
 /// The minimum time for which a sample counts, in nanoseconds. Kafka's histograms weight the last
 /// five minutes most.
@@ -76,7 +77,7 @@ impl Histogram {
         self.sum += other.sum;
         for (counts, others) in [(&mut self.current, &other.current), (&mut self.previous, &other.previous)] {
             counts.extend(others);
-            counts.sort_unstable();
+            counts.dyn_sort();
         }
         // The cached index is no longer valid.
         self.last = (0, usize::MAX);
@@ -90,7 +91,7 @@ impl Histogram {
     /// Returns the quantile `share` of the recent samples, in milliseconds.
     pub(crate) fn quantile(&self, share: f64) -> f64 {
         let mut counts: Counts = self.previous.iter().chain(&self.current).copied().collect();
-        counts.sort_unstable();
+        counts.dyn_sort();
         let all: u64 = counts.iter().map(|(_, count)| count).sum();
         let mut left = share * all as f64;
         let found = counts.iter().find(|(_, count)| {

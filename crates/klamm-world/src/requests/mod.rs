@@ -6,6 +6,7 @@ pub(crate) mod histogram;
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_sorted::DynSort as _;
 use klamm_wire::ApiKey;
 
 use self::histogram::Histogram;
@@ -190,7 +191,7 @@ fn count(versions: &mut Vec<(i16, u64)>, version: i16, times: u64) {
         Some((_, count)) => *count += times,
         None => {
             versions.push((version, times));
-            versions.sort_unstable();
+            versions.dyn_sort();
         }
     }
 }

@@ -32,14 +32,14 @@ impl World {
         let mut effects = std::mem::take(&mut self.effects);
         let booted = match self.broker_settings(id) {
             Some(settings) => self.slots[slot].boot(self.now, &mut self.trace, &mut effects, |disk, ctx| {
-                let booted = Broker::boot(settings, disk, ctx).map(|node| Node::Broker(Box::new(node)));
+                let booted = Broker::boot(settings, disk, ctx).map(|node| Node::Broker(node.into()));
                 booted.map_err(|failure| (failure.error, Some(failure.disk)))
             }),
             None => {
                 let settings = self.controller_settings(id);
                 self.slots[slot].boot(self.now, &mut self.trace, &mut effects, |disk, ctx| {
                     let booted = Controller::boot(settings, disk, ctx);
-                    booted.map(|node| Node::Controller(Box::new(node))).map_err(|error| (error, None))
+                    booted.map(|node| Node::Controller(node.into())).map_err(|error| (error, None))
                 })
             }
         };

@@ -8,6 +8,7 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::ResourceType;
+use klamm_sorted::DynSort as _;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{
     ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse, GroupId, ResponseKind,
@@ -54,7 +55,7 @@ pub(crate) fn handle(
     let ids = distinct(&request.group_ids);
     let mut groups: Vec<_> = ids.map(describe).map(with_operations).collect();
     if authorizer.is_enforced() {
-        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
+        groups.dyn_sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let assignments = group.members.iter().flat_map(|m| [&m.assignment, &m.target_assignment]);
             let mut topics = assignments.flat_map(|assignment| &assignment.topic_partitions);

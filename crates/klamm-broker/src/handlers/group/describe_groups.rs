@@ -7,7 +7,7 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::ResourceType;
-use klamm_sorted::SortedSet;
+use klamm_sorted::{DynSort as _, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::{DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ResponseKind};
@@ -49,7 +49,7 @@ pub(crate) fn handle(
     });
     let mut groups: Vec<_> = groups.collect();
     if authorizer.is_enforced() {
-        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
+        groups.dyn_sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
     }
     let response = DescribeGroupsResponse::default().with_groups(groups);
     ctx.reply(rc.reply_to, ResponseKind::DescribeGroups(response));

@@ -6,6 +6,7 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::ResourceType;
+use klamm_sorted::DynSort as _;
 use klamm_wire::messages::share_group_describe_response::DescribedGroup;
 use klamm_wire::messages::{GroupId, ResponseKind, ShareGroupDescribeRequest, ShareGroupDescribeResponse};
 use klamm_wire::{ErrorCode, StrBytes};
@@ -46,7 +47,7 @@ pub(crate) fn handle(
     let ids = distinct(&request.group_ids);
     let mut groups: Vec<_> = ids.map(describe).map(with_operations).collect();
     if authorizer.is_enforced() {
-        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
+        groups.dyn_sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let mut topics = group.members.iter().flat_map(|member| &member.assignment.topic_partitions);
             let has_unauthorized_topics =

@@ -8,6 +8,7 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::ResourceType;
+use klamm_sorted::DynSort as _;
 use klamm_wire::messages::streams_group_describe_response::{DescribedGroup, Subtopology};
 use klamm_wire::messages::{
     GroupId, ResponseKind, StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, TopicName,
@@ -58,7 +59,7 @@ pub(crate) fn handle(
     };
     let mut groups: Vec<_> = distinct(&request.group_ids).map(describe).map(complete).collect();
     if authorizer.is_enforced() {
-        groups.sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
+        groups.dyn_sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
         for group in &mut groups {
             let subtopologies =
                 group.topology.iter().flat_map(|topology| topology.subtopologies.iter().flatten());

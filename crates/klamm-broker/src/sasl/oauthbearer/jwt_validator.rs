@@ -2,6 +2,7 @@
 
 use klamm_common::WallTime;
 use klamm_common::config::SignedJwtConfig;
+use klamm_sorted::DynSort as _;
 use serde_json::{Map, Value};
 
 use super::jwks::{Algorithm, Key};
@@ -130,7 +131,7 @@ impl Claims {
             _ => return Ok(()),
         };
         let mut scopes: Vec<_> = scopes.into_iter().map(str::trim).collect();
-        scopes.sort_unstable();
+        scopes.dyn_sort();
         if scopes.first().is_some_and(|scope| scope.is_empty())
             || scopes.windows(2).any(|two| two[0] == two[1])
         {

@@ -1,6 +1,5 @@
 //! `go test`. A test's id is its package and its name, such as `example.com/shop TestOrders/paid`.
 
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::ops::Range;
 use std::path::Path;
@@ -8,6 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use std::{fs, io};
 
 use klamm_explore::{TestCase, TestResult};
+use klamm_sorted::SortedMap;
 use serde_json::Value;
 
 use super::{escape_regex, take_option};
@@ -95,7 +95,7 @@ pub(super) fn read(log: &Path, result: &mut TestResult) -> io::Result<()> {
 }
 
 fn tests(events: &str, now_ms: i64) -> Vec<TestCase> {
-    let mut running: BTreeMap<String, (u64, String)> = BTreeMap::new();
+    let mut running: SortedMap<String, (u64, String)> = SortedMap::new();
     let mut tests: Vec<TestCase> = Vec::new();
     for event in events.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
         let field = |name: &str| event[name].as_str();

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use klamm_explore::service::{Delivery, Input, Record, Refusal};
 use klamm_server::records::file::RecordsOption;
+use klamm_sorted::DynSort as _;
 
 use super::PARTS;
 use super::status::STEPS;
@@ -49,7 +50,7 @@ pub(super) fn read_lines(files: &[RecordsOption]) -> Result<Vec<Line>, UsageErro
             lines.push(Line { place, bytes: bytes.clone(), step: index * PARTS * STEPS / file.lines.len() });
         }
     }
-    lines.sort_by_key(|line| line.step);
+    lines.dyn_sort_by_key(|line| line.step);
     Ok(lines)
 }
 

@@ -3,7 +3,6 @@
 //! Each line on stdin is the number of steps to feed, and the response is a [`Status`]. An empty
 //! line on stdout means that the status may have changed.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, mpsc};
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use klamm_common::TopicPartition;
 use klamm_explore::service::{Delivery, Input, Output, PartitionState};
 use klamm_server::records::file::{Entry, RecordsFile, partition_count};
 use klamm_server::{Server, block_on};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::BatchBuilder;
 use klamm_world::World;
 use tokio::sync::oneshot;
@@ -32,7 +32,7 @@ pub(in crate::explore) struct Feeder<'a> {
     /// The records of each step, with their numbers within their files.
     steps: Vec<Vec<(u64, Entry<'a>)>>,
     /// The topics, with their numbers of partitions at the start.
-    topics: BTreeMap<&'a str, i32>,
+    topics: SortedMap<&'a str, i32>,
     fed: Mutex<Fed>,
 }
 
@@ -43,7 +43,7 @@ struct Fed {
     error: Option<String>,
     inputs: Vec<Input>,
     /// The partitions with records of the last part.
-    late: BTreeSet<TopicPartition>,
+    late: SortedSet<TopicPartition>,
 }
 
 /// What the earlier statuses have reported.
@@ -53,12 +53,12 @@ struct Reported {
     /// The logs of the topics that klamm does not feed.
     logs: Option<Vec<Log>>,
     /// The offset after the last record of each of those.
-    ends: BTreeMap<TopicPartition, i64>,
+    ends: SortedMap<TopicPartition, i64>,
     /// The same before the last part of the records was fed.
-    earlier_ends: BTreeMap<TopicPartition, i64>,
+    earlier_ends: SortedMap<TopicPartition, i64>,
     /// The topics that are known to have the state of Kafka Streams. An empty group does not show
     /// its protocol.
-    streams_topics: BTreeSet<String>,
+    streams_topics: SortedSet<String>,
 }
 
 impl<'a> Feeder<'a> {

@@ -1,6 +1,5 @@
 //! One run of the service, and what can be seen of its progress.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::time::{Duration, Instant};
 
@@ -8,6 +7,7 @@ use anyhow::Context as _;
 use klamm_explore::Job;
 use klamm_explore::service::{OBSERVED, PartitionState, Record, ServiceState, TopicOutput};
 use klamm_explore_plan::{Api, Point, Sighting};
+use klamm_sorted::SortedSet;
 
 use super::PARTS;
 use super::feed_command::{FeedCommand, Line};
@@ -256,7 +256,7 @@ impl<'a> Session<'a> {
     }
 
     /// Returns the names of the partitions that a service has fetched.
-    pub(super) fn fetched_partitions(&self) -> BTreeSet<String> {
+    pub(super) fn fetched_partitions(&self) -> SortedSet<String> {
         let sightings = &self.deployment.journal.sightings;
         let partitions = self.state.partitions.iter();
         partitions
@@ -286,6 +286,6 @@ fn fetch_offsets(sightings: &[Sighting], partition: &PartitionState) -> Vec<i64>
 
 /// Returns the name of the only service that has fetched from a partition.
 fn reader(sightings: &[Sighting], partition: &PartitionState) -> Option<String> {
-    let mut names = BTreeSet::from_iter(fetches(sightings, partition).map(|point| &point.service));
+    let mut names = SortedSet::from_iter(fetches(sightings, partition).map(|point| &point.service));
     names.pop_first().filter(|_| names.is_empty()).cloned()
 }

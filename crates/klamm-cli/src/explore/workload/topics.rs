@@ -7,6 +7,7 @@ use base64::prelude::BASE64_STANDARD;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_explore::service::{Output, PartitionState, Record};
 use klamm_server::Server;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{BatchIter, StrBytes};
 use klamm_world::{GroupStatus, World};
@@ -34,7 +35,7 @@ pub(super) struct Log {
 pub(super) struct Contents {
     pub(super) output: Output,
     /// The offset after each partition's last record.
-    pub(super) ends: BTreeMap<TopicPartition, i64>,
+    pub(super) ends: SortedMap<TopicPartition, i64>,
 }
 
 struct StoredRecord {
@@ -123,7 +124,7 @@ fn read_committed(world: &World, log: &Log) -> Vec<StoredRecord> {
     let chunks =
         world.batches(log.leader, (&log.partition.topic, log.partition.partition), log.start, MAX_READ);
     let batches = chunks.into_iter().flatten().flatten().flat_map(BatchIter::new).map_while(Result::ok);
-    let (mut committed, mut open) = (Vec::new(), BTreeMap::<i64, Vec<StoredRecord>>::new());
+    let (mut committed, mut open) = (Vec::new(), SortedMap::<i64, Vec<StoredRecord>>::new());
     for batch in batches.take_while(|batch| batch.header.next_offset() <= log.high_watermark) {
         let header = &batch.header;
         for record in batch.first_records(MAX_READ).iter().map_while(Result::ok) {
@@ -146,7 +147,7 @@ fn read_committed(world: &World, log: &Log) -> Vec<StoredRecord> {
             records.push(StoredRecord { offset, key, value });
         }
     }
-    committed.sort_by_key(|record| record.offset);
+    committed.dyn_sort_by_key(|record| record.offset);
     committed
 }
 

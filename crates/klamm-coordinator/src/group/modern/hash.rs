@@ -1,6 +1,7 @@
 //! The metadata hash that detects changes to a group's subscribed topics (KIP-1101; Kafka's
 //! `Utils.computeGroupHash`, `computeTopicHash`).
 
+use klamm_sorted::DynSort as _;
 use klamm_wire::StrBytes;
 use twox_hash::XxHash3_64;
 
@@ -22,7 +23,7 @@ pub(crate) fn topic_hash(name: &StrBytes, host: &dyn Host) -> Option<i64> {
     for partition in 0..topic.partitions {
         bytes.extend(partition.to_le_bytes());
         let mut racks = host.partition_racks(name, partition);
-        racks.sort_unstable();
+        racks.dyn_sort();
         for rack in racks {
             bytes.extend(utf16_length(&rack).to_le_bytes());
             put_string(&mut bytes, &rack);

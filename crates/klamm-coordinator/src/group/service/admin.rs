@@ -1,7 +1,7 @@
 //! Admin requests that list, describe and delete groups.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerDescribed;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
@@ -77,7 +77,7 @@ impl GroupCoordinator {
             }
             groups.extend(owned.state.list(states, types));
         }
-        groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
+        groups.dyn_sort_by(|a, b| a.group_id.cmp(&b.group_id));
         Ok(groups)
     }
 

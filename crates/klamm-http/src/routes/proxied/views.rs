@@ -1,11 +1,10 @@
 //! Builds the API's JSON views from what a Kafka client can see of an external cluster. Fields that
 //! a client cannot see are null or empty.
 
-use std::collections::BTreeMap;
-
 use klamm_common::{NodeId, host_port};
 use klamm_proxy::Proxy;
 use klamm_scenario_live::RemoteBackend;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::metadata_response::{MetadataResponsePartition, MetadataResponseTopic};
 use klamm_wire::messages::{BrokerId, ListOffsetsRequest, MetadataResponse, ResponseKind, TopicName};
@@ -64,7 +63,7 @@ pub(super) fn topics(cluster: &RemoteBackend, metadata: &MetadataResponse) -> Ve
 pub(super) fn topic(cluster: &RemoteBackend, topic: &MetadataResponseTopic) -> Value {
     let name = topic.name.as_ref().map(|name| name.0.clone()).unwrap_or_default();
     let mut partitions: Vec<_> = topic.partitions.iter().collect();
-    partitions.sort_by_key(|partition| partition.partition_index);
+    partitions.dyn_sort_by_key(|partition| partition.partition_index);
     let high_watermarks = high_watermarks(cluster, &name, &partitions);
     let partition = |at: &MetadataResponsePartition| {
         let ids = |ids: &[BrokerId]| ids.iter().map(|id| id.0).collect::<Vec<_>>();
@@ -95,15 +94,15 @@ fn high_watermarks(
     cluster: &RemoteBackend,
     name: &StrBytes,
     partitions: &[&MetadataResponsePartition],
-) -> BTreeMap<i32, i64> {
-    let mut by_leader: BTreeMap<i32, Vec<_>> = BTreeMap::new();
+) -> SortedMap<i32, i64> {
+    let mut by_leader: SortedMap<i32, Vec<_>> = SortedMap::new();
     for partition in partitions.iter().filter(|partition| partition.leader_id.0 >= 0) {
         let partition_request = ListOffsetsPartition::default()
             .with_partition_index(partition.partition_index)
             .with_timestamp(LATEST);
         by_leader.entry(partition.leader_id.0).or_default().push(partition_request);
     }
-    let mut high_watermarks = BTreeMap::new();
+    let mut high_watermarks = SortedMap::new();
     for (leader, partitions) in by_leader {
         let topic =
             ListOffsetsTopic::default().with_name(TopicName(name.clone())).with_partitions(partitions);

@@ -6,7 +6,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 
 /// The maximum number of open files per cache. A disk has two caches, one for reading and one for
 /// writing.
@@ -58,7 +58,7 @@ impl FdCacheState {
     /// Closes the least recently used half of the files.
     fn close_oldest(&mut self) {
         let mut uses: Vec<u64> = self.files.values().map(|(_, used)| *used).collect();
-        uses.sort_unstable();
+        uses.dyn_sort();
         let middle = uses[uses.len() / 2];
         self.files.retain(|_, (_, used)| *used >= middle);
     }

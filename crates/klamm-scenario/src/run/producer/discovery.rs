@@ -4,6 +4,7 @@
 use klamm_common::{NodeId, Timestamp};
 use klamm_sim_client::rules::metadata::{self, CoordinatorType};
 use klamm_sim_client::rules::{errors, transaction};
+use klamm_sorted::DynSort as _;
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{Batch, Producer, State};
@@ -70,7 +71,7 @@ impl Producer {
     /// also moves on to another broker (`NetworkClient.leastLoadedNode`).
     fn broker_at(&self, broker_index: usize, transport: &impl Transport) -> Option<NodeId> {
         let mut brokers = transport.brokers();
-        brokers.sort_by_key(|broker| self.unresponsive.contains(broker));
+        brokers.dyn_sort_by_key(|broker| self.unresponsive.contains(broker));
         brokers.get(broker_index).copied()
     }
 

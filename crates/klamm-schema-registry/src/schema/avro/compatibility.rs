@@ -4,11 +4,12 @@
 //! Types can be recursive, so the check does not recurse. It builds a graph of the pairs of types
 //! that must match, and then propagates failures towards the root.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::mem::discriminant;
 use std::ptr;
 
 use indexmap::IndexMap;
+use klamm_sorted::SortedMap;
 
 use super::AvroSchema;
 use super::types::{Body, Definition, Field, Primitive, Type};
@@ -17,7 +18,7 @@ use crate::schema::data::quote;
 use crate::schema::limits::{MAX_AVRO_COMPARISON_STEPS, MAX_DEPTH, MAX_INCOMPATIBILITIES};
 
 pub(super) fn check(reader: &AvroSchema, writer: &AvroSchema) -> Vec<Incompatibility> {
-    let mut graph = Graph { reader, writer, pairs: Vec::new(), indexes: BTreeMap::new(), steps: 0 };
+    let mut graph = Graph { reader, writer, pairs: Vec::new(), indexes: SortedMap::new(), steps: 0 };
     graph.index(&reader.root, &writer.root);
     let mut next = 0;
     while next < graph.pairs.len() {
@@ -66,7 +67,7 @@ struct Graph<'a> {
     writer: &'a AvroSchema,
     pairs: Vec<Pair<'a>>,
     /// The indexes in `pairs`, by the identities of the two types.
-    indexes: BTreeMap<(*const (), *const ()), usize>,
+    indexes: SortedMap<(*const (), *const ()), usize>,
     steps: usize,
 }
 

@@ -1,9 +1,9 @@
 //! Builds and validates the types of an Avro schema.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
+use klamm_sorted::SortedSet;
 
 use super::types::{Body, Definition, Definitions, Field, Name, Primitive, Type};
 use crate::schema::data::quote;
@@ -14,7 +14,7 @@ use crate::schema::limits::{MAX_NAME_BYTES, MAX_VALUES};
 pub(super) fn parse(json: &Json, all: &mut Definitions) -> Result<(Type, Definitions), String> {
     let mut parser = Parser {
         referenced: all,
-        declared: BTreeSet::new(),
+        declared: SortedSet::new(),
         own: Definitions::new(),
         used_early: Vec::new(),
     };
@@ -32,7 +32,7 @@ pub(super) fn parse(json: &Json, all: &mut Definitions) -> Result<(Type, Definit
 struct Parser<'a> {
     referenced: &'a Definitions,
     /// The names in `own`, and those of the records that are being parsed.
-    declared: BTreeSet<Name>,
+    declared: SortedSet<Name>,
     own: Definitions,
     /// The names that are used before their definition, each with the error if there is none.
     used_early: Vec<(Name, String)>,
@@ -119,7 +119,7 @@ impl Parser<'_> {
             _ => Body::Record { fields: self.parse_fields(object, &name)?, is_error: keyword == "error" },
         };
         let aliases = strings(object, "aliases").map_err(in_type)?;
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let aliases = aliases.into_iter().map(|alias| qualify(alias, &name.namespace));
         let definition = Definition {
             name: name.clone(),

@@ -1,8 +1,9 @@
 //! Prints an Avro schema as Confluent's registry does: without whitespace, with the standard keys
 //! in a fixed order, and with names relative to the enclosing namespace.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
+
+use klamm_sorted::{DynSort as _, SortedSet};
 
 use super::AvroSchema;
 use super::types::{Body, Definition, Field, Name, Primitive, Type};
@@ -20,7 +21,7 @@ pub(super) enum Form {
 
 /// Returns the schema's text, or an error if the inlined references are nested too deeply.
 pub(super) fn print(schema: &AvroSchema, form: Form) -> Result<String, String> {
-    let json = Printer { schema, form, printed: BTreeSet::new() }.ty(&schema.root, "", 0);
+    let json = Printer { schema, form, printed: SortedSet::new() }.ty(&schema.root, "", 0);
     let json = json.filter(|json| json.depth() <= MAX_DEPTH);
     json.map(|json| json.to_string())
         .ok_or_else(|| format!("the schema with its references is nested more than {MAX_DEPTH} levels deep"))
@@ -29,7 +30,7 @@ pub(super) fn print(schema: &AvroSchema, form: Form) -> Result<String, String> {
 struct Printer<'a> {
     schema: &'a AvroSchema,
     form: Form,
-    printed: BTreeSet<&'a Name>,
+    printed: SortedSet<&'a Name>,
 }
 
 impl<'a> Printer<'a> {
@@ -133,7 +134,7 @@ impl<'a> Printer<'a> {
 
     fn add_aliases<T: Ord>(&self, object: &mut Object, mut aliases: Vec<T>, print: impl Fn(T) -> Json) {
         if self.form == Form::Normalized {
-            aliases.sort();
+            aliases.dyn_sort();
         }
         if !aliases.is_empty() {
             object.insert("aliases".to_owned(), Json::Array(aliases.into_iter().map(print).collect()));

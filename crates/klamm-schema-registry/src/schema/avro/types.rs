@@ -1,15 +1,15 @@
 //! The types of a parsed Avro schema. Named types are used by name, so recursion needs no cycles.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
+use klamm_sorted::SortedMap;
 
 use crate::schema::document::{Json, Object};
 
 /// Named types by their full names. Every name that a [`Type`] uses is present.
-pub(super) type Definitions = BTreeMap<Name, Arc<Definition>>;
+pub(super) type Definitions = SortedMap<Name, Arc<Definition>>;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Name {

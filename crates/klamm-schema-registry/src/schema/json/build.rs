@@ -3,10 +3,10 @@
 //! Only the subschemas that the root uses are read. A work list replaces recursion, because a chain
 //! of references can be much longer than a document is deep.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ptr;
 
 use boon::Draft;
+use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::{Map, Number, Value};
 
 use super::abbreviate;
@@ -24,8 +24,8 @@ pub(super) fn graph(document: &Document) -> Result<Graph> {
     let mut builder = Builder {
         graph: Graph { nodes: vec![Node::default()], locations: vec![location()] },
         targets: vec![root],
-        ids: BTreeMap::new(),
-        names: BTreeMap::new(),
+        ids: SortedMap::new(),
+        names: SortedMap::new(),
         resolver: Resolver::default(),
         patterns: Patterns::default(),
     };
@@ -43,9 +43,9 @@ struct Builder<'a> {
     graph: Graph,
     /// The source of each node, including those that are not built yet.
     targets: Vec<Target<'a>>,
-    ids: BTreeMap<*const Value, NodeId>,
+    ids: SortedMap<*const Value, NodeId>,
     /// The name under which each referenced document was first used.
-    names: BTreeMap<*const Document, String>,
+    names: SortedMap<*const Document, String>,
     resolver: Resolver<'a>,
     patterns: Patterns,
 }
@@ -230,7 +230,7 @@ impl<'a> Subschema<'a, '_> {
         values.enumerate().map(|(index, value)| self.add(value, format!("/{keyword}/{index}"))).collect()
     }
 
-    fn children_by_name(&mut self, keyword: &str) -> Result<BTreeMap<String, NodeId>> {
+    fn children_by_name(&mut self, keyword: &str) -> Result<SortedMap<String, NodeId>> {
         let members = self.read(keyword, "an object of schemas", Value::as_object)?.into_iter().flatten();
         members
             .map(|(name, value)| Ok((name.clone(), self.add(value, format!("/{keyword}/{}", escape(name)))?)))
@@ -282,7 +282,7 @@ fn as_count(value: &Value) -> Option<&Number> {
     value.as_number().filter(|count| count.as_f64().is_some_and(|it| it >= 0.0 && it.fract() == 0.0))
 }
 
-fn as_names(value: &Value) -> Option<BTreeSet<String>> {
+fn as_names(value: &Value) -> Option<SortedSet<String>> {
     value.as_array()?.iter().map(|name| name.as_str().map(str::to_owned)).collect()
 }
 

@@ -1,9 +1,9 @@
 //! A schema as a graph of subschemas, independent of its draft and of how it is split into files.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Index;
 
+use klamm_sorted::{SortedMap, SortedSet};
 use regex::Regex;
 use serde_json::{Number, Value};
 
@@ -50,18 +50,18 @@ pub(super) struct Node {
     pub(super) enumeration: Option<Values>,
     pub(super) constant: Option<Values>,
     /// The keywords of [`BOUNDS`].
-    pub(super) bounds: BTreeMap<&'static str, Number>,
+    pub(super) bounds: SortedMap<&'static str, Number>,
     pub(super) multiple_of: Option<Number>,
     pub(super) pattern: Option<Pattern>,
 
-    pub(super) properties: BTreeMap<String, NodeId>,
+    pub(super) properties: SortedMap<String, NodeId>,
     pub(super) pattern_properties: Vec<(Pattern, NodeId)>,
     pub(super) additional_properties: Option<NodeId>,
     pub(super) unevaluated_properties: Option<NodeId>,
     pub(super) property_names: Option<NodeId>,
-    pub(super) required: BTreeSet<String>,
-    pub(super) dependent_required: BTreeMap<String, BTreeSet<String>>,
-    pub(super) dependent_schemas: BTreeMap<String, NodeId>,
+    pub(super) required: SortedSet<String>,
+    pub(super) dependent_required: SortedMap<String, SortedSet<String>>,
+    pub(super) dependent_schemas: SortedMap<String, NodeId>,
 
     pub(super) prefix_items: Vec<NodeId>,
     pub(super) items: Option<NodeId>,
@@ -104,7 +104,7 @@ pub(super) struct Pattern {
 }
 
 /// The values of `enum` or `const`, by a JSON text that is the same for equal values.
-pub(super) type Values = BTreeMap<String, Value>;
+pub(super) type Values = SortedMap<String, Value>;
 
 /// A keyword that sets a lower or an upper bound.
 pub(super) struct Bound {

@@ -1,10 +1,10 @@
 //! Resolves a `$ref` within its document or in a registered reference. It performs no I/O.
 
-use std::collections::BTreeMap;
 use std::ptr;
 use std::sync::Arc;
 
 use boon::Draft;
+use klamm_sorted::SortedMap;
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use url::Url;
@@ -42,7 +42,7 @@ pub(super) struct Target<'a> {
 /// The indexes of the documents in use. Addresses only identify values; their order is never used.
 #[derive(Default)]
 pub(super) struct Resolver<'a> {
-    indexes: BTreeMap<*const Document, Index<'a>>,
+    indexes: SortedMap<*const Document, Index<'a>>,
 }
 
 impl<'a> Resolver<'a> {
@@ -101,7 +101,7 @@ impl<'a> Resolver<'a> {
     }
 
     fn index(&mut self, document: &'a Document) -> Result<&Index<'a>, String> {
-        use std::collections::btree_map::Entry;
+        use klamm_sorted::Entry;
         Ok(match self.indexes.entry(ptr::from_ref(document)) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(Index::new(document)?),
@@ -113,7 +113,7 @@ impl<'a> Resolver<'a> {
 struct Resource<'a> {
     url: Url,
     value: &'a Value,
-    anchors: BTreeMap<&'a str, &'a Value>,
+    anchors: SortedMap<&'a str, &'a Value>,
 }
 
 /// The identifiers in one document.
@@ -121,11 +121,11 @@ struct Index<'a> {
     draft: Draft,
     /// The document's root is first.
     resources: Vec<Resource<'a>>,
-    by_url: BTreeMap<Url, usize>,
+    by_url: SortedMap<Url, usize>,
     /// The enclosing resource of each subschema that is not in the first.
-    resource_of: BTreeMap<*const Value, usize>,
+    resource_of: SortedMap<*const Value, usize>,
     /// The references, by their names resolved against the root's URI.
-    references: BTreeMap<Url, &'a Document>,
+    references: SortedMap<Url, &'a Document>,
 }
 
 impl<'a> Index<'a> {
@@ -133,10 +133,10 @@ impl<'a> Index<'a> {
         let url = Url::parse(DEFAULT_BASE).map_err(|error| error.to_string())?;
         let mut index = Self {
             draft: document.draft(),
-            resources: vec![Resource { url, value: &document.value, anchors: BTreeMap::new() }],
-            by_url: BTreeMap::new(),
-            resource_of: BTreeMap::new(),
-            references: BTreeMap::new(),
+            resources: vec![Resource { url, value: &document.value, anchors: SortedMap::new() }],
+            by_url: SortedMap::new(),
+            resource_of: SortedMap::new(),
+            references: SortedMap::new(),
         };
         index.visit(&document.value, 0)?;
         let root = &index.resources[0].url;
@@ -169,7 +169,7 @@ impl<'a> Index<'a> {
             } else if url != self.resources[resource].url {
                 resource = self.resources.len();
                 self.by_url.entry(url.clone()).or_insert(resource);
-                self.resources.push(Resource { url, value, anchors: BTreeMap::new() });
+                self.resources.push(Resource { url, value, anchors: SortedMap::new() });
             }
         }
         for anchor in [Some(fragment), string("$anchor"), string("$dynamicAnchor")].into_iter().flatten() {

@@ -6,6 +6,7 @@
 use std::fmt::Write;
 
 use indexmap::IndexMap;
+use klamm_sorted::DynSort as _;
 use serde_json::Value;
 
 use crate::schema::InvalidSchema;
@@ -117,7 +118,7 @@ impl Source<'_> {
             Self::Object(members) => {
                 let mut members: Vec<_> = members.iter().collect();
                 if order == KeyOrder::Sorted {
-                    members.sort_by(|(a, _), (b, _)| a.encode_utf16().cmp(b.encode_utf16()));
+                    members.dyn_sort_by(|(a, _), (b, _)| a.encode_utf16().cmp(b.encode_utf16()));
                 }
                 out.push('{');
                 for (index, (key, value)) in members.into_iter().enumerate() {

@@ -3,7 +3,9 @@
 //! The rules follow "Updating A Message Type" in Protobuf's language guide. Where the observed
 //! verdicts of Confluent's registry differ, a comment says so and the verdict applies.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::ProtobufSchema;
 use super::file::{Field, FieldType, Label, Message, Oneof, Scalar, ValueType};
@@ -22,7 +24,7 @@ pub(super) fn check(reader: &ProtobufSchema, writer: &ProtobufSchema) -> Vec<Inc
     let (readers, writers) = (messages(reader), messages(writer));
     let mut checker = Checker::default();
     checker.messages(&reader_file.scope.messages, &writer_file.scope.messages);
-    let mut visited = BTreeSet::new();
+    let mut visited = SortedSet::new();
     while let Some(name) = checker.pending.pop_front() {
         if let (true, Some(reader), Some(writer)) =
             (visited.insert(name), readers.get(name), writers.get(name))
@@ -34,8 +36,8 @@ pub(super) fn check(reader: &ProtobufSchema, writer: &ProtobufSchema) -> Vec<Inc
 }
 
 /// Returns the messages of a schema and of its imports, by full name.
-fn messages(schema: &ProtobufSchema) -> BTreeMap<&str, &Message> {
-    let mut messages = BTreeMap::new();
+fn messages(schema: &ProtobufSchema) -> SortedMap<&str, &Message> {
+    let mut messages = SortedMap::new();
     for message in schema.files().flat_map(|file| file.scope.all_messages()) {
         messages.entry(message.full_name.as_str()).or_insert(message);
     }
@@ -45,7 +47,7 @@ fn messages(schema: &ProtobufSchema) -> BTreeMap<&str, &Message> {
 /// A field, and the name of its oneof.
 type Member<'a> = (&'a Field, Option<&'a str>);
 
-fn members(message: &Message) -> BTreeMap<i32, Member<'_>> {
+fn members(message: &Message) -> SortedMap<i32, Member<'_>> {
     let in_oneofs =
         message.oneofs.iter().flat_map(|oneof| oneof.fields.iter().map(|field| (field, Some(&*oneof.name))));
     let members = message.fields.iter().map(|field| (field, None)).chain(in_oneofs);
@@ -68,7 +70,7 @@ impl<'a> Checker<'a> {
 
     /// Checks the messages of one scope. A payload can be any of the writer's messages.
     fn messages(&mut self, readers: &'a [Message], writers: &'a [Message]) {
-        let readers: BTreeMap<_, _> = readers.iter().map(|message| (&message.name, message)).collect();
+        let readers: SortedMap<_, _> = readers.iter().map(|message| (&message.name, message)).collect();
         for writer in writers {
             match readers.get(&writer.name) {
                 Some(reader) => {
@@ -86,8 +88,8 @@ impl<'a> Checker<'a> {
     fn message(&mut self, reader: &'a Message, writer: &'a Message) {
         let name = &reader.full_name;
         let (readers, writers) = (members(reader), members(writer));
-        let reader_oneofs: BTreeSet<_> = reader.oneofs.iter().map(|oneof| &*oneof.name).collect();
-        let writer_oneofs: BTreeSet<_> = writer.oneofs.iter().map(|oneof| &*oneof.name).collect();
+        let reader_oneofs: SortedSet<_> = reader.oneofs.iter().map(|oneof| &*oneof.name).collect();
+        let writer_oneofs: SortedSet<_> = writer.oneofs.iter().map(|oneof| &*oneof.name).collect();
         for (number, &(field, oneof)) in &readers {
             let written = writers.get(number);
             if is_required(field) && may_be_absent(written) {
@@ -127,9 +129,9 @@ impl<'a> Checker<'a> {
     }
 
     /// Checks that the writer can set at most one field of a oneof that only the reader has.
-    fn new_oneof(&mut self, message: &str, oneof: &Oneof, writers: &BTreeMap<i32, Member<'_>>) {
+    fn new_oneof(&mut self, message: &str, oneof: &Oneof, writers: &SortedMap<i32, Member<'_>>) {
         let written = oneof.fields.iter().filter_map(|field| writers.get(&field.number));
-        let independent: BTreeSet<_> = written.map(|(field, oneof)| oneof.ok_or(field.number)).collect();
+        let independent: SortedSet<_> = written.map(|(field, oneof)| oneof.ok_or(field.number)).collect();
         if independent.len() > 1 {
             let text =
                 format!("the writer can set {} fields of the reader's oneof together", independent.len());

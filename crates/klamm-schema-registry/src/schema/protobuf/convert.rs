@@ -1,7 +1,6 @@
 //! Builds the syntax tree from a `FileDescriptorProto` whose options are all uninterpreted.
 
-use std::collections::BTreeMap;
-
+use klamm_sorted::{DynSort as _, SortedMap};
 use prost_reflect::prost_types::source_code_info::Location;
 use prost_reflect::prost_types::{
     DescriptorProto, EnumDescriptorProto, FieldDescriptorProto, FileDescriptorProto, ServiceDescriptorProto,
@@ -48,7 +47,7 @@ struct Converter<'a> {
 }
 
 /// The nested messages of a scope by name, each with its path. Maps and groups remove theirs.
-type Nested<'a> = BTreeMap<&'a str, (Vec<i32>, &'a DescriptorProto)>;
+type Nested<'a> = SortedMap<&'a str, (Vec<i32>, &'a DescriptorProto)>;
 
 impl Converter<'_> {
     fn file(&self, proto: &FileDescriptorProto) -> Result<File, String> {
@@ -102,7 +101,7 @@ impl Converter<'_> {
             });
         }
         let mut nested: Vec<_> = nested.into_values().collect();
-        nested.sort_by(|(a, _), (b, _)| a.cmp(b));
+        nested.dyn_sort_by(|(a, _), (b, _)| a.cmp(b));
         let enums = enums
             .iter()
             .zip(0..)
@@ -235,8 +234,8 @@ impl Converter<'_> {
     fn statements<T>(&self, path: &[i32], items: impl Iterator<Item = T>) -> Vec<Vec<T>> {
         let mut starts: Vec<_> =
             self.locations_of(path).iter().map(|location| location.span.get(..2)).collect();
-        starts.sort_unstable();
-        let mut statements: BTreeMap<usize, Vec<T>> = BTreeMap::new();
+        starts.dyn_sort();
+        let mut statements: SortedMap<usize, Vec<T>> = SortedMap::new();
         for (item, index) in items.zip(0..) {
             let statement = match self.locations_of(&child(path, index)) {
                 [location, ..] => starts.partition_point(|start| *start <= location.span.get(..2)),

@@ -2,8 +2,7 @@
 //!
 //! The generated descriptor types cannot hold custom options, so the bytes are written directly.
 
-use std::collections::BTreeSet;
-
+use klamm_sorted::{DynSort as _, SortedSet};
 use prost_reflect::DescriptorPool;
 
 use super::file::{
@@ -32,7 +31,7 @@ pub(super) fn as_written(file: &File, custom: &dyn Fn() -> Option<DescriptorPool
 }
 
 /// Appends a normalized file to a `FileDescriptorSet`, with only what affects its data.
-pub(super) fn add_to_set(set: &mut Vec<u8>, file: &File, name: &str, imports: BTreeSet<&str>, maps: Maps) {
+pub(super) fn add_to_set(set: &mut Vec<u8>, file: &File, name: &str, imports: SortedSet<&str>, maps: Maps) {
     let writer = Writer { is_proto3: file.is_proto3(), purpose: Purpose::Data(maps) };
     let mut out = writer.file(file, name, imports.into_iter());
     writer.extensions(&mut out, 7, &file.scope, &file.package);
@@ -247,7 +246,7 @@ impl Writer<'_> {
         let mut constants: Vec<_> = enumeration.constants.iter().collect();
         if !self.is_for_client() {
             // Normalizing moves negative constants in front of zero, which proto3 requires first.
-            constants.sort_by_key(|constant| constant.number != 0);
+            constants.dyn_sort_by_key(|constant| constant.number != 0);
         }
         for constant in constants {
             let mut value = Out::named(&constant.name).with_int(2, constant.number);

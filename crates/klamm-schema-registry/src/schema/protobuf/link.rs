@@ -1,16 +1,17 @@
 //! Resolves the type names of a file by Protobuf's scoping rules.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use klamm_sorted::SortedMap;
 
 use super::file::{Field, FieldType, File, Message, Scope, TypeName, ValueType, candidates};
 
 /// Resolves every type name in `file`. The types of all `imports` are visible, since the name of a
 /// reference need not be the path in the `import` statement.
-pub(super) fn link(file: &mut File, imports: &BTreeMap<Arc<str>, Arc<File>>) -> Result<(), String> {
+pub(super) fn link(file: &mut File, imports: &SortedMap<Arc<str>, Arc<File>>) -> Result<(), String> {
     let own: Vec<_> =
         file.scope.all_types().into_iter().map(|(name, is_enum)| (name.to_owned(), is_enum)).collect();
-    let mut types = BTreeMap::new();
+    let mut types = SortedMap::new();
     for (name, is_enum) in &own {
         if types.insert(name.as_str(), *is_enum).is_some() {
             return Err(format!("{name} is defined twice"));
@@ -33,7 +34,7 @@ pub(super) fn link(file: &mut File, imports: &BTreeMap<Arc<str>, Arc<File>>) -> 
 
 struct Linker<'a> {
     /// Whether each visible type is an enum, by its full name.
-    types: BTreeMap<&'a str, bool>,
+    types: SortedMap<&'a str, bool>,
     advice: String,
 }
 

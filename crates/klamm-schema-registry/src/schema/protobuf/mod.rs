@@ -18,11 +18,11 @@ mod print;
 mod source;
 mod wire_check;
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use klamm_sorted::SortedMap;
 use prost_reflect::DescriptorPool;
 use serde_json::Value;
 
@@ -37,7 +37,7 @@ pub(super) struct ProtobufSchema {
     file: File,
     normalized: Arc<File>,
     /// The normalized files that this one imports, directly or indirectly, by name.
-    imports: BTreeMap<Arc<str>, Arc<File>>,
+    imports: SortedMap<Arc<str>, Arc<File>>,
     /// The descriptors for decoding and encoding, which are built at their first use.
     pool: OnceLock<Result<DescriptorPool, String>>,
 }
@@ -73,7 +73,7 @@ impl ProtobufSchema {
     }
 
     fn new(mut file: File, references: &[(&str, &Self)]) -> Result<Self, String> {
-        let mut imports = BTreeMap::new();
+        let mut imports = SortedMap::new();
         for (name, reference) in references {
             imports.entry(Arc::from(*name)).or_insert_with(|| reference.normalized.clone());
         }

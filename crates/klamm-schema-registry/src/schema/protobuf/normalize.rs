@@ -1,7 +1,7 @@
 //! Normalizes a file: sorts what has no meaningful order, writes type names in full, and turns the
 //! entry messages of a descriptor back into maps. Messages keep their order, which payloads use.
 
-use std::collections::{BTreeMap, BTreeSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use super::file::{
     Field, FieldType, File, Label, Message, ProtoOption, Reserved, Scalar, Scope, TypeName, ValueType,
@@ -9,12 +9,12 @@ use super::file::{
 use super::{option_values, options};
 
 pub(super) fn normalize(original: &File) -> File {
-    let mut uses = BTreeMap::new();
+    let mut uses = SortedMap::new();
     for name in original.scope.used_types() {
         *uses.entry(name).or_default() += 1;
     }
     let mut file = original.clone();
-    file.imports.sort();
+    file.imports.dyn_sort();
     file.imports.dedup();
     normalize_options(&mut file.options);
     Normalizer { uses }.scope(&mut file.scope);
@@ -30,7 +30,7 @@ pub(super) fn normalize(original: &File) -> File {
 
 struct Normalizer<'a> {
     /// The number of uses of each type in the file.
-    uses: BTreeMap<&'a str, usize>,
+    uses: SortedMap<&'a str, usize>,
 }
 
 impl Normalizer<'_> {
@@ -39,7 +39,7 @@ impl Normalizer<'_> {
         for enumeration in &mut scope.enums {
             normalize_options(&mut enumeration.options);
             sort_reserved(&mut enumeration.reserved);
-            enumeration.constants.sort_by_key(|constant| constant.number);
+            enumeration.constants.dyn_sort_by_key(|constant| constant.number);
             enumeration.constants.iter_mut().for_each(|constant| normalize_options(&mut constant.options));
         }
         for extend in &mut scope.extends {
@@ -57,13 +57,13 @@ impl Normalizer<'_> {
             normalize_options(&mut oneof.options);
             self.fields(&mut oneof.fields);
         }
-        message.oneofs.sort_by_key(|oneof| oneof.fields.first().map(|field| field.number));
-        message.extension_ranges.sort_by_key(|(range, _)| *range.start());
+        message.oneofs.dyn_sort_by_key(|oneof| oneof.fields.first().map(|field| field.number));
+        message.extension_ranges.dyn_sort_by_key(|(range, _)| *range.start());
         self.scope(&mut message.scope);
     }
 
     fn fields(&self, fields: &mut [Field]) {
-        fields.sort_by_key(|field| field.number);
+        fields.dyn_sort_by_key(|field| field.number);
         for field in fields {
             normalize_options(&mut field.options);
             match &mut field.ty {
@@ -79,9 +79,9 @@ impl Normalizer<'_> {
     fn restore_maps(&self, message: &mut Message) {
         let entries =
             message.scope.messages.iter().filter(|entry| self.uses.get(entry.full_name.as_str()) == Some(&1));
-        let mut maps: BTreeMap<_, _> =
+        let mut maps: SortedMap<_, _> =
             entries.filter_map(|entry| Some((entry.full_name.clone(), map_type(entry)?))).collect();
-        let mut restored = BTreeSet::new();
+        let mut restored = SortedSet::new();
         for field in message.fields.iter_mut().filter(|field| field.label == Some(Label::Repeated)) {
             if let Some((entry, map)) = field.type_name().and_then(|name| maps.remove_entry(&name.full)) {
                 (field.label, field.ty) = (None, map);
@@ -117,7 +117,7 @@ fn normalize_options(options: &mut Vec<ProtoOption>) {
 
 fn sort_reserved(reserved: &mut Reserved) {
     reserved.ranges = reserved.ranges.drain(..).flatten().map(|range| vec![range]).collect();
-    reserved.ranges.sort_by_key(|ranges| *ranges[0].start());
+    reserved.ranges.dyn_sort_by_key(|ranges| *ranges[0].start());
     reserved.names = reserved.names.drain(..).flatten().map(|name| vec![name]).collect();
-    reserved.names.sort();
+    reserved.names.dyn_sort();
 }

@@ -4,6 +4,8 @@
 use std::iter::Peekable;
 use std::vec::IntoIter;
 
+use klamm_sorted::DynSort as _;
+
 use super::file::ProtoOption;
 use super::options;
 use super::source::tokens;
@@ -129,7 +131,7 @@ fn requote(scalar: String) -> String {
 
 /// Formats the fields of a message, without its braces.
 fn print(mut fields: Vec<(String, Value)>) -> String {
-    fields.sort_by(|(a, _), (b, _)| a.cmp(b));
+    fields.dyn_sort_by(|(a, _), (b, _)| a.cmp(b));
     let fields = fields.into_iter().map(|(name, value)| match value {
         Value::Scalar(text) => format!("{name}: {text}"),
         Value::Message(fields) if fields.is_empty() => format!("{name}: {{ }}"),

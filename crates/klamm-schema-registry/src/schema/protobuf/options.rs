@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use klamm_sorted::DynSort as _;
 use prost::Message as _;
 use prost_reflect::prost_types::FileDescriptorProto;
 use prost_reflect::prost_types::uninterpreted_option::NamePart;
@@ -207,7 +208,7 @@ fn literal(kind: &Kind, value: &Value) -> String {
         Value::Map(map) => {
             let kind = kind.as_message().map_or(Kind::Bytes, |entry| entry.map_entry_value_field().kind());
             let mut entries: Vec<_> = map.iter().collect();
-            entries.sort_by_key(|(key, _)| *key);
+            entries.dyn_sort_by_key(|(key, _)| *key);
             let entries = entries.into_iter().map(|(key, value)| {
                 format!(
                     "{{ key: {}, value: {} }}",

@@ -3,8 +3,7 @@
 //! A payload starts with the position of its message in the file: the number of indexes and then
 //! the indexes, as zigzag varints. A single zero stands for the first message.
 
-use std::collections::BTreeMap;
-
+use klamm_sorted::SortedMap;
 use prost::Message as _;
 use prost_reflect::{DescriptorPool, DynamicMessage, Kind, MessageDescriptor, SerializeOptions};
 use serde_json::Value;
@@ -76,7 +75,7 @@ fn shorten_floats(json: &mut Value, message: &DynamicMessage) {
                 elements.iter_mut().zip(values).for_each(|(json, value)| shorten(json, value));
             }
             (Value::Object(entries), prost_reflect::Value::Map(values)) => {
-                for (key, value) in values.iter().collect::<BTreeMap<_, _>>() {
+                for (key, value) in values.iter().collect::<SortedMap<_, _>>() {
                     let key = key
                         .as_str()
                         .map_or_else(|| prost_reflect::Value::from(key.clone()).to_string(), str::to_owned);

@@ -1,7 +1,6 @@
 //! Builds the `prost-reflect` descriptors of a schema and its imports.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use klamm_sorted::{SortedMap, SortedSet};
 use prost_reflect::DescriptorPool;
 
 use super::file::join;
@@ -24,8 +23,8 @@ pub(super) fn build(schema: &ProtobufSchema, maps: Maps) -> Result<DescriptorPoo
     let messages =
         pool.all_messages().map(|ty| (ty.full_name().to_owned(), ty.parent_file().name().to_owned()));
     let enums = pool.all_enums().map(|ty| (ty.full_name().to_owned(), ty.parent_file().name().to_owned()));
-    let mut owners: BTreeMap<_, _> = messages.chain(enums).collect();
-    let mut extensions = BTreeSet::new();
+    let mut owners: SortedMap<_, _> = messages.chain(enums).collect();
+    let mut extensions = SortedSet::new();
     let mut files = Vec::new();
     for (index, file) in schema.files().enumerate() {
         let (name, mut file) = (format!("{index}.proto"), file.clone());

@@ -2,8 +2,7 @@
 //!
 //! `prost-reflect` bounds neither its memory nor the nesting of `Any`, and skips unknown fields.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use klamm_sorted::{SortedMap, SortedSet};
 use prost_reflect::{Cardinality, FieldDescriptor, Kind, MessageDescriptor};
 
 use crate::schema::data::{Budget, Input, Mismatch, quote};
@@ -65,7 +64,7 @@ struct Checker {
     budget: Budget,
     is_descriptor: bool,
     /// The required fields of each message that has occurred.
-    required: BTreeMap<String, Vec<FieldDescriptor>>,
+    required: SortedMap<String, Vec<FieldDescriptor>>,
 }
 
 impl Checker {
@@ -80,7 +79,7 @@ impl Checker {
         self.budget.add_value(depth)?;
         // Both the decoded message and its JSON are B-trees.
         self.budget.add_bytes(2 * Budget::OBJECT_BYTES)?;
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         // The last content of the fields 1 and 2, which in an `Any` are the type and the message.
         let mut any: [&[u8]; 2] = [&[], &[]];
         while group.is_some() || !input.0.is_empty() {
@@ -194,7 +193,7 @@ impl Checker {
     fn check_required(
         &mut self,
         descriptor: &MessageDescriptor,
-        seen: &BTreeSet<u32>,
+        seen: &SortedSet<u32>,
     ) -> Result<(), Mismatch> {
         let required = self.required.entry(descriptor.full_name().to_owned());
         let required =

@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use klamm_common::{NodeId, Rng, Timestamp};
+use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
 use self::batches::Transaction;
@@ -124,9 +125,9 @@ pub(crate) struct Transactional {
     group_coordinator: Option<NodeId>,
     id_and_epoch: Option<ProducerIdAndEpoch>,
     /// The sequence numbers of each partition.
-    sequences: BTreeMap<i32, Sequences>,
+    sequences: SortedMap<i32, Sequences>,
     /// The next input offset for each partition. Empty if the offsets must be fetched.
-    positions: BTreeMap<i32, i64>,
+    positions: SortedMap<i32, i64>,
     /// The input partition to read next.
     input_partition: usize,
     phase: Phase,
@@ -155,8 +156,8 @@ impl Transactional {
             coordinator: None,
             group_coordinator: None,
             id_and_epoch: None,
-            sequences: BTreeMap::new(),
-            positions: BTreeMap::new(),
+            sequences: SortedMap::new(),
+            positions: SortedMap::new(),
             input_partition: 0,
             phase: Phase::Init { recover: false },
             phase_started_at: Timestamp::ZERO,

@@ -15,7 +15,7 @@ mod producer_id;
 use std::collections::VecDeque;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::{ApiKey, ErrorCode};
 
 use self::batch::Batch;
@@ -186,7 +186,7 @@ impl Producer {
         let unacked = unacked.map(|in_flight| &mut in_flight.batch).filter(|batch| !batch.done);
         let mut batches: Vec<&mut Batch> =
             unacked.chain(&mut queue.waiting).filter(|batch| batch.sequence.is_some()).collect();
-        batches.sort_by_key(|batch| batch.sequence.map(|(_, sequence)| sequence));
+        batches.dyn_sort_by_key(|batch| batch.sequence.map(|(_, sequence)| sequence));
         queue.sequences = Sequences::new(identity);
         for batch in batches {
             let sequence = queue.sequences.take(batch.len());

@@ -11,7 +11,7 @@ use klamm_log::Disk;
 use klamm_log::disk::{
     DirEntry, DiskError, DiskErrorKind, FileId, FileKind, FlushJob, FlushOutcome, FlushState,
 };
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 
 use super::batches;
 use crate::fault::{DiskFault, DiskLocation, DiskOperation, DiskScope, FaultId, PowerLossPolicy};
@@ -191,7 +191,7 @@ impl FaultyDisk {
                 }
             }
         }
-        found.sort_unstable();
+        found.dyn_sort();
         found
     }
 

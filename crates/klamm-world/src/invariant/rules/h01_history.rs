@@ -5,6 +5,7 @@
 use klamm_common::{Timestamp, TopicPartition};
 use klamm_consistency::{End, Event, History, Outcome, Record};
 use klamm_sim_client::{Observation, RecordId, TransactionOutcome};
+use klamm_sorted::DynSort as _;
 
 use crate::invariant::report::{Invariant, Report, When};
 
@@ -26,7 +27,7 @@ pub(crate) fn check<'a>(
     let mut observations: Vec<_> =
         clients.flat_map(|(client, all)| all.iter().map(move |(at, what)| (*at, client, what))).collect();
     // Within one instant, a poll can follow from any other observation.
-    observations.sort_by_key(|(at, _, what)| (*at, matches!(what, Observation::Polled { .. })));
+    observations.dyn_sort_by_key(|(at, _, what)| (*at, matches!(what, Observation::Polled { .. })));
     let mut events: Vec<_> = compacted.map(|name| Event::Compacted { partition: name.to_string() }).collect();
     for (_, client, observation) in observations {
         add_events(&mut events, client, observation);

@@ -1,6 +1,7 @@
 //! Fault validation.
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_sorted::DynSort as _;
 use klamm_wire::{Api, StrBytes};
 
 use crate::fault::{
@@ -121,7 +122,7 @@ impl World {
                     self.check_peer(*peer)?;
                 }
                 let count = peers.len();
-                peers.sort_unstable();
+                peers.dyn_sort();
                 peers.dedup();
                 if peers.len() < count {
                     return Err(FaultError::NotAPartition("a peer is in more than one group".to_owned()));

@@ -1,7 +1,7 @@
 //! The uniform assignor for members with different subscriptions (Kafka's
 //! `UniformHeterogeneousAssignmentBuilder`).
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::Uuid;
 
 use super::{Assignment, GroupSpec};
@@ -69,7 +69,7 @@ impl<'a> Builder<'a> {
     /// fewest subscribers, then id.
     fn sorted(&self, wanted: impl Fn(&Topic) -> bool) -> Vec<Uuid> {
         let mut ids: Vec<(&Uuid, &Topic)> = self.topics.iter().filter(|(_, t)| wanted(t)).collect();
-        ids.sort_by(|(a_id, a), (b_id, b)| {
+        ids.dyn_sort_by(|(a_id, a), (b_id, b)| {
             // Compare the ratios by cross-multiplying. The counts are too small to overflow.
             let a_load = a.owners.len() * b.subscribers.len();
             let b_load = b.owners.len() * a.subscribers.len();
@@ -179,7 +179,7 @@ struct Balancer {
 impl Balancer {
     fn new(subscribers: &[usize], sizes: &[usize]) -> Self {
         let mut sorted = subscribers.to_vec();
-        sorted.sort_by_key(|member| (sizes[*member], *member));
+        sorted.dyn_sort_by_key(|member| (sizes[*member], *member));
         let size = |member: Option<&usize>| member.map_or(0, |member| sizes[*member] as isize);
         Self {
             least_end: 0,

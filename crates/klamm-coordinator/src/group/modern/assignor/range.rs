@@ -1,6 +1,6 @@
 //! The range assignor (Kafka's `RangeAssignor`).
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::Uuid;
 
 use super::{Assignment, GroupSpec, MemberSpec};
@@ -58,7 +58,7 @@ pub(super) fn assign(spec: &GroupSpec) -> Assignment {
 /// Sorts static members first, by instance id, so that their ranges stay the same across restarts.
 fn sorted_members(spec: &GroupSpec) -> Vec<&MemberSpec> {
     let mut members: Vec<&MemberSpec> = spec.members.iter().collect();
-    members.sort_by_key(|member| match &member.instance_id {
+    members.dyn_sort_by_key(|member| match &member.instance_id {
         Some(instance) => (false, instance.clone()),
         None => (true, member.id.clone()),
     });

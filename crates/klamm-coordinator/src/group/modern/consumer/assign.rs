@@ -2,7 +2,7 @@
 //! `maybeUpdateTargetAssignment`, `maybeReconcile` and `TargetAssignmentBuilder`).
 
 use klamm_common::{GroupEvent, TopicPartition};
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 
 use super::super::Partitions;
@@ -208,7 +208,7 @@ pub(super) fn with_topic_names(env: &Env<'_, '_>, assigned: &Assigned) -> Vec<To
             names.extend(partitions.keys().map(|p| TopicPartition::new(topic.clone(), *p)));
         }
     }
-    names.sort_unstable();
+    names.dyn_sort();
     names
 }
 

@@ -3,7 +3,7 @@
 //! (`GroupCoordinatorService.describeShareGroupOffsets`, `describeShareGroupAllOffsets`).
 
 use klamm_common::TopicPartition;
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestTopic as RequestedTopic;
 use klamm_wire::messages::describe_share_group_offsets_response::{
     DescribeShareGroupOffsetsResponseGroup as GroupOffsets,
@@ -35,7 +35,7 @@ impl PendingDescribeOffsets {
             topics.entry(key.topic_id).or_default().push(describe(key.partition, result, end));
         }
         let known = topics.into_iter().map(|(id, mut partitions)| {
-            partitions.sort_by_key(|partition| partition.partition_index);
+            partitions.dyn_sort_by_key(|partition| partition.partition_index);
             TopicOffsets::default()
                 .with_topic_id(id)
                 .with_topic_name(TopicName::from(host.topic_name(id).unwrap_or_default()))

@@ -4,7 +4,7 @@
 //!
 //! Ties go to the first member by id, whereas Kafka uses hash map order.
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 
 use super::tasks::{TargetTasks, Task, Tasks};
@@ -139,7 +139,7 @@ impl Assignment {
             }
         }
         let previous_standby = candidates.into_iter().map(|(task, mut member_keys)| {
-            member_keys.sort_by_key(|(is_standby, offset, _)| (!is_standby, std::cmp::Reverse(*offset)));
+            member_keys.dyn_sort_by_key(|(is_standby, offset, _)| (!is_standby, std::cmp::Reverse(*offset)));
             (task, member_keys.into_iter().map(|(.., member_key)| member_key).collect())
         });
         Self {
@@ -158,7 +158,7 @@ impl Assignment {
     fn assign_active(&mut self, mut tasks: Vec<Task>) {
         // Sort by partition number first, because tasks with the same number were assigned
         // together.
-        tasks.sort_by(|(a, i), (b, j)| (i, a).cmp(&(j, b)));
+        tasks.dyn_sort_by(|(a, i), (b, j)| (i, a).cmp(&(j, b)));
         tasks.retain(|task| {
             let member_key = self.previous_active.get(task).cloned();
             !member_key.is_some_and(|member_key| self.try_assign_active(&member_key, task))
@@ -167,7 +167,7 @@ impl Assignment {
             let member_key = self.least_loaded_previous_member(self.previous_standby.get(task), None);
             !member_key.is_some_and(|member_key| self.try_assign_active(&member_key, task))
         });
-        tasks.sort_unstable();
+        tasks.dyn_sort();
         for task in tasks {
             let Some(member_key) = self.least_loaded_member(None) else { return };
             let task_count = self.add(&member_key, task, true);
@@ -188,7 +188,7 @@ impl Assignment {
     }
 
     fn assign_standby(&mut self, mut tasks: Vec<Task>, replicas: i32) {
-        tasks.sort_by(|(a, i), (b, j)| (j, b).cmp(&(i, a)));
+        tasks.dyn_sort_by(|(a, i), (b, j)| (j, b).cmp(&(i, a)));
         let mut rest = Vec::new();
         for task in tasks {
             for replica in 0..replicas {
@@ -208,7 +208,7 @@ impl Assignment {
                 break;
             }
         }
-        rest.sort_by(|(a, _), (b, _)| b.cmp(a));
+        rest.dyn_sort_by(|(a, _), (b, _)| b.cmp(a));
         for (task, replicas) in rest {
             for _ in 0..replicas {
                 // A process gets at most one replica of a task.

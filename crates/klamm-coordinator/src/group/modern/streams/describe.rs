@@ -1,6 +1,6 @@
 //! StreamsGroupDescribe (Kafka's `StreamsGroup.asDescribedGroup`).
 
-use klamm_sorted::SortedMap;
+use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 use klamm_wire::internal::offsets::streams_group_topology_value::TopicInfo as StoredTopic;
 use klamm_wire::messages::streams_group_describe_response::{
@@ -68,7 +68,7 @@ fn topology(group: &StreamsGroup) -> Option<Topology> {
 
 fn names<'t>(topics: impl Iterator<Item = &'t StrBytes>) -> Vec<TopicName> {
     let mut names: Vec<TopicName> = topics.cloned().map(TopicName).collect();
-    names.sort_unstable();
+    names.dyn_sort();
     names
 }
 
@@ -82,7 +82,7 @@ fn topics<'t>(topics: impl Iterator<Item = &'t StoredTopic>) -> Vec<TopicInfo> {
             .with_topic_configs(configs.map(|config| pair(&config.key, &config.value)).collect())
     });
     let mut described: Vec<TopicInfo> = described.collect();
-    described.sort_by(|a, b| a.name.cmp(&b.name));
+    described.dyn_sort_by(|a, b| a.name.cmp(&b.name));
     described
 }
 

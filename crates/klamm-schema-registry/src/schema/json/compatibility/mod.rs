@@ -10,8 +10,9 @@ mod combinators;
 mod objects;
 mod scalars;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::graph::{Graph, NodeId, ROOT, Types};
 use super::limits::{MAX_COMPARISON_DEPTH, MAX_COMPARISON_STEPS};
@@ -23,9 +24,9 @@ pub(super) fn check(reader: &Graph, writer: &Graph) -> Vec<Incompatibility> {
         reader,
         writer,
         is_reversed: false,
-        results: BTreeMap::new(),
+        results: SortedMap::new(),
         accepted: Vec::new(),
-        last_branch: BTreeMap::new(),
+        last_branch: SortedMap::new(),
         steps: 0,
         depth: 0,
     };
@@ -129,11 +130,11 @@ struct Comparison<'a> {
     /// Whether `reader` and `writer` are swapped, as they are inside `not`.
     is_reversed: bool,
     /// A goal in progress counts as accepted, which ends the recursion of recursive schemas.
-    results: BTreeMap<Goal, Violations>,
+    results: SortedMap<Goal, Violations>,
     /// The accepted goals in order, since each may depend on a goal that was in progress.
     accepted: Vec<Goal>,
     /// The branch of each of the reader's unions that matched last.
-    last_branch: BTreeMap<(Term, bool), usize>,
+    last_branch: SortedMap<(Term, bool), usize>,
     steps: usize,
     depth: usize,
 }
@@ -165,7 +166,7 @@ impl Comparison<'_> {
 
     /// Returns a subschema and those that it includes through `$ref` and `allOf`.
     fn conjuncts(&mut self, graph: &Graph, start: NodeId) -> Result<Vec<NodeId>, TooComplex> {
-        let (mut nodes, mut seen, mut next) = (vec![start], BTreeSet::new(), 0);
+        let (mut nodes, mut seen, mut next) = (vec![start], SortedSet::new(), 0);
         while let Some(&node) = nodes.get(next) {
             self.spend(1 + graph[node].all_of.len())?;
             let included = graph[node].reference.iter().chain(&graph[node].all_of);

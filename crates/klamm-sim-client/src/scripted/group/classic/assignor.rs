@@ -1,7 +1,7 @@
 //! Client-side partition assignors, run by the group leader.
 
 use klamm_common::TopicPartition;
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
 use super::protocol::Subscription;
@@ -66,7 +66,7 @@ fn range(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignmen
         let mut subscribers: Vec<_> =
             members.iter().filter(|member| member.subscription.topics.contains(topic)).collect();
         // Static members first, by their instance ids (`MemberInfo.compareTo`).
-        subscribers.sort_by(|a, b| match (&a.instance, &b.instance) {
+        subscribers.dyn_sort_by(|a, b| match (&a.instance, &b.instance) {
             (Some(a), Some(b)) => a.as_str().cmp(b.as_str()),
             (Some(_), None) => std::cmp::Ordering::Less,
             (None, Some(_)) => std::cmp::Ordering::Greater,
@@ -119,7 +119,7 @@ fn sticky(members: &[Member], partitions: &SortedMap<StrBytes, i32>) -> Assignme
             unassigned.extend(assigned.pop_last());
         }
     }
-    unassigned.sort();
+    unassigned.dyn_sort();
     for partition in unassigned {
         let least_loaded = assignment.iter().filter(|(id, _)| is_subscribed(id, &partition.topic));
         let least_loaded = least_loaded.min_by_key(|(_, assigned)| assigned.len()).map(|(id, _)| id.clone());

@@ -13,10 +13,6 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
-env:
-  CARGO_INCREMENTAL: "0"
-  CARGO_PROFILE_DEV_DEBUG: "0"
-
 jobs:
   test:
     name: ${{ matrix.name }}
@@ -25,9 +21,9 @@ jobs:
       matrix:
         # Together, the first two jobs do what `.ci/run` does.
         include:
-          - { name: check, task: check }
-          - { name: test, task: test --clients }
-          - { name: slow, task: test --slow }
+          - { name: check, command: cargo xtask check }
+          - { name: test, command: .ci/run --no-check }
+          - { name: slow, command: cargo xtask test --slow }
     runs-on: ubuntu-24.04
     # On Debian, as root, `cargo xtask` installs the toolchains that it needs.
     container:
@@ -67,9 +63,7 @@ jobs:
             ~/go/pkg/mod
           key: clients-${{ matrix.name }}-${{ hashFiles('**/go.sum', '**/*pom.xml', '**/package-lock.json', '**/requirements*.txt') }}
           restore-keys: clients-${{ matrix.name }}-
-      - run: cargo test --locked
-        if: matrix.name == 'test'
-      - run: cargo xtask ${{ matrix.task }}
+      - run: ${{ matrix.command }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() && matrix.name != 'check' }}
         with:

@@ -44,6 +44,7 @@ mod secured_clients;
 mod serializers;
 mod serve_shutdown;
 mod share;
+mod simulator;
 mod streams;
 mod studio;
 mod tls;

@@ -29,17 +29,19 @@ pub fn add_target() -> Result<()> {
     Ok(())
 }
 
-/// A build variant: the Cargo profile and the output directory under `target`.
+/// A build variant: the Cargo profile, the optimization level and the output directory under `target`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BuildVariant {
     profile: &'static str,
+    opt_level: &'static str,
     directory: &'static str,
 }
 
 /// The release build, optimized for download size.
-pub const RELEASE: BuildVariant = BuildVariant { profile: "page", directory: "studio" };
+pub const RELEASE: BuildVariant = BuildVariant { profile: "page", opt_level: "z", directory: "studio" };
 /// The test build, which compiles faster.
-pub const TESTS: BuildVariant = BuildVariant { profile: "page-test", directory: "studio-test" };
+pub const TESTS: BuildVariant =
+    BuildVariant { profile: "page-test", opt_level: "1", directory: "studio-test" };
 
 /// Builds the engine once per run, and returns the path of `klamm.wasm`.
 ///
@@ -68,6 +70,8 @@ fn compile(variant: BuildVariant) -> Result<PathBuf> {
         variant.profile,
         "--message-format=json-render-diagnostics",
     ]);
+    // A level in the profile would not apply to the crates that `profile.release.package` lists.
+    cargo.env("RUSTFLAGS", format!("-Copt-level={}", variant.opt_level));
     // Without this the linker pads relocations, which take up a fifteenth of the module.
     cargo.args(["--", "-C", "link-arg=--compress-relocations"]);
     let built = cargo.stderr(Stdio::inherit()).output().context("cargo")?;

@@ -199,7 +199,8 @@ fn binaries(root: &Path, arguments: &Arguments) -> anyhow::Result<BTreeMap<Platf
 
 /// Runs the equivalence test of the replication fast path on more seeds than CI has time for.
 fn test_fast_path(root: &Path) -> anyhow::Result<()> {
-    let test = ["test", "--locked", "--package", "klamm-world", "--test", "it", "replication_fast_path::"];
+    let test =
+        ["test", "--locked", "--package", "klamm-core-tests", "--test", "world", "replication_fast_path::"];
     call(cargo(root).args(test).env("KLAMM_SEED", "1..1000"))
 }
 

@@ -34,21 +34,20 @@ impl Binary {
 pub(super) enum Suite {
     /// `cargo test`
     Cargo,
-    /// `cargo xtask test --clients`
-    Clients,
+    /// `cargo xtask test --extended`
+    Extended,
     /// `cargo xtask test --slow`
     Slow,
 }
 
 impl Suite {
-    fn of(package_directory: &Path, test: &str, is_ignored: bool) -> Self {
-        let is_default_member = package_directory.starts_with(workspace::root().join("crates"));
-        if is_default_member && !is_ignored {
+    fn of(test: &str, is_run_by_cargo: bool) -> Self {
+        if is_run_by_cargo {
             Self::Cargo
         } else if slow::is_slow(test) {
             Self::Slow
         } else {
-            Self::Clients
+            Self::Extended
         }
     }
 }
@@ -75,6 +74,14 @@ pub(super) struct Binaries {
 fn package_name(id: &str) -> Option<&str> {
     let (url, fragment) = id.rsplit_once('#')?;
     fragment.split_once('@').map(|(name, _)| name).or_else(|| url.rsplit('/').next())
+}
+
+/// Returns the names of the packages that plain `cargo test` selects.
+fn default_members() -> Result<Vec<String>> {
+    let output = workspace::cargo().args(["metadata", "--no-deps", "--format-version=1"]).output()?;
+    let metadata: Value = serde_json::from_slice(&output.stdout).context("cargo metadata")?;
+    let ids = metadata["workspace_default_members"].as_array().context("Cargo lists no default members")?;
+    Ok(ids.iter().filter_map(Value::as_str).filter_map(package_name).map(str::to_owned).collect())
 }
 
 impl Binaries {
@@ -111,10 +118,12 @@ impl Binaries {
     /// Returns all tests, including the ignored ones.
     pub(super) fn list(&self) -> Result<Vec<ListedTest<'_>>> {
         let mut tests = Vec::new();
+        let default_members = default_members()?;
         for binary in &self.tests {
+            let is_default_member = default_members.contains(&binary.package);
             let ignored = binary.names(&["--ignored"])?;
             for name in binary.names(&[])? {
-                let suite = Suite::of(&binary.home, &name, ignored.contains(&name));
+                let suite = Suite::of(&name, is_default_member && !ignored.contains(&name));
                 tests.push(ListedTest { binary, name, suite });
             }
         }
@@ -155,12 +164,16 @@ mod tests {
 
     #[test]
     fn xtask_runs_the_tests_that_cargo_test_omits() {
-        let [member, other] = ["crates/klamm-cli", "tests"].map(|path| workspace::root().join(path));
-        assert_eq!(Suite::of(&member, "studio_engine::starts", false), Suite::Cargo);
-        assert_eq!(Suite::of(&member, "all_scenarios_pass_on_real_listeners", true), Suite::Slow);
-        assert_eq!(Suite::of(&member, "unlisted", true), Suite::Clients);
-        assert_eq!(Suite::of(&other, "engine::starts", false), Suite::Slow);
-        assert_eq!(Suite::of(&other, "unlisted", false), Suite::Clients);
+        assert_eq!(Suite::of("studio_engine::starts", true), Suite::Cargo);
+        assert_eq!(Suite::of("engine::starts", false), Suite::Slow);
+        assert_eq!(Suite::of("unlisted", false), Suite::Extended);
+    }
+
+    #[test]
+    fn cargo_test_omits_the_packages_that_need_other_languages() {
+        let members = default_members().unwrap();
+        assert!(members.iter().any(|member| member == "klamm-core-tests"), "{members:?}");
+        assert!(!members.iter().any(|member| crate::test::CLIENT_PACKAGES.contains(&member.as_str())));
     }
 
     #[test]

@@ -50,10 +50,10 @@ pub(crate) struct Arguments {
     /// targets and the binaries for Windows and macOS compile
     #[arg(long, conflicts_with_all = ["fast", "package", "filters"])]
     slow: bool,
-    /// Omit the tests that plain `cargo test` runs. Most of the others use clients in other
-    /// languages
+    /// Omit the tests that plain `cargo test` runs. The others need another language or several
+    /// seconds
     #[arg(long, conflicts_with_all = ["fast", "package", "filters", "slow"])]
-    clients: bool,
+    extended: bool,
     /// Omit `cargo xtask check`
     #[arg(long)]
     no_check: bool,
@@ -91,8 +91,8 @@ impl Arguments {
             return self.filters.iter().any(|filter| test.name.contains(filter));
         }
         match test.suite {
-            Suite::Cargo => !self.slow && !self.clients,
-            Suite::Clients => !self.slow,
+            Suite::Cargo => !self.slow && !self.extended,
+            Suite::Extended => !self.slow,
             Suite::Slow => self.slow,
         }
     }
@@ -193,7 +193,7 @@ fn select(arguments: &Arguments) -> Result<Selection> {
         Test { command, timeout, name: format!("{} {name}", binary.package) }
     });
     let has_doc_tests =
-        binaries.has_library && arguments.filters.is_empty() && !arguments.slow && !arguments.clients;
+        binaries.has_library && arguments.filters.is_empty() && !arguments.slow && !arguments.extended;
     Ok(Selection { tests: tests.collect(), has_doc_tests })
 }
 

@@ -217,6 +217,7 @@ fn custom_fault_is_healed_even_if_the_test_ends_first() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn service_that_cannot_be_fed_exits_with_2_and_the_reason() {
     let dir = tempfile::tempdir().unwrap();
     for (name, text) in
@@ -388,6 +389,7 @@ fn duplicate_of_the_seeding_producer_is_listed_apart() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn loss_of_the_seeding_producer_is_undecided_until_the_user_declares_it() {
     // The name of the input topic is generated.
     let script = pipeline("seed-$$", "out");
@@ -505,6 +507,7 @@ fn second_fault_breaks_a_test_that_retries_once() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn combination_is_shrunk_to_the_fault_that_matters() {
     // Only offset 3 can be duplicated. The first round tries the middle, first and last offset.
     let script = r#"
@@ -574,6 +577,7 @@ fn broker_stays_down_only_if_every_topic_remains_available() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn service_of_a_secured_cluster_gets_its_own_client_files() {
     let service = r#"
         echo a | "$KLAMM" produce --command-config "$KLAMM_CLIENT_PROPERTIES" t && touch "$KLAMM_RUN_DIR/done"

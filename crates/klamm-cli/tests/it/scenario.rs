@@ -287,6 +287,7 @@ fn only_portable_scenarios_run_against_an_external_cluster() {
 
 /// The producer negotiates API versions with a cluster whose release it does not know.
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn transactions_pass_against_older_and_current_releases() {
     const COMMITTED: &str = r#"
 scenario "A" title="what is committed can be read"

@@ -59,6 +59,7 @@ fn record_that_the_feed_command_rejects_is_retried() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn service_that_accepts_nothing_after_the_fault_is_stuck() {
     let script = format!(
         r#"cd "$KLAMM_RUN_DIR"; [ ! -e broken ] && {PRODUCE} || {{ touch broken; echo closed; exit 7; }}"#
@@ -99,6 +100,7 @@ fn service_that_connects_and_never_writes_exits_with_2_and_its_output() {
 /// Without virtual time, this test would wait for minutes.
 #[test]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn record_that_the_service_sends_much_later_needs_max_delay() {
     let service = format!(
         r#"--service=cd "$KLAMM_RUN_DIR"; while sleep 1; do for f in line?; do [ -e $f ] || continue; mv $f taken$f; {PRODUCE} <taken$f || (sleep 100; {PRODUCE} <taken$f) & sleep 1; done; done"#
@@ -142,6 +144,7 @@ fn each_service_is_killed_and_blamed_on_its_own() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn dependency_is_started_in_each_run_and_stopped_by_its_fault() {
     let server = r#"--dependency=store: cd "$KLAMM_RUN_DIR"; trap 'rm up; exit' INT; sleep 1; echo $KLAMM_PORT >up; sleep 100000"#;
     let is_up = r#"[ "$(cat "$KLAMM_RUN_DIR/up")" = "$KLAMM_PORT_STORE" ] && [ "$KLAMM_PORT" != "$KLAMM_PORT_STORE" ]"#;
@@ -156,6 +159,7 @@ fn dependency_is_started_in_each_run_and_stopped_by_its_fault() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn service_that_uses_the_cpu_to_start_gets_more_time() {
     let busy = r#"end=$(($(date +%s) + 5)); while [ "$(date +%s)" -lt $end ]; do :; done"#;
     let with_start = |start: &str| {
@@ -169,6 +173,7 @@ fn service_that_uses_the_cpu_to_start_gets_more_time() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn process_that_never_works_exits_with_2_and_its_output() {
     let with = |options: &[&str]| explore(&[&["--real-time", "--records=lines"], options].concat());
     with(&["--service=echo listening; sleep 1000", "--feed=echo refused; exit 7"])

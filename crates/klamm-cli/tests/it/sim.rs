@@ -23,6 +23,7 @@ fn interrupted(signal: &str, arguments: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn interrupted_simulation_prints_its_summary() {
     let seeds = ["--json", "--profile", "small", "--minutes", "1", "--threads", "1"];
     let rules = ["--json", "--sensitivity", "--max-shrink-runs", "0"];
@@ -48,6 +49,7 @@ fn interrupted_sensitivity_run_reports_its_progress() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn brief_run_ends_right_after_recovery() {
     let mut sim = Command::new(env!("CARGO_BIN_EXE_klamm"));
     sim.args(["sim", "--json", "--seeds", "1", "--profile", "calm", "--minutes", "1", "--brief"]);
@@ -173,6 +175,7 @@ fn strict(arguments: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn strict_seed_fails_only_without_its_repair() {
     let (code, output) = strict(&["--profile", "strict"]);
     assert!(code == Some(0) && output.contains("checks switched off in 0 runs"), "{output}");
@@ -195,7 +198,7 @@ fn without_repair_needs_the_strict_profile_and_a_known_name() {
 fn trace_shows_a_plan_from_its_first_event() {
     let plan = concat!(
         env!("CARGO_MANIFEST_DIR"),
-        "/../klamm-sim/tests/it/plans/downgrade-by-stale-coordinator.kdl"
+        "/../../tests/it/simulator/plans/downgrade-by-stale-coordinator.kdl"
     );
     let shows_startup = |options: &[&str]| {
         let mut run = Command::new(env!("CARGO_BIN_EXE_klamm"));

@@ -44,6 +44,7 @@ fn outside_server() -> (u16, String) {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn sleep_of_the_command_lets_time_pass_for_the_cluster() {
     let options = ["--brokers=1", "--topic=t:1:1", "--config=log.retention.ms=60000"];
     let script = r#"produce; check; sleep 400; [ "$(check)" = "found <>" ]"#;
@@ -71,6 +72,7 @@ fn outside_server_gets_its_time_and_is_named() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn budget_and_duration_are_real_and_the_timeout_is_virtual() {
     let options = ["--json", "--faults=lose-response", "--budget=5m", "--timeout=400s"];
     let explored = explore(&options, "produce --acks 1; (check) || sleep 1000");

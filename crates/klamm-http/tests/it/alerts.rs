@@ -217,7 +217,7 @@ fn run_case(case: &AlertCase, rules: &str) -> String {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --clients`"]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn each_alert_fires_only_for_its_fault() {
     if toolchain::skip("alerts", &["promtool"]) {
         return;
@@ -283,7 +283,7 @@ impl Prometheus {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --clients`"]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn prometheus_discovers_all_nodes_and_fires_alert() {
     if toolchain::skip("prometheus", &["prometheus"]) {
         return;

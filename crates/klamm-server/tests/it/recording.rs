@@ -63,6 +63,7 @@ fn snapshot_has_the_disconnects_that_precede_it() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn snapshot_has_the_disconnects_of_bulk_connections() {
     for round in 0..ROUNDS {
         let server = after_clients_exit(in_memory(), BULK_SIZE);
@@ -71,6 +72,7 @@ fn snapshot_has_the_disconnects_of_bulk_connections() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn snapshot_has_the_disconnect_of_a_connection_that_is_moving_to_the_bulk_runtime() {
     let request = ApiVersionsRequest::default().with_client_software_name("a".repeat(BULK_SIZE).into());
     for round in 0..ROUNDS * 25 {

@@ -48,6 +48,7 @@ fn principal_is_derived_from_the_client_certificate() {
 
 /// This also covers a connection that moves to a bulk runtime.
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn large_requests_and_responses_pass_through_tls() {
     let ca = Authority::new();
     let server = start(ca.sign("broker", &["localhost"]).settings(&ca.pem), &[]);

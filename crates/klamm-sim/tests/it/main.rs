@@ -1,9 +1,6 @@
 //! Simulator tests: runs are deterministic, and violations are detected.
 
 mod property;
-mod regressions;
-mod sensitivity;
-mod strict;
 
 use std::time::Duration;
 
@@ -43,6 +40,7 @@ fn default_profile_has_no_violations() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn voters_profile_has_no_violations() {
     let mut changes = 0;
     // With the first seed, a voter change times out before it commits, in the second minute.

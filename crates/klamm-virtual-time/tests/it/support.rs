@@ -39,6 +39,7 @@ pub(crate) fn again(argument: &str) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.args(["--exact", std::thread::current().name().unwrap(), "--nocapture", "--test-threads=1"]);
     command.env(VARIABLE, argument).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+    klamm_tests::process::reset_signals(&mut command);
     command
 }
 

@@ -4,7 +4,7 @@
 //! leader's high watermark. On links without delay, these messages arrive at the instant they are
 //! sent, back to back, with no other event in between. The world can therefore pass their content
 //! directly between the nodes. State, responses and trace are identical to the general path
-//! (`tests/it/replication_fast_path.rs`).
+//! (`tests/core/world/replication_fast_path.rs`).
 //!
 //! The fast path is used while messages are not observed ([`World::attach_tap`],
 //! [`World::watch_network`]), links have no latency, and no armed fault could affect them.

@@ -187,6 +187,7 @@ fn invalid_crc_returns_corrupt_message_and_keeps_connection_open() {
 
 /// A frame of a few kilobytes decompresses to hundreds of megabytes.
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn decompressing_compression_bombs_does_not_block_other_clients() {
     with_good_client(|address| {
         let partitions = 100..105;
@@ -197,6 +198,7 @@ fn decompressing_compression_bombs_does_not_block_other_clients() {
 }
 
 #[test]
+#[ignore = "run by `cargo xtask test --extended`"]
 fn recompressing_compression_bombs_does_not_block_other_clients() {
     let builder = Cluster::builder().brokers(1).config("compression.type", "gzip");
     let cluster = builder.topic("t", 3, 1).start_blocking().unwrap();

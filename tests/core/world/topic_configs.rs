@@ -319,7 +319,7 @@ fn dynamic_replication_config_has_same_effect_as_initial_config() {
 /// having no effect.
 #[test]
 fn every_key_is_tested_or_documented_as_having_no_effect() {
-    let differences = include_str!("../../../../docs/reference/differences.md");
+    let differences = include_str!("../../../docs/reference/differences.md");
     let undocumented: Vec<_> =
         NO_EFFECT.iter().filter(|key| !differences.contains(&format!("`{key}`"))).collect();
     assert!(undocumented.is_empty(), "{undocumented:?}");

@@ -29,7 +29,7 @@ pub fn add_target() -> Result<()> {
     Ok(())
 }
 
-/// A build variant: the Cargo profile, the optimization level and the output directory under `target`.
+/// A build variant: its Cargo profile, optimization level and output directory under `target`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BuildVariant {
     profile: &'static str,

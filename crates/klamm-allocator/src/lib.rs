@@ -1,4 +1,6 @@
 //! The global allocator: mimalloc, except on macOS, where building it requires Apple's SDK.
+//!
+//! It is a crate of its own so that it is optimized in builds in which `klamm-cli` is not.
 
 use std::alloc::{GlobalAlloc, Layout};
 use std::sync::OnceLock;
@@ -82,14 +84,13 @@ unsafe impl GlobalAlloc for Allocator {
 
 /// Calls `on_exceeded` with the limit once the process would hold `bytes` more than it does now.
 /// The function must exit the process, and not panic.
-#[cfg_attr(not(feature = "http"), expect(dead_code, reason = "only the web UI's engine has a limit"))]
-pub(crate) fn limit_allocations(bytes: u64, on_exceeded: fn(u64) -> !) {
+pub fn limit_allocations(bytes: u64, on_exceeded: fn(u64) -> !) {
     ALLOCATOR.limit.get_or_init(|| Limit { bytes, on_exceeded });
     ALLOCATOR.is_limited.store(true, Ordering::Relaxed);
 }
 
 /// Returns the allocator's unused pages to the operating system. An idle process keeps them.
-pub(crate) fn release_free_memory() {
+pub fn release_free_memory() {
     #[cfg(not(target_os = "macos"))]
     {
         // SAFETY: this is the signature in `mimalloc.h`, and any thread may call the function at

@@ -35,7 +35,7 @@ enum Task {
     #[command(disable_help_flag = true)]
     Bench(bench::Arguments),
     /// Check formatting and conventions, and run the linters of all languages.
-    Check,
+    Check(check::Arguments),
     /// Run third-party client programs against Apache Kafka, klamm or a running cluster.
     Clients(clients::Arguments),
     /// Generate the Rust schemas of Kafka's internal records, the language packages' methods, or
@@ -66,7 +66,7 @@ enum Task {
 fn main() -> ExitCode {
     let result = match Arguments::parse().task {
         Task::Bench(arguments) => bench::run(&arguments),
-        Task::Check => check::run(),
+        Task::Check(arguments) => check::run(&arguments),
         Task::Clients(arguments) => clients::run(&arguments),
         Task::Codegen(arguments) => codegen::run(&arguments),
         Task::Conformance(arguments) => conformance::run(&arguments),

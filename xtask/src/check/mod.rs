@@ -12,7 +12,7 @@ use klamm_tests::workspace;
 
 use crate::cargo::{call, cargo};
 use crate::steps::{self, Step};
-use crate::{tidy, toolchains};
+use crate::{skipped, tidy, toolchains};
 
 /// The sans-IO crates, which use no clock, thread, file or socket.
 pub(crate) const CORE: &[&str] = &[
@@ -57,9 +57,23 @@ pub(crate) const SCRIPTS: &[Step] = &[
 /// The checks that compile the workspace.
 pub(crate) const RUST: &[Step] = &[("clippy", clippy), ("documentation", documentation)];
 
-pub(crate) fn run() -> anyhow::Result<()> {
+/// Arguments of `cargo xtask check`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Arguments {
+    /// Omit clippy and rustdoc, which compile the workspace
+    #[arg(long)]
+    no_build: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     toolchains::install()?;
-    steps::finish(&steps::run_all(&[QUICK, SCRIPTS, RUST].concat()))
+    let mut selected = [QUICK, SCRIPTS].concat();
+    if arguments.no_build {
+        skipped::record("`cargo clippy` and `cargo doc`: excluded by --no-build");
+    } else {
+        selected.extend(RUST);
+    }
+    steps::finish(&steps::run_all(&selected))
 }
 
 fn formatting() -> anyhow::Result<()> {
@@ -89,12 +103,6 @@ fn clippy() -> anyhow::Result<()> {
 
 /// The variable that names the compiler for the workspace's crates.
 pub(crate) const WRAPPER_VAR: &str = "RUSTC_WORKSPACE_WRAPPER";
-
-/// Returns whether every build fails on clippy's warnings, as in `.ci/run`.
-pub(crate) fn clippy_is_the_compiler() -> bool {
-    let contains = |name, text| std::env::var(name).is_ok_and(|value| value.contains(text));
-    contains(WRAPPER_VAR, "clippy-driver") && contains("CLIPPY_ARGS", "-Dwarnings")
-}
 
 /// Makes a Cargo command compile the workspace with clippy, and fail on its warnings. The variables
 /// are those that `cargo clippy` sets.

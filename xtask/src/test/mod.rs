@@ -76,11 +76,6 @@ impl Arguments {
         self.selects_all() && !self.slow && !self.no_check
     }
 
-    /// Returns whether clippy compiles the tests, which saves checking every crate again.
-    fn lints_while_building(&self) -> bool {
-        self.has_checks() && check::clippy_is_the_compiler()
-    }
-
     /// Returns `true` if whole suites are selected, not single packages or tests.
     fn selects_all(&self) -> bool {
         !self.fast && self.package.is_empty() && self.filters.is_empty()
@@ -102,10 +97,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     if arguments.selects_all() {
         toolchains::install()?;
     }
-    let [first, while_building, while_testing]: [&[Step]; 3] = if arguments.lints_while_building() {
-        skipped::record("rustdoc's warnings, which `--slow` and `cargo xtask check` report");
-        [check::QUICK, check::SCRIPTS, &[]]
-    } else if arguments.has_checks() {
+    let [first, while_building, while_testing]: [&[Step]; 3] = if arguments.has_checks() {
         [check::QUICK, check::SCRIPTS, check::RUST]
     } else if arguments.slow {
         // Some slow tests run Cargo, and would wait for the lock of a build with a low priority.
@@ -190,7 +182,8 @@ fn select(arguments: &Arguments) -> Result<Selection> {
         let (mut command, is_slow) = (binaries.command(binary, &name), suite == Suite::Slow);
         command.envs((!is_slow).then_some(slow::FEWER_RECORDS));
         let timeout = if has_clients(&binary.package) || is_slow { CLIENT_TIMEOUT } else { TIMEOUT };
-        Test { command, timeout, name: format!("{} {name}", binary.package) }
+        let is_simulation = name.starts_with("simulator::");
+        Test { command, timeout, is_simulation, name: format!("{} {name}", binary.package) }
     });
     let has_doc_tests =
         binaries.has_library && arguments.filters.is_empty() && !arguments.slow && !arguments.extended;

@@ -24,6 +24,8 @@ pub(super) struct Test {
     pub(super) name: String,
     pub(super) command: Command,
     pub(super) timeout: Duration,
+    /// Whether the test uses only simulated time, so that a low CPU priority cannot make it fail.
+    pub(super) is_simulation: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +42,8 @@ struct Outcome {
     duration: Duration,
 }
 
-/// Runs the tests in parallel, starting them in order.
+/// Runs the tests in parallel, starting them in order. One more thread runs simulations with the
+/// CPU time that the other tests leave while they wait.
 ///
 /// # Errors
 ///
@@ -81,28 +84,41 @@ pub(super) fn run(tests: Vec<Test>) -> Result<()> {
 
 fn run_in_parallel(tests: Vec<Test>, threads: usize, logs: &Path) -> Vec<Outcome> {
     let total = tests.len();
-    let (waiting, outcomes) = (Mutex::new(tests.into_iter().enumerate()), Mutex::new(Vec::new()));
-    let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let (simulations, others): (Vec<_>, Vec<_>) =
+        tests.into_iter().enumerate().partition(|(_, test)| test.is_simulation);
+    let [simulations, others] = [simulations, others].map(|tests| Mutex::new(tests.into_iter()));
+    let outcomes = Mutex::new(Vec::new());
+    let run_queue = |queue: &Mutex<std::vec::IntoIter<(usize, Test)>>| {
+        let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
+        while !process::is_interrupted()
+            && let Some((index, test)) = next()
+        {
+            let (outcome, output) = run_one(test, &index.to_string(), logs);
+            if process::is_interrupted() {
+                return;
+            }
+            let mut outcomes = outcomes.lock().unwrap_or_else(PoisonError::into_inner);
+            print(&outcome, &output, &format!("{}/{total}", outcomes.len() + 1));
+            outcomes.push(outcome);
+        }
+    };
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
-                while let Some((index, test)) = next() {
-                    let (outcome, output) = run_one(test, &index.to_string(), logs);
-                    if process::is_interrupted() {
-                        return;
-                    }
-                    let mut outcomes = outcomes.lock().unwrap_or_else(PoisonError::into_inner);
-                    print(&outcome, &output, &format!("{}/{total}", outcomes.len() + 1));
-                    outcomes.push(outcome);
-                }
+                run_queue(&others);
+                run_queue(&simulations);
             });
         }
+        scope.spawn(|| {
+            process::lower_thread_priority();
+            run_queue(&simulations);
+        });
     });
     outcomes.into_inner().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Runs a test, and returns its outcome and its output. Its child processes end with it.
-fn run_one(Test { name, command, timeout }: Test, log: &str, logs: &Path) -> (Outcome, String) {
+fn run_one(Test { name, command, timeout, .. }: Test, log: &str, logs: &Path) -> (Outcome, String) {
     let started = Instant::now();
     let (verdict, output) = match Running::start(log, command, logs).and_then(|test| test.finish(timeout)) {
         Ok(test) if !test.status.success() => {
@@ -131,7 +147,7 @@ mod tests {
     fn shell(script: &str, timeout: Duration) -> Test {
         let mut command = Command::new("sh");
         command.args(["-c", script]);
-        Test { name: script.to_owned(), command, timeout }
+        Test { name: script.to_owned(), command, timeout, is_simulation: false }
     }
 
     #[test]
@@ -143,6 +159,17 @@ mod tests {
         let verdicts = Vec::from_iter(outcomes.iter().map(|outcome| outcome.verdict));
         assert_eq!(verdicts, [Verdict::Failed, Verdict::Failed, Verdict::Failed, Verdict::Passed]);
         assert!(outcomes[0].duration >= Duration::from_millis(50));
+    }
+
+    #[test]
+    fn each_simulation_runs_once() {
+        let logs = tempfile::tempdir().unwrap();
+        let scripts = ["exit 0", "exit 1", "exit 2"];
+        let tests = scripts.map(|script| Test { is_simulation: true, ..shell(script, klamm_tests::TIMEOUT) });
+        let outcomes = run_in_parallel(tests.into(), 1, logs.path());
+        let mut names = Vec::from_iter(outcomes.into_iter().map(|outcome| outcome.name));
+        names.sort();
+        assert_eq!(names, scripts);
     }
 
     #[test]

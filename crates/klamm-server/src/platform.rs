@@ -1,6 +1,7 @@
 //! Everything in the server that depends on the operating system: ports, limits and paths.
 
 use std::io;
+use std::time::Duration;
 
 use socket2::Socket;
 use tokio::net::TcpListener;
@@ -18,19 +19,22 @@ pub(crate) fn allow_rebinding(socket: &Socket) -> io::Result<()> {
     if cfg!(windows) { Ok(()) } else { socket.set_reuse_address(true) }
 }
 
-/// Makes connection attempts time out. Without a socket filter, the kernel completes them, and they
-/// then get no response.
+/// Makes connection attempts time out, by filling the listener's backlog. A socket filter would
+/// need privileges on recent kernels. Outside of Linux, a full backlog may reject the attempts, so
+/// they are left to complete, and then get no response.
 pub(crate) fn drop_incoming_packets(listener: &TcpListener) {
-    #[cfg(target_os = "linux")]
+    /// The connection to fill the backlog times out only if a client has already filled it.
+    const TIMEOUT: Duration = Duration::from_millis(100);
+    let fill = || {
+        socket2::SockRef::from(listener).listen(0)?;
+        // The connection stays in the backlog after it is closed.
+        std::net::TcpStream::connect_timeout(&listener.local_addr()?, TIMEOUT)
+    };
+    if cfg!(target_os = "linux")
+        && let Err(error) = fill()
     {
-        /// The classic BPF instruction `ret #0`, which accepts no bytes of a packet.
-        const DROP: socket2::SockFilter = socket2::SockFilter::new(0x06, 0, 0, 0);
-        if let Err(error) = socket2::SockRef::from(listener).attach_filter(&[DROP]) {
-            tracing::debug!(%error, "cannot attach a socket filter");
-        }
+        tracing::debug!(%error, "cannot fill the listener's backlog");
     }
-    #[cfg(not(target_os = "linux"))]
-    let _ = listener;
 }
 
 /// Raises the process's soft limit on file descriptors to its hard limit. Many clusters or clients

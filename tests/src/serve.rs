@@ -130,14 +130,30 @@ fn build() -> Result<PathBuf> {
     }
     let mut cargo = workspace::cargo();
     // `--examples` enables the features of the dev-dependencies, so that Cargo reuses the build of
-    // `cargo test`. klamm is the only binary of the default members.
+    // `cargo test`.
     cargo.args(["build", "--bins", "--examples", "--message-format=json"]);
     let logs = workspace::cache().join("logs");
     let messages =
         process::run(&format!("build-{}", std::process::id()), cargo, &logs, Duration::from_secs(900))?;
-    let executable = messages.lines().rev().find_map(|line| {
+    klamm_executable(&messages).context("cargo build reported no `klamm` executable")
+}
+
+/// Finds the `klamm` binary in Cargo's JSON messages, which list the artifacts in any order.
+fn klamm_executable(messages: &str) -> Option<PathBuf> {
+    messages.lines().find_map(|line| {
         let message: serde_json::Value = serde_json::from_str(line).ok()?;
-        Some(PathBuf::from(message["executable"].as_str()?))
-    });
-    executable.context("cargo build reported no executable")
+        let executable = message["executable"].as_str()?;
+        (message["target"]["name"] == "klamm").then(|| executable.into())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn example_is_not_taken_for_the_binary() {
+        let example = r#"{"target": {"name": "demo"}, "executable": "/demo"}"#;
+        let binary = r#"{"target": {"name": "klamm"}, "executable": "/klamm"}"#;
+        assert_eq!(super::klamm_executable(&[example, binary, example].join("
+")), Some("/klamm".into()));
+    }
 }

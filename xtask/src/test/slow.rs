@@ -68,6 +68,16 @@ const SLOW_TESTS: &[&str] = &[
     // The default run has the same scenarios in virtual time, and two other seeds of the profile.
     "all_scenarios_pass_on_real_listeners",
     "default_profile_has_no_violations",
+    // These rerun the longest of the seeds that once failed. The default run has the others.
+    "regressions::last_stable_offset_follows_log_start_offset_if_disk_is_full",
+    "regressions::late_heartbeat_may_get_a_stopped_broker_elected",
+    "regressions::marker_of_lost_abort",
+    "regressions::stale_offsets_duplicate_output",
+    "regressions::timed_out_write_leaves_a_transaction_open",
+    "regressions::transaction_may_stay_stable",
+    "regressions::truncation_may_remove_epoch",
+    "sim::strict_seed_fails_only_without_its_repair",
+    "strict::discarded_isr_proposal",
     // This starts bash for each script. The default run compares 100 others.
     "differential::five_thousand_scripts",
     // These start a JVM for each of many calls of Kafka's tools. The default run has the common

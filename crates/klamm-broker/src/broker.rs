@@ -116,6 +116,7 @@ impl Broker {
             storage: Storage::new(disk, dirs, found, futures),
             controller_link,
             quotas,
+            denied_reads: Vec::new(),
         };
         let (telemetry, coordinator_work) =
             (ClientMetricsManager::default(), PendingCoordinatorWork::default());
@@ -142,6 +143,11 @@ impl Broker {
 
     /// Handles an incoming request.
     pub fn on_request(&mut self, ctx: &mut Ctx<'_>, incoming: Incoming) {
+        self.handle_request(ctx, incoming);
+        self.components.services.denied_reads.clear();
+    }
+
+    fn handle_request(&mut self, ctx: &mut Ctx<'_>, incoming: Incoming) {
         if self.is_starting() {
             // Kafka starts its acceptors only once the broker is unfenced (`BrokerServer.startup`).
             // Until then its replicas may be older than other nodes assume: a leader that lost its

@@ -8,6 +8,9 @@
 
 use klamm_common::RequestContext;
 use klamm_metadata::{Authorizer, MetadataImage};
+use klamm_wire::StrBytes;
+use klamm_wire::request_topics::TopicRef;
+use klamm_wire::resource_error::Scope;
 
 use crate::config::BrokerConfig;
 use crate::controller_link::ControllerLink;
@@ -23,6 +26,8 @@ pub(crate) struct BrokerServices {
     /// The connection to the controller, and the metadata fetched from it.
     pub(crate) controller_link: ControllerLink,
     pub(crate) quotas: Quotas,
+    /// The partitions that an injected error fails in the request that is being handled.
+    pub(crate) denied_reads: Vec<Scope>,
 }
 
 impl BrokerServices {
@@ -39,4 +44,9 @@ impl BrokerServices {
     pub(crate) const fn metadata(&self) -> &Metadata {
         &self.controller_link.metadata
     }
+}
+
+/// Returns `true` if one of the scopes of [`BrokerServices::denied_reads`] includes a partition.
+pub(crate) fn is_denied(scopes: &[Scope], topic: &StrBytes, partition: i32) -> bool {
+    scopes.iter().any(|scope| scope.includes(TopicRef::Name(topic), Some(partition)))
 }

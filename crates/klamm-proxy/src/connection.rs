@@ -9,20 +9,23 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId};
 use klamm_net_client::AsyncStream;
-use klamm_wire::api::{decode_request, decode_response, encode_response};
+use klamm_wire::api::{decode_request, decode_response, encode_request, encode_response};
 use klamm_wire::error_response::error_response;
-use klamm_wire::messages::{FetchRequest, ResponseKind};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, addresses, throttle};
+use klamm_wire::messages::FetchRequest;
+use klamm_wire::resource_error::Remainder;
+use klamm_world::selection::{Arrival, Selection, prepare_throttled};
+use klamm_wire::{ApiKey, ErrorCode, Request, RequestHeader, Response, addresses, throttle};
 use klamm_world::ResponseCorruption;
 use klamm_world::fault::{FaultId, MatchedRequest, MessageFilter, RequestAction};
 use socket2::SockRef;
 use tokio::net::TcpStream;
-use tokio::net::tcp::OwnedWriteHalf;
-use tokio::time::sleep;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::faults::Delivery;
 use crate::frames::{FrameReader, Header, ReadError, send};
 use crate::listeners::Role;
+use crate::outbox::{self, Outgoing};
 use crate::proxy::Shared;
 use crate::{upstream, versions};
 
@@ -61,7 +64,8 @@ pub(crate) async fn run(shared: Arc<Shared>, node_key: (Role, NodeId), client: T
     // A failure to set `TCP_NODELAY` only costs latency.
     let _ = client.set_nodelay(true);
     let (id, reset) = shared.listeners.register(node_key.1);
-    let (client, to_client) = client.into_split();
+    let (client, mut to_client) = client.into_split();
+    let (responses, in_transit) = mpsc::channel(outbox::CAPACITY);
     let mut connection = Connection {
         shared: shared.clone(),
         role: node_key.0,
@@ -69,19 +73,24 @@ pub(crate) async fn run(shared: Arc<Shared>, node_key: (Role, NodeId), client: T
         id,
         target,
         client: FrameReader::new(client),
-        to_client,
+        responses: Some(responses),
         broker: FrameReader::new(broker),
         pending_tokens: 0,
     };
+    let forward = async {
+        let end = connection.forward_requests().await;
+        connection.responses = None;
+        end
+    };
     let end = tokio::select! {
-        end = connection.forward_requests() => end,
+        (end, ()) = async { tokio::join!(forward, outbox::run(in_transit, &mut to_client)) } => end,
         () = reset.notified() => {
-            for socket in [connection.to_client.as_ref(), connection.broker.stream.socket()] {
+            for socket in [to_client.as_ref(), connection.broker.stream.socket()] {
                 // Send a TCP reset to both ends, discarding any data in flight.
                 let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
             }
             // Dropping the write half would send a FIN first, which looks like a clean close.
-            connection.to_client.forget();
+            to_client.forget();
             Err(Disconnect::Closed)
         }
     };
@@ -99,7 +108,8 @@ struct Connection {
     /// The node's upstream address.
     target: String,
     client: FrameReader,
-    to_client: OwnedWriteHalf,
+    /// The sender of the outbox, until the connection ends.
+    responses: Option<mpsc::Sender<Outgoing>>,
     broker: FrameReader<AsyncStream>,
     /// The number of upcoming frames that are raw SASL tokens instead of requests.
     pending_tokens: u8,
@@ -127,7 +137,7 @@ impl Connection {
                     header.raw_api_key, header.version
                 )));
             }
-            self.apply_network_faults(MessageFilter::Requests, request.len()).await?;
+            self.await_arrival(request.len()).await?;
             self.forward_request(&header, request, has_addresses == Some(true)).await?;
         }
     }
@@ -135,7 +145,7 @@ impl Connection {
     /// Forwards a raw SASL token and its response. Request faults do not apply to tokens.
     async fn forward_token(&mut self, token: Bytes) -> Result<(), Disconnect> {
         self.pending_tokens -= 1;
-        self.apply_network_faults(MessageFilter::Requests, token.len()).await?;
+        self.await_arrival(token.len()).await?;
         send(&mut self.broker.stream, token).await?;
         let response = self.read_response().await?;
         self.respond(response).await
@@ -153,7 +163,7 @@ impl Connection {
     async fn forward_request(
         &mut self,
         header: &Header,
-        request: Bytes,
+        mut request: Bytes,
         has_addresses: bool,
     ) -> Result<(), Disconnect> {
         let request_info = MatchedRequest {
@@ -164,24 +174,43 @@ impl Connection {
             to: self.node,
         };
         let is_fetch = header.api == Some(ApiKey::Fetch);
-        let needs_topics = self.shared.faults.needs_topics(&request_info);
-        let decoded = if is_fetch || needs_topics { decode_request(request.clone()).ok() } else { None };
-        let decoded = decoded.map(|decoded| decoded.request);
-        let matched = self.match_fault(&request_info, decoded.as_ref(), needs_topics).await;
+        let is_inspected = is_fetch || self.shared.faults.may_match(&request_info);
+        let mut decoded = if is_inspected { decode_request(request.clone()).ok() } else { None };
+        let body = decoded.as_ref().map(|decoded| &decoded.request);
+        let selection = self.select_faults(request_info, header.version, body).await;
+        let matched = selection.action;
+        if let Some(decoded) = &mut decoded {
+            if let Remainder::Respond(response) = selection.remove_failed(&mut decoded.request) {
+                let response = response.filter(|_| !header.expects_no_response).ok_or(Disconnect::Closed)?;
+                let response = self.complete(&decoded.header, &selection, response)?;
+                return self.respond(response).await;
+            }
+            let is_throttled = matches!(matched, Some((_, RequestAction::Throttle(_))));
+            if is_throttled && prepare_throttled(&mut decoded.request) || !selection.errors.is_empty() {
+                request = encode_request(&decoded.header, &decoded.request).map_err(protocol_error)?.slice(4..);
+            }
+        }
         match matched {
-            Some((_, RequestAction::Error(error))) => {
+            Some((id, RequestAction::Error(error))) => {
+                self.shared.faults.warn_about_other_partitions(id);
                 return self.respond_with_error(header, request, error).await;
             }
             Some((_, RequestAction::CloseBefore)) => return Err(Disconnect::Closed),
             Some((_, RequestAction::Drop)) => return self.blackhole().await,
-            Some((_, RequestAction::Delay(by))) => self.wait(sleep(by)).await?,
-            Some((id, RequestAction::Hold)) => self.hold(id).await?,
+            // A broker handles a request that it has received, even if the client has disconnected.
+            Some((_, RequestAction::Delay(by))) => self.client.read_ahead(sleep(by)).await,
+            Some((id, RequestAction::Hold)) => self.client.read_ahead(self.shared.faults.hold(id)).await,
             _ => {}
         }
         let tokens = raw_token_count(header, &request)?;
         send(&mut self.broker.stream, request).await?;
         if header.expects_no_response {
             return match matched {
+                _ if self.shared.faults.complete(&selection, None) => Err(Disconnect::Closed),
+                Some((id, RequestAction::Throttle(by))) => {
+                    self.shared.faults.record_fired(id);
+                    self.wait(sleep(by)).await
+                }
                 Some((id, RequestAction::CloseAfter)) => {
                     self.shared.faults.record_fired(id);
                     Err(Disconnect::Closed)
@@ -189,13 +218,19 @@ impl Connection {
                 _ => Ok(()),
             };
         }
-        let response = self.read_response().await?;
+        let mut response = self.read_response().await?;
         // The error code follows the correlation id.
         if response.get(4..6) == Some(&[0, 0]) {
             self.pending_tokens = tokens;
         }
-        if let Some(Request::Fetch(fetch)) = &decoded {
-            self.track_fetch_session(header.version, fetch, &response);
+        if let Some(decoded) = &decoded {
+            if let Request::Fetch(fetch) = &decoded.request {
+                self.track_fetch_session(header.version, fetch, &response);
+            }
+            if selection.needs_response() {
+                let (_, kind) = decode_response(decoded.header.api_key, header.version, response).map_err(protocol_error)?;
+                response = self.complete(&decoded.header, &selection, Response::from_decoded(kind))?;
+            }
         }
         let response = if has_addresses {
             self.rewrite(header, response)?
@@ -212,28 +247,32 @@ impl Connection {
         }
     }
 
-    /// Returns the fault that applies to this request, if any.
-    async fn match_fault(
-        &self,
-        request_info: &MatchedRequest<'_>,
-        request: Option<&Request>,
-        needs_topics: bool,
-    ) -> Option<(FaultId, RequestAction)> {
-        let full = match request {
-            Some(Request::Fetch(fetch)) if needs_topics => {
-                Some(Request::Fetch(self.shared.sessions.expand(self.node, fetch)))
-            }
+    /// Returns the faults that apply to this request.
+    async fn select_faults(&self, header: MatchedRequest<'_>, version: i16, request: Option<&Request>) -> Selection {
+        if !self.shared.faults.may_match(&header) {
+            return Selection::default();
+        }
+        let expanded = match request {
+            Some(Request::Fetch(fetch)) => Some(Request::Fetch(self.shared.sessions.expand(self.node, fetch))),
             _ => None,
         };
-        let request = full.as_ref().or(request).filter(|_| needs_topics);
-        let ids = match request {
+        let request = expanded.as_ref().or(request);
+        let ids = match request.filter(|_| self.shared.faults.needs_topics(&header)) {
             Some(request) => self.shared.topics.resolve(request, &self.target, &self.shared.security).await,
             None => Default::default(),
         };
-        self.shared.faults.match_request(request_info, |on| match request {
-            Some(request) => on.is_about(request, |topic| ids.get(topic).copied()),
-            None => !on.names_topics(),
-        })
+        // The broker would acquire the records of the partitions that fail.
+        let is_indivisible = header.api == Some(ApiKey::ShareFetch);
+        let topic_id = &|topic: &_| ids.get(topic).copied();
+        self.shared.faults.select(Arrival { header, version, request, topic_id, is_indivisible })
+    }
+
+    /// Puts the selected errors into a response, and encodes it.
+    fn complete(&self, header: &RequestHeader, selection: &Selection, mut response: Response) -> Result<Bytes, Disconnect> {
+        if self.shared.faults.complete(selection, Some(&mut response)) {
+            return Err(Disconnect::Closed);
+        }
+        encode(header, &response)
     }
 
     /// Responds with an error on behalf of the broker.
@@ -248,19 +287,21 @@ impl Connection {
             return Err(Disconnect::Closed);
         }
         let decoded =
-            decode_request(request).map_err(|error| Disconnect::ProtocolError(error.to_string()))?;
+            decode_request(request).map_err(protocol_error)?;
         let response = error_response(&decoded.request, header.version, error).ok_or(Disconnect::Closed)?;
-        let (api, id) = (decoded.header.api_key, decoded.header.correlation_id);
-        let frame = encode_response(api, header.version, id, &response);
-        let frame =
-            Bytes::from(frame.map_err(|error| Disconnect::ProtocolError(error.to_string()))?.concat());
-        self.respond(frame.slice(4..)).await
+        self.respond(encode(&decoded.header, &response)?).await
     }
 
     /// Sends a response to the client, subject to network faults.
     async fn respond(&mut self, response: Bytes) -> Result<(), Disconnect> {
-        self.apply_network_faults(MessageFilter::Responses, response.len()).await?;
-        Ok(send(&mut self.to_client, response).await?)
+        let len = u32::try_from(response.len()).map_err(protocol_error)?;
+        self.transmit(Bytes::copy_from_slice(&len.to_be_bytes()), response).await
+    }
+
+    async fn transmit(&mut self, prefix: Bytes, body: Bytes) -> Result<(), Disconnect> {
+        let due = self.arrival_time(MessageFilter::Responses, body.len(), Instant::now()).await?;
+        let responses = self.responses.as_ref().ok_or(Disconnect::Closed)?;
+        responses.send(Outgoing { due, prefix, body }).await.or(Err(Disconnect::Closed))
     }
 
     async fn respond_with_fault(
@@ -299,8 +340,7 @@ impl Connection {
         let len = u32::try_from(response.len()).unwrap_or(u32::MAX);
         let mut frame = [&len.to_be_bytes(), &response[..]].concat();
         let closes = damage.apply(&mut frame);
-        self.apply_network_faults(MessageFilter::Responses, frame.len()).await?;
-        tokio::io::AsyncWriteExt::write_all(&mut self.to_client, &frame).await?;
+        self.transmit(Bytes::new(), frame.into()).await?;
         if closes { Err(Disconnect::Closed) } else { Ok(()) }
     }
 
@@ -344,15 +384,27 @@ impl Connection {
         }
     }
 
-    /// Applies network faults to a message: delays, holds or drops it.
-    async fn apply_network_faults(&mut self, kind: MessageFilter, bytes: usize) -> Result<(), Disconnect> {
+    /// Waits until the client's last frame has crossed the network.
+    async fn await_arrival(&mut self, bytes: usize) -> Result<(), Disconnect> {
+        let due = self.arrival_time(MessageFilter::Requests, bytes, self.client.received_at()).await?;
+        if due > Instant::now() {
+            self.client.read_ahead(sleep_until(due)).await;
+        }
+        Ok(())
+    }
+
+    /// Applies network faults to a message. Waits while they hold it, and returns when it is due.
+    async fn arrival_time(&mut self, kind: MessageFilter, bytes: usize, mut sent_at: Instant) -> Result<Instant, Disconnect> {
         loop {
-            match self.shared.faults.delivery(self.node, kind, bytes) {
-                Delivery::Delayed(Duration::ZERO) => return Ok(()),
-                Delivery::Delayed(delay) => return self.wait(sleep(delay)).await,
+            match self.shared.faults.delivery(self.node, kind, bytes, sent_at) {
+                Delivery::Delayed(delay) => return Ok(sent_at + delay),
+                Delivery::Held(id) if kind == MessageFilter::Requests => {
+                    self.client.read_ahead(self.shared.faults.hold(id)).await;
+                }
                 Delivery::Held(id) => self.hold(id).await?,
                 Delivery::Lost => self.blackhole().await?,
             }
+            sent_at = Instant::now();
         }
     }
 
@@ -377,6 +429,16 @@ impl Connection {
     }
 }
 
+fn protocol_error(error: impl std::fmt::Display) -> Disconnect {
+    Disconnect::ProtocolError(format!("{error}"))
+}
+
+/// Encodes the response to a request, without the length prefix.
+fn encode(header: &RequestHeader, response: &Response) -> Result<Bytes, Disconnect> {
+    let frame = encode_response(header.api_key, header.api_version, header.correlation_id, response);
+    Ok(Bytes::from(frame.map_err(protocol_error)?.concat()).slice(4..))
+}
+
 /// Returns the number of raw SASL tokens that follow a successful request. Only SaslHandshake v0 is
 /// followed by any.
 fn raw_token_count(header: &Header, request: &Bytes) -> Result<u8, Disconnect> {
@@ -399,15 +461,14 @@ fn raw_token_count(header: &Header, request: &Bytes) -> Result<u8, Disconnect> {
 /// Returns the response with `throttle_time_ms` set, or `None` if it has no such field.
 fn throttled(header: &Header, response: &Bytes, by: Duration) -> Option<Bytes> {
     let (api, version) = (header.api?, header.version);
-    let (correlation_id, mut kind) = decode_response(api, version, response.clone()).ok()?;
+    let (correlation_id, kind) = decode_response(api, version, response.clone()).ok()?;
     let millis = i32::try_from(by.as_millis()).unwrap_or(i32::MAX);
-    let response = if let ResponseKind::Fetch(fetch) = &mut kind {
-        fetch.throttle_time_ms = millis;
-        kind.into()
-    } else {
-        let mut response: Response = kind.into();
-        throttle::set_throttle_time(&mut response, millis).then_some(response)?
-    };
+    let mut response = Response::from_decoded(kind);
+    if let Response::Fetch(fetch) = &mut response {
+        // As under a quota, a throttled fetch has no records.
+        fetch.topics.clear();
+    }
+    throttle::set_throttle_time(&mut response, millis).then_some(())?;
     let frame = encode_response(api, version, correlation_id, &response).ok()?.concat();
     Some(Bytes::from(frame).slice(4..))
 }

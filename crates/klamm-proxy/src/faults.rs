@@ -1,16 +1,18 @@
 //! The injected faults: their matching, their effect on messages, and their status.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
-use klamm_wire::Api;
+use klamm_wire::{Api, Response};
+use klamm_world::selection::{Arrival, RequestRule, Selection};
 use klamm_world::fault::{
-    Aim, CutMode, Fault, FaultError, FaultId, FaultStatus, Link, MatchedRequest, MessageFilter, NetworkFault,
-    NetworkRules, OUTSIDE, Passage, Peer, RequestAction, RequestMatch, RequestOrigin,
+    CutMode, Fault, FaultError, FaultId, FaultStatus, Link, MatchedRequest, MessageFilter, NetworkFault,
+    NetworkRules, OUTSIDE, Passage, Peer, RequestAction, RequestOrigin,
 };
 use parking_lot::Mutex;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// The hint appended to errors about unsupported faults.
 const PROXY_LIMITS: &str = "a proxy can only inject faults into client requests and responses, and cut, slow or \
@@ -30,6 +32,8 @@ pub(crate) struct Faults {
 struct State {
     faults: SortedMap<FaultId, Entry>,
     network: NetworkRules,
+    /// The armed request faults, ordered by id.
+    rules: Vec<RequestRule>,
 }
 
 #[derive(Debug)]
@@ -37,7 +41,6 @@ struct Entry {
     status: FaultStatus,
     /// Whether the fault was healed explicitly, as opposed to exhausted.
     is_healed: bool,
-    aim: Aim,
 }
 
 /// The effect of network faults on a message.
@@ -63,8 +66,11 @@ impl Faults {
         if let (Fault::Network(fault), false) = (&fault, done) {
             state.network.arm(id, fault.clone());
         }
+        if let Fault::Request(fault) = &fault {
+            state.rules.push(RequestRule::new(self.seed, id, fault.on.clone(), fault.action));
+        }
         let status = FaultStatus { id, fault, armed: !done, fired: done.into(), held: 0 };
-        state.faults.insert(id, Entry { status, is_healed: false, aim: Aim::new(self.seed, id) });
+        state.faults.insert(id, Entry { status, is_healed: false });
         id
     }
 
@@ -81,6 +87,7 @@ impl Faults {
         entry.status.armed = false;
         entry.is_healed = true;
         state.network.disarm(id);
+        state.rules.retain(|rule| rule.id != id);
         self.changed.send_replace(());
         Ok(())
     }
@@ -89,39 +96,48 @@ impl Faults {
         self.state.lock().faults.values().map(|entry| entry.status.clone()).collect()
     }
 
-    /// Returns whether a fault that may match the request filters by topic, so that the request
-    /// must be decoded.
-    pub(crate) fn needs_topics(&self, request_info: &MatchedRequest<'_>) -> bool {
-        let state = self.state.lock();
-        state.requests().any(|(on, _)| on.names_topics() && on.fits(request_info))
+    /// Returns whether a fault may match the request, which must then be decoded.
+    pub(crate) fn may_match(&self, header: &MatchedRequest<'_>) -> bool {
+        self.state.lock().rules.iter().any(|rule| rule.may_match(header))
     }
 
-    /// Returns the first armed fault that matches the request. A request fault counts as fired now,
-    /// and a response fault [when the response arrives](Self::record_fired).
-    pub(crate) fn match_request(
-        &self,
-        request_info: &MatchedRequest<'_>,
-        matches_topics: impl Fn(&RequestMatch) -> bool,
-    ) -> Option<(FaultId, RequestAction)> {
+    /// Returns whether a fault that may match the request filters by topic.
+    pub(crate) fn needs_topics(&self, header: &MatchedRequest<'_>) -> bool {
+        self.state.lock().rules.iter().any(|rule| rule.names_topics() && rule.may_match(header))
+    }
+
+    /// Returns the faults that apply to a request. A request fault counts as fired now, and a
+    /// response fault [when the response arrives](Self::record_fired).
+    pub(crate) fn select(&self, arrival: Arrival<'_>) -> Selection {
         let mut state = self.state.lock();
-        for (id, Entry { status, aim, .. }) in &mut state.faults {
-            let Fault::Request(fault) = &status.fault else { continue };
-            if !status.armed
-                || aim.is_used_up(&fault.on)
-                || !fault.on.fits(request_info)
-                || !matches_topics(&fault.on)
-            {
-                continue;
-            }
-            if !aim.hits(&fault.on) {
-                continue;
-            }
-            // A fault that holds messages stays armed until it is healed.
-            status.armed = fault.action.holds() || !aim.is_used_up(&fault.on);
-            status.fired += u64::from(!fault.action.applies_to_response());
-            return Some((*id, fault.action));
+        let selection = Selection::new(&mut state.rules, arrival, &|_| true);
+        let immediate = selection.action.filter(|(_, action)| !action.applies_to_response());
+        let errors = selection.errors.iter().map(|(id, _)| *id);
+        state.update(errors.chain(immediate.map(|(id, _)| id)));
+        selection
+    }
+
+    /// Puts the selected errors into a response, which is `None` for `acks=0`. Returns `true` if the
+    /// connection must be closed instead.
+    pub(crate) fn complete(&self, selection: &Selection, response: Option<&mut Response>) -> bool {
+        let mut state = self.state.lock();
+        let cannot_respond = response.is_none() && !selection.errors.is_empty();
+        let fired = selection.complete(&mut state.rules, response);
+        state.update(fired.iter().map(|(id, _)| *id));
+        cannot_respond || fired.iter().any(|(_, action)| *action == RequestAction::CloseAfter)
+    }
+
+    /// Warns if an error that has just failed a whole request for the first time names a topic.
+    pub(crate) fn warn_about_other_partitions(&self, id: FaultId) {
+        if let Some(Entry { status: FaultStatus { fault: Fault::Request(fault), fired: 1, .. }, .. }) =
+            self.state.lock().faults.get(&id)
+            && fault.on.names_topics()
+        {
+            tracing::warn!(
+                "fault {id} ({fault}) also fails any other partitions of the share session, because a \
+                 proxy cannot split a ShareFetch request; use a klamm cluster to fail only some"
+            );
         }
-        None
     }
 
     /// Returns whether the fault has been healed, for example between a request and its response.
@@ -137,11 +153,11 @@ impl Faults {
     }
 
     /// Applies the network faults to a message of `bytes` bytes between a client and a broker.
-    pub(crate) fn delivery(&self, broker: NodeId, kind: MessageFilter, bytes: usize) -> Delivery {
-        let now = Timestamp(u64::try_from(self.started_at.elapsed().as_nanos()).unwrap_or(u64::MAX));
+    pub(crate) fn delivery(&self, broker: NodeId, kind: MessageFilter, bytes: usize, sent_at: Instant) -> Delivery {
+        let now = Timestamp(u64::try_from((sent_at - self.started_at).as_nanos()).unwrap_or(u64::MAX));
         let direction = if kind == MessageFilter::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
         let mut state = self.state.lock();
-        let State { faults, network } = &mut *state;
+        let State { faults, network, .. } = &mut *state;
         let mut fired = |id| {
             if let Some(entry) = faults.get_mut(&id) {
                 entry.status.fired += 1;
@@ -178,13 +194,18 @@ impl Faults {
 }
 
 impl State {
-    fn requests(&self) -> impl Iterator<Item = (&RequestMatch, RequestAction)> {
-        self.faults.values().filter(|entry| entry.status.armed).filter_map(|entry| {
-            match &entry.status.fault {
-                Fault::Request(fault) => Some((&fault.on, fault.action)),
-                _ => None,
+    /// Counts the faults that have fired, and ends those that are exhausted.
+    fn update(&mut self, fired: impl Iterator<Item = FaultId>) {
+        for id in fired {
+            if let Some(entry) = self.faults.get_mut(&id) {
+                entry.status.fired += 1;
             }
-        })
+        }
+        for rule in self.rules.extract_if(.., |rule| rule.has_ended()) {
+            if let Some(entry) = self.faults.get_mut(&rule.id) {
+                entry.status.armed = false;
+            }
+        }
     }
 }
 

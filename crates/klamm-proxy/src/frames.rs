@@ -1,5 +1,6 @@
 //! Reads and writes frames, and parses just enough of a request to identify it.
 
+use std::collections::VecDeque;
 use std::future::pending;
 use std::io;
 
@@ -9,6 +10,7 @@ use klamm_wire::record::varint;
 use klamm_wire::{ApiKey, StrBytes};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::tcp::OwnedReadHalf;
+use tokio::time::Instant;
 
 /// Maximum frame size. The broker enforces its own configured limits.
 const MAX_FRAME: usize = 512 << 20;
@@ -30,11 +32,20 @@ pub(crate) struct FrameReader<S = OwnedReadHalf> {
     pub(crate) stream: S,
     buffer: BytesMut,
     ended: bool,
+    /// The number of bytes that have been read.
+    total: u64,
+    /// The value of `total` after each read since the last frame was complete, and its time.
+    reads: VecDeque<(u64, Instant)>,
 }
 
 impl<S: AsyncRead + Unpin> FrameReader<S> {
     pub(crate) fn new(stream: S) -> Self {
-        Self { stream, buffer: BytesMut::new(), ended: false }
+        Self { stream, buffer: BytesMut::new(), ended: false, total: 0, reads: VecDeque::new() }
+    }
+
+    /// Returns the time at which the last frame that was returned had been read.
+    pub(crate) fn received_at(&self) -> Instant {
+        self.reads.front().map_or_else(Instant::now, |(_, at)| *at)
     }
 
     /// Returns the next frame without its size prefix, or `None` if the peer has closed the
@@ -42,6 +53,8 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
     pub(crate) async fn frame(&mut self) -> Result<Option<Bytes>, ReadError> {
         loop {
             if let Some(frame) = split_frame(&mut self.buffer, MAX_FRAME)? {
+                let consumed = self.total - self.buffer.len() as u64;
+                self.reads.retain(|(total, _)| *total >= consumed);
                 return Ok(Some(frame));
             }
             if self.ended {
@@ -69,10 +82,20 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
         }
     }
 
+    /// Reads ahead until `until` completes, even if the peer closes the connection meanwhile.
+    pub(crate) async fn read_ahead(&mut self, until: impl Future<Output = ()>) {
+        let mut until = std::pin::pin!(until);
+        tokio::select! {
+            () = &mut until => {}
+            () = self.closed() => until.await,
+        }
+    }
+
     /// Discards input until the peer closes the connection.
     pub(crate) async fn drain(&mut self) {
         while !self.ended {
             self.buffer.clear();
+            self.reads.clear();
             self.buffer.reserve(4096);
             if self.fill().await.is_err() {
                 return;
@@ -81,7 +104,10 @@ impl<S: AsyncRead + Unpin> FrameReader<S> {
     }
 
     async fn fill(&mut self) -> io::Result<()> {
-        self.ended = self.stream.read_buf(&mut self.buffer).await? == 0;
+        let len = self.stream.read_buf(&mut self.buffer).await?;
+        self.ended = len == 0;
+        self.total += len as u64;
+        self.reads.push_back((self.total, Instant::now()));
         Ok(())
     }
 }

@@ -14,6 +14,7 @@ mod connection;
 mod faults;
 mod frames;
 mod listeners;
+mod outbox;
 mod proxy;
 mod sessions;
 mod settings;

@@ -23,7 +23,7 @@ struct State {
     clock: u64,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Session {
     last_used: u64,
     /// Keyed by topic name, or by topic id in newer versions.
@@ -74,7 +74,8 @@ impl FetchSessions {
         if fetch.session_id == 0 || fetch.session_epoch <= 0 {
             return full;
         }
-        if let Some(session) = self.0.lock().sessions.get(&(broker, fetch.session_id)) {
+        if let Some(mut session) = self.0.lock().sessions.get(&(broker, fetch.session_id)).cloned() {
+            session.update(fetch);
             let partition = |partition: &i32| FetchPartition::default().with_partition(*partition);
             full.topics.extend(session.topics.iter().map(|((name, id), partitions)| {
                 FetchTopic::default()

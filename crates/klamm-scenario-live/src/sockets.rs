@@ -13,11 +13,10 @@ use klamm_server::BrokerEndpoint;
 use klamm_sorted::{Entry, SortedMap, SortedSet};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::frame::split_frame;
-use klamm_wire::messages::ResponseKind;
 use socket2::SockRef;
 
 use klamm_wire::{
-    ApiKey, ErrorCode, FetchPartition, FetchResponse, FetchTopic, Request, RequestHeader, Response, StrBytes,
+    ApiKey, Request, RequestHeader, Response, StrBytes,
 };
 
 /// The timeouts for connecting and authenticating to a broker.
@@ -327,7 +326,7 @@ impl Connection {
             let correlation_id = i32::from_be_bytes(*frame.first_chunk().ok_or(ErrorKind::InvalidData)?);
             let Some((ticket, key, version)) = self.open.remove(&correlation_id) else { continue };
             let outcome = match decode_response(key, version, frame) {
-                Ok((_, kind)) => RequestOutcome::Response(Box::new(response(kind))),
+                Ok((_, kind)) => RequestOutcome::Response(Box::new(Response::from_decoded(kind))),
                 Err(_) => RequestOutcome::Disconnected,
             };
             outcomes.insert(ticket, outcome);
@@ -339,33 +338,4 @@ impl Connection {
 /// Returns the correlation id for a ticket.
 pub(crate) const fn correlation_id(ticket: Ticket) -> i32 {
     (ticket.0 & 0x7fff_ffff) as i32
-}
-
-/// Converts a decoded response to the world's representation.
-fn response(kind: ResponseKind) -> Response {
-    let ResponseKind::Fetch(fetch) = kind else { return kind.into() };
-    let topics = fetch.responses.into_iter().map(|topic| {
-        let partitions = topic.partitions.into_iter().map(|partition| FetchPartition {
-            partition: partition.partition_index,
-            error_code: ErrorCode::from_code(partition.error_code).unwrap_or(ErrorCode::UnknownServerError),
-            high_watermark: partition.high_watermark,
-            last_stable_offset: partition.last_stable_offset,
-            log_start_offset: partition.log_start_offset,
-            diverging_epoch: Some(partition.diverging_epoch),
-            current_leader: None,
-            snapshot_id: None,
-            aborted_transactions: partition.aborted_transactions,
-            preferred_read_replica: partition.preferred_read_replica,
-            records: partition.records.into_iter().collect(),
-        });
-        FetchTopic { topic: topic.topic.0, topic_id: topic.topic_id, partitions: partitions.collect() }
-    });
-    FetchResponse {
-        throttle_time_ms: fetch.throttle_time_ms,
-        error_code: ErrorCode::from_code(fetch.error_code).unwrap_or(ErrorCode::UnknownServerError),
-        session_id: fetch.session_id,
-        topics: topics.collect(),
-        node_endpoints: Vec::new(),
-    }
-    .into()
 }

@@ -481,7 +481,11 @@ impl State {
             self.mark_reset_connections(fault);
         }
         let mut outputs = std::mem::take(&mut self.outputs);
+        let logged = self.world.fault_warnings().len();
         self.world.drive(now, input, &mut outputs);
+        for warning in &self.world.fault_warnings()[logged..] {
+            tracing::warn!("{warning}");
+        }
         self.record_handled();
         // Submit disk jobs first, because responses wait for the writes submitted before them.
         if self.disks.is_some() {

@@ -29,6 +29,39 @@ pub enum Response {
     Other(Box<ResponseKind>),
 }
 
+impl Response {
+    /// Converts a decoded response. Unlike `from`, it returns [`Response::Fetch`] for a Fetch response.
+    #[cfg(feature = "client")]
+    pub fn from_decoded(kind: ResponseKind) -> Self {
+        use crate::{ErrorCode, FetchPartition, FetchTopic};
+        let ResponseKind::Fetch(fetch) = kind else { return kind.into() };
+        let error = |code| ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
+        let topics = fetch.responses.into_iter().map(|topic| {
+            let partitions = topic.partitions.into_iter().map(|partition| FetchPartition {
+                partition: partition.partition_index,
+                error_code: error(partition.error_code),
+                high_watermark: partition.high_watermark,
+                last_stable_offset: partition.last_stable_offset,
+                log_start_offset: partition.log_start_offset,
+                diverging_epoch: Some(partition.diverging_epoch).filter(|it| *it != Default::default()),
+                current_leader: Some(partition.current_leader).filter(|it| *it != Default::default()),
+                snapshot_id: Some(partition.snapshot_id).filter(|it| *it != Default::default()),
+                aborted_transactions: partition.aborted_transactions,
+                preferred_read_replica: partition.preferred_read_replica,
+                records: partition.records.into_iter().collect(),
+            });
+            FetchTopic { topic: topic.topic.0, topic_id: topic.topic_id, partitions: partitions.collect() }
+        });
+        Self::Fetch(FetchResponse {
+            throttle_time_ms: fetch.throttle_time_ms,
+            error_code: error(fetch.error_code),
+            session_id: fetch.session_id,
+            topics: topics.collect(),
+            node_endpoints: fetch.node_endpoints,
+        })
+    }
+}
+
 impl From<ResponseKind> for Response {
     fn from(kind: ResponseKind) -> Self {
         Self::Other(Box::new(kind))

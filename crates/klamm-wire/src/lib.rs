@@ -18,6 +18,8 @@ pub mod record;
 pub mod release;
 pub mod request_groups;
 pub mod request_topics;
+pub mod request_transactions;
+pub mod resource_error;
 pub mod size;
 pub mod throttle;
 mod uuid_base64;

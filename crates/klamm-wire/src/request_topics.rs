@@ -14,13 +14,13 @@ pub enum TopicRef<'a> {
 
 impl<'a> TopicRef<'a> {
     /// Uses the id if it is set, because newer versions leave the name empty.
-    fn new(name: &'a TopicName, id: Uuid) -> Self {
+    pub(crate) fn new(name: &'a TopicName, id: Uuid) -> Self {
         if id.is_nil() { Self::Name(&name.0) } else { Self::Id(id) }
     }
 }
 
 /// The config resource type of a topic (`ConfigResource.Type.TOPIC`).
-const TOPIC_RESOURCE: i8 = 2;
+pub(crate) const TOPIC_RESOURCE: i8 = 2;
 
 /// Returns `true` if `is_match` accepts any topic or partition in the request. A partition of
 /// `None` means the whole topic. A request that names no topic never matches, even if it applies to

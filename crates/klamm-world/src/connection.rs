@@ -27,6 +27,10 @@ pub(crate) struct Connection {
     pub(crate) muted_until: Timestamp,
     /// The requests queued after the one in flight.
     pub(crate) queue: VecDeque<ClientRequest>,
+    /// Whether a fault has dropped a request. As in TCP, nothing is delivered after such a gap.
+    pub(crate) has_lost_request: bool,
+    /// Like `has_lost_request`, for the other direction.
+    pub(crate) has_lost_response: bool,
     next_ordinal: u64,
 }
 
@@ -76,6 +80,8 @@ impl Connections {
             in_flight: None,
             muted_until: Timestamp::ZERO,
             queue: VecDeque::new(),
+            has_lost_request: false,
+            has_lost_response: false,
             next_ordinal: 0,
         };
         self.by_id.insert(id, connection);

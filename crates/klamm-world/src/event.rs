@@ -46,6 +46,8 @@ pub(crate) enum Event {
     Flushed { node: NodeId, outcome: FlushOutcome },
     /// A controller is notified that a fault has removed a leader, or was healed.
     LeaderRemovalsChanged(NodeId),
+    /// The heartbeat of a broker that waits for its disk is due.
+    Heartbeat(NodeId),
     /// A node starts a graceful shutdown.
     Stop(NodeId),
     /// A node starts again after a graceful shutdown.
@@ -53,6 +55,26 @@ pub(crate) enum Event {
 }
 
 impl Event {
+    /// Returns the connection of a client's request or response that is in transit.
+    pub(crate) fn client_connection(&self) -> Option<ConnectionId> {
+        match self {
+            Self::FromClient { request, .. } | Self::FromExternalClient { request, .. } => Some(request.connection),
+            Self::ToClient(_, ClientEvent::Response { connection, .. })
+            | Self::ToExternalClient { output: Output::Response { connection, .. } | Output::Damaged { connection, .. }, .. } => Some(*connection),
+            _ => None,
+        }
+    }
+
+    /// Returns `true` if an external client may be waiting for this event.
+    pub(crate) fn delays_client(&self) -> bool {
+        match self {
+            Self::Handle { incoming, .. } => matches!(incoming.reply_to, ReplyTo::Client { .. }),
+            Self::Reply { to, .. } => matches!(to, ReplyTo::Client { .. }),
+            Self::NextRequest(_) | Self::FromExternalClient { .. } | Self::ToExternalClient { .. } => true,
+            _ => false,
+        }
+    }
+
     /// Returns the sender and the receiver if the event is a message in transit on a connection.
     pub(crate) fn link(&self) -> Option<(NodeId, NodeId)> {
         match self {

@@ -15,6 +15,8 @@ pub(crate) struct Inbox {
     pub(crate) paused: Option<FaultId>,
     /// The time at which the current step ends.
     busy_until: Timestamp,
+    /// Whether the current step takes time only because of the disk.
+    pub(crate) is_busy_with_disk: bool,
     /// The extra time that each step takes, per fault.
     pub(crate) slow: Vec<(FaultId, Duration)>,
     /// The queued events in arrival order, each with the trace event that caused it.
@@ -37,6 +39,11 @@ impl Inbox {
     /// Returns `true` if the node is neither paused nor busy.
     pub(crate) fn can_step(&self, now: Timestamp) -> bool {
         self.paused.is_none() && self.busy_until <= now
+    }
+
+    /// Returns `true` if the node is busy, although its process is neither paused nor slow.
+    pub(crate) fn waits_only_for_disk(&self, now: Timestamp) -> bool {
+        self.paused.is_none() && self.is_busy_with_disk && self.busy_until > now
     }
 
     /// Returns the earliest time at which the node can step, given that its next timer is due at

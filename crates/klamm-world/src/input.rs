@@ -98,6 +98,18 @@ pub enum DriverInput {
     },
     /// A test has ended, and another one may use the cluster next.
     TestEnded,
+    /// Ends the delays that healed faults still impose on clients, and resets the connections on
+    /// which they dropped a message.
+    ReleaseClients,
+    /// A fault in a recording of an earlier release, in which it had
+    /// [another effect](crate::World::use_uncorrected_faults).
+    #[non_exhaustive]
+    InjectUncorrected {
+        /// The fault's id.
+        id: FaultId,
+        /// The fault.
+        spec: Box<FaultSpec>,
+    },
 }
 
 /// An event of the Schema Registry.
@@ -113,8 +125,7 @@ pub enum SchemaRegistryInput {
 }
 
 impl DriverInput {
-    /// Returns the input that injects a fault. That is a [`Command::Inject`] where possible, so
-    /// that earlier releases can replay it.
+    /// Returns the input that injects a fault. That is a [`Command::Inject`] where possible.
     pub fn inject(id: FaultId, spec: FaultSpec) -> Self {
         match spec {
             FaultSpec::Basic(fault) => Input::Command(Command::Inject { id, fault: Box::new(fault) }).into(),

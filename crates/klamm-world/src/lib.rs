@@ -47,6 +47,11 @@ mod probe;
 pub use capture::{CapturedMessage, MessageSummary};
 pub use explain::{Explanation, Question, Reason};
 pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
+/// The selection of request faults, for a proxy in front of another cluster.
+#[doc(hidden)]
+pub mod selection {
+    pub use crate::fault::armed::{Arrival, RequestRule, Selection, prepare_throttled};
+}
 pub use input::{
     ClientRequest, Command, DriverInput, Input, Output, ResponseCorruption, SchemaRegistryInput,
 };

@@ -146,6 +146,13 @@ impl Network {
         self.arrival(now + extra, from, to)
     }
 
+    /// Records that no message is in transit on a link any more.
+    pub(crate) fn drain(&mut self, from: NodeId, to: NodeId) {
+        if let Some(link) = self.links.get_mut(&(from, to)) {
+            link.last_arrival = Timestamp::ZERO;
+        }
+    }
+
     fn link(&mut self, from: NodeId, to: NodeId) -> &mut Link {
         let (seed, settings) = (self.seed, self.default);
         self.links.entry((from, to)).or_insert_with(|| Link {

@@ -105,6 +105,20 @@ impl<E> Schedule<E> {
         self.later.peek().map_or(Timestamp::MAX, |Reverse(entry)| entry.at)
     }
 
+    /// Makes the selected events due now, in their order.
+    pub(crate) fn make_due(&mut self, is_selected: fn(&E) -> bool) {
+        let mut later = std::mem::take(&mut self.later);
+        while let Some(Reverse(entry)) = later.pop() {
+            match self.slots[entry.slot].take_if(|(_, event)| is_selected(event)) {
+                Some(event) => {
+                    self.free.push(entry.slot);
+                    self.present.push_back(event);
+                }
+                None => self.later.push(Reverse(entry)),
+            }
+        }
+    }
+
     /// Removes the events for which `keep` returns `false`.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&E) -> bool) {
         let (slots, free) = (&mut self.slots, &mut self.free);

@@ -179,6 +179,11 @@ impl World {
             match input {
                 DriverInput::Basic(input) => self.handle_input(input, out),
                 DriverInput::Inject { id, spec } => self.inject_fault(id, *spec, out),
+                DriverInput::InjectUncorrected { id, spec } => {
+                    self.use_uncorrected_faults();
+                    self.inject_fault(id, *spec, out);
+                }
+                DriverInput::ReleaseClients => self.release_clients(out),
                 DriverInput::SchemaRegistry(input) => self.on_schema_registry_input(input),
                 DriverInput::HandshakeFailed(reason) => self.failed_handshakes.push(reason),
                 DriverInput::TestEnded => {
@@ -507,6 +512,7 @@ impl World {
             }
             Event::Flushed { node, outcome } => self.report_flush(node, outcome, out),
             Event::LeaderRemovalsChanged(node) => self.pass_leader_removals(node, out),
+            Event::Heartbeat(node) => self.send_due_heartbeat(node, out),
             Event::Stop(node) => self.stop(node, out),
             Event::Restart(node) => self.start(node, out),
         }

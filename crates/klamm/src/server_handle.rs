@@ -214,6 +214,13 @@ impl ServerHandle {
         unfired
     }
 
+    #[expect(clippy::print_stderr, reason = "few tests have a subscriber for the server's log")]
+    fn print_fault_warnings(&self) {
+        for warning in self.server.inspect(|world| world.fault_warnings().to_vec()) {
+            eprintln!("klamm: warning: {warning}");
+        }
+    }
+
     fn report(&self, failure_message: Option<String>) {
         print_summary(&self.server, usize::MAX, self.report.is_none().then_some(ENABLE_REPORT_HINT));
         if let Some(report) = &self.report {
@@ -232,6 +239,7 @@ impl Deref for ServerHandle {
 
 impl Drop for ServerHandle {
     fn drop(&mut self) {
+        self.print_fault_warnings();
         let unfired = self.report_outcome();
         // The steps' thread may still have a reference to the server.
         self.server.close();

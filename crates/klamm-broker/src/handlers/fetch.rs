@@ -46,7 +46,10 @@ pub(crate) fn handle(
     let selects_replica =
         broker.services.config.hot.rack_aware && rc.api_version >= 11 && !params.is_from_follower();
     let rack = selects_replica.then(|| request.rack_id.clone()).filter(|rack| !rack.is_empty());
-    let read_access = read_access(&broker.services, &rc, &params);
+    let mut read_access = read_access(&broker.services, &rc, &params);
+    if !broker.services.denied_reads.is_empty() {
+        read_access = Some(ReadAccess::Except(Box::new((broker.services.denied_reads.clone(), read_access))));
+    }
     let user = rc.principal().name;
     let RequestContext { reply_to, api_version, client_id, .. } = rc;
     let op = DelayedFetch {

@@ -1,12 +1,12 @@
 //! Hooks through which injected faults act on a broker.
 
 use klamm_common::breakpoint::BreakpointKind;
-use klamm_common::{Ctx, TopicPartition};
+use klamm_common::{CallId, Ctx, Timestamp, TopicPartition};
 use klamm_wire::StrBytes;
 
 use crate::broker::Broker;
 use crate::components::BrokerComponents;
-use crate::replication::partition::fetch::TopicRef;
+use crate::controller_link::controller_channel::{Call, Timer};
 use klamm_coordinator::group::GroupTimer;
 use klamm_coordinator::host::{CoordinatorTimer, GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC};
 use klamm_coordinator::partition_for;
@@ -78,18 +78,27 @@ impl Broker {
         self.drain_actions(ctx);
     }
 
-    /// Returns the partitions of a fetch session, or an empty list if the session does not exist.
-    pub fn fetch_session_partitions(&self, session: i32) -> Vec<TopicPartition> {
-        let Some(session) = self.components.replica_manager.sessions.get(session) else { return Vec::new() };
-        let partitions = session.iter().filter_map(|(_, cached)| {
-            let target = &cached.target;
-            let topic = match &target.topic {
-                TopicRef::Name(name) => name.clone(),
-                TopicRef::Id(id) => self.components.services.metadata().topic_name(*id)?,
-            };
-            Some(TopicPartition::new(topic, target.partition))
-        });
-        partitions.collect()
+    /// Whether a call forwards a client's request to the controller.
+    pub fn is_forwarding(&self, call: CallId) -> bool {
+        self.requests.forward_calls.contains_key(&call)
+    }
+
+    /// Whether a call is a heartbeat.
+    pub fn is_heartbeat(&self, call: CallId) -> bool {
+        matches!(self.components.services.controller_link.channel.calls.get(&call), Some(Call::Heartbeat))
+    }
+
+    /// Returns the time of the next heartbeat, if it is scheduled.
+    pub fn next_heartbeat(&self) -> Option<Timestamp> {
+        self.components.services.controller_link.channel.timers.deadline(&Timer::Heartbeat)
+    }
+
+    /// Sends the next heartbeat, without running other timers.
+    pub fn send_heartbeat(&mut self, ctx: &mut Ctx<'_>) {
+        let services = &mut self.components.services;
+        services.controller_link.channel.timers.cancel(&Timer::Heartbeat);
+        // This timer causes no event.
+        let _ = services.controller_link.on_timer(&services.config, &services.storage.dirs, ctx, Timer::Heartbeat);
     }
 
     /// Arms a breakpoint, at which the broker either reports that it was reached or pauses the

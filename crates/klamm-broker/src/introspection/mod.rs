@@ -6,6 +6,7 @@
 
 pub(crate) mod explain;
 pub(crate) mod faults;
+mod injected_errors;
 mod idle;
 pub(crate) mod inspect;
 pub(crate) mod metrics;

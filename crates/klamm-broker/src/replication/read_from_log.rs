@@ -16,7 +16,7 @@ use super::partition::replica::Replica;
 use super::partition::{LeaderEnv, Partition, Slot};
 use super::purgatory::fetch::{FetchItem, FetchRequester, ReadAccess};
 use super::replicas::Replicas;
-use crate::services::BrokerServices;
+use crate::services::{BrokerServices, is_denied};
 
 /// The result of reading one partition.
 pub(super) struct PartitionRead {
@@ -371,13 +371,22 @@ impl ReplicaManager {
 /// Whether the fetcher may read a partition. An unknown topic ID passes, so that it is reported as
 /// unknown.
 fn may_read(services: &BrokerServices, read_access: &ReadAccess, item: &mut FetchItem) -> bool {
-    let ReadAccess::Allowed(authorizer) = read_access else { return false };
     if let TopicRef::Id(id) = item.target.topic
         && item.topic_name.is_none()
     {
         item.topic_name = services.metadata().topic_name(id);
     }
-    item.name().is_none_or(|name| authorizer.allows(AclOperation::Read, ResourceType::Topic, name))
+    match read_access {
+        ReadAccess::Denied => false,
+        ReadAccess::Allowed(authorizer) => {
+            item.name().is_none_or(|name| authorizer.allows(AclOperation::Read, ResourceType::Topic, name))
+        }
+        ReadAccess::Except(except) => {
+            let (denied, own) = &**except;
+            !item.name().is_some_and(|name| is_denied(denied, name, item.target.partition))
+                && own.as_ref().is_none_or(|own| may_read(services, own, item))
+        }
+    }
 }
 
 /// Builds the result that redirects a consumer to a preferred read replica, without records.

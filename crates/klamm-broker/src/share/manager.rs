@@ -113,6 +113,11 @@ impl SharePartitionManager {
         Ok(session.partitions())
     }
 
+    /// Returns the partitions of a member's session.
+    pub(crate) fn session_partitions(&self, key: &SessionKey) -> Vec<TopicPartitionId> {
+        self.sessions.partitions(key)
+    }
+
     /// Whether a member has a session.
     pub(crate) fn has_session(&self, key: &SessionKey) -> bool {
         self.sessions.contains(key)

@@ -53,6 +53,10 @@ pub(crate) const fn next_epoch(epoch: i32) -> i32 {
 }
 
 impl ShareSessionCache {
+    pub(crate) fn partitions(&self, key: &SessionKey) -> Vec<TopicPartitionId> {
+        self.sessions.get(key).map_or_else(Vec::new, |session| session.partitions.keys().copied().collect())
+    }
+
     pub(crate) fn get_mut(&mut self, key: &SessionKey) -> Option<&mut ShareSession> {
         self.sessions.get_mut(key)
     }

@@ -205,7 +205,7 @@ impl<T: Backend> Runner<T> {
 
     /// Returns a hint if a request fault names a topic that does not exist, as after a typo.
     fn missing_topic_hint(&self, spec: &FaultSpec) -> Option<String> {
-        let Fault::Request(fault) = spec.as_basic()? else { return None };
+        let fault = spec.request_fault()?;
         let (topic, topics) = (fault.on.topic.as_ref()?, self.backend.topics());
         // Without a running controller, the topics are unknown.
         if topics.contains_key(topic) || self.backend.metadata(|_| ()).is_none() {

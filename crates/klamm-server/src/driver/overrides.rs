@@ -51,6 +51,9 @@ impl State {
     /// and returns `true`.
     pub(crate) fn heal_everything(&mut self) -> bool {
         self.command(Command::HealAll);
+        if !self.world.fault_infos().is_empty() {
+            self.input(klamm_world::DriverInput::ReleaseClients);
+        }
         let Overrides { links, wall_clocks, may_have_lost_messages } = std::mem::take(&mut self.overrides);
         let link = self.world.settings().link;
         for &(from, to) in links.iter() {

@@ -3,7 +3,7 @@
 use klamm_common::{ConnectionId, NodeId};
 use klamm_wire::Response;
 use klamm_world::fault::RequestAction;
-use klamm_world::{Fault, FaultSpec, Output};
+use klamm_world::{FaultSpec, Output};
 
 use super::State;
 use super::connections::SHUTDOWN;
@@ -95,11 +95,7 @@ impl State {
 
 /// Returns whether a fault can close the connection of the request at which it fires.
 fn closes(fault: &FaultSpec) -> bool {
-    let fault = match fault {
-        FaultSpec::Basic(Fault::Request(fault)) | FaultSpec::GroupRequest { fault, .. } => fault,
-        FaultSpec::LimitApiVersion { .. } => return true,
-        _ => return false,
-    };
+    let Some(fault) = fault.request_fault() else { return matches!(fault, FaultSpec::LimitApiVersion { .. }) };
     matches!(
         fault.action,
         RequestAction::CloseBefore | RequestAction::CloseAfter | RequestAction::Truncate { .. }

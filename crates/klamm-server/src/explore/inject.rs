@@ -53,8 +53,17 @@ pub(super) fn inject(
     target: &Target,
     request: &ClientRequest,
 ) -> Result<Option<NodeId>, FaultError> {
-    let on_request = |action| on_request(request, action);
+    let on_request = |action| FaultSpec::from(filter_for(request).then(action));
     let (group, partition) = (target.group.clone(), target.partition());
+    // An error for a write fails only the point's partition. The others concern a whole group or
+    // transaction.
+    let error = |code| {
+        let mut filter = filter_for(request);
+        if request.api_key == ApiKey::Produce {
+            filter = filter.topic_partition(&target.partition());
+        }
+        FaultSpec::from(filter.then(RequestAction::Error(code)))
+    };
     let expire = |member: &StrBytes| {
         FaultSpec::from(Fault::from(ClusterFault::ExpireMember {
             group: group.clone(),
@@ -63,10 +72,10 @@ pub(super) fn inject(
     };
     let fault = match (action, &request.request) {
         (Action::LoseResponse, _) => on_request(RequestAction::CloseAfter),
-        (Action::RetriableError, body) => on_request(RequestAction::Error(retriable_error(body))),
-        (Action::NonRetriableError, _) => on_request(RequestAction::Error(ErrorCode::InvalidRecord)),
-        (Action::OtherError, _) => on_request(RequestAction::Error(ErrorCode::InvalidTimestamp)),
-        (Action::StorageError, _) => on_request(RequestAction::Error(ErrorCode::KafkaStorageError)),
+        (Action::RetriableError, body) => error(retriable_error(body)),
+        (Action::NonRetriableError, _) => error(ErrorCode::InvalidRecord),
+        (Action::OtherError, _) => error(ErrorCode::InvalidTimestamp),
+        (Action::StorageError, _) => error(ErrorCode::KafkaStorageError),
         // The service waits for the response until `klamm explore` has killed it.
         (Action::CrashBefore, _) => on_request(RequestAction::Drop),
         (Action::CrashAfter, _) => on_request(RequestAction::DropResponse),
@@ -105,14 +114,14 @@ pub(super) fn inject(
 
 /// Makes `request` wait, and with it the later requests of its connection.
 pub(super) fn delay(state: &mut State, request: &ClientRequest, by: Duration) {
-    if let Err(error) = state.inject(on_request(request, RequestAction::Delay(by))) {
+    if let Err(error) = state.inject(filter_for(request).then(RequestAction::Delay(by))) {
         tracing::error!(%error, "cannot delay a request");
     }
 }
 
-fn on_request(request: &ClientRequest, action: RequestAction) -> FaultSpec {
+fn filter_for(request: &ClientRequest) -> RequestMatch {
     let client = RequestMatch { client_id: request.client_id.clone(), ..RequestMatch::api(request.api_key) };
-    Fault::from(client.connection(request.connection).nth(1).then(action)).into()
+    client.connection(request.connection).nth(1)
 }
 
 /// Returns an error that Kafka returns for this request during normal operation.

@@ -9,6 +9,7 @@ mod brokers;
 mod consume;
 mod group;
 mod high_watermark;
+mod injected;
 mod isr;
 mod leader;
 mod produce;
@@ -82,9 +83,13 @@ impl World {
             Question::Isr(at, replica) => explainer.isr(at, *replica)?,
             Question::Produce(at) => explainer.produce(at)?,
             Question::Consume { partition, offset, read_committed } => {
+                explainer.injected_errors(klamm_wire::ApiKey::Fetch, partition);
                 explainer.consume(partition, *offset, *read_committed)?;
             }
-            Question::Group(group) => explainer.group(group)?,
+            Question::Group(group) => {
+explainer.injected_group_errors(group);
+explainer.group(group)?;
+}
         }
         // Remove duplicates, which occur when the same sentence applies to two replicas.
         let mut reasons: Vec<Reason> = Vec::new();

@@ -2,12 +2,13 @@
 
 use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, TopicPartition};
-use klamm_wire::ErrorCode;
+use klamm_wire::{ApiKey, ErrorCode};
 
 use super::{Explainer, replicas_are};
 
 impl Explainer<'_> {
     pub(super) fn produce(&mut self, at: &TopicPartition) -> Option<()> {
+        let has_injected_error = self.injected_errors(ApiKey::Produce, at);
         let Some((leader, facts)) = self.leader_state(at, &format!("Producers cannot write to {at}"))? else {
             return Some(());
         };
@@ -42,7 +43,7 @@ impl Explainer<'_> {
         if facts.produce_error.is_none() && facts.high_watermark < facts.log_end {
             return self.high_watermark(at);
         }
-        if facts.produce_error.is_none() {
+        if facts.produce_error.is_none() && !has_injected_error {
             self.add(format!(
                 "A Produce request to {at} with acks=all is acknowledged once the whole ISR has its \
                  records, that is, as soon as {} them.",

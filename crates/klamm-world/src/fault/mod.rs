@@ -20,6 +20,7 @@ mod error;
 mod network;
 mod node;
 mod request;
+mod request_options;
 mod request_text;
 mod schema_registry;
 mod spec;
@@ -45,6 +46,7 @@ pub use node::NodeFault;
 pub use request::{Chance, RequestAction, RequestFault, RequestMatch, RequestOrigin};
 #[doc(hidden)]
 pub use request::{MatchedRequest, MatchedRequest as Asked};
+pub use request_options::RequestFaultOptions;
 #[doc(hidden)]
 pub use request_text::FiredRequest;
 #[doc(hidden)]

@@ -4,11 +4,11 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
-use klamm_wire::request_topics::{TopicRef, any_topic_matches};
+use klamm_wire::resource_error::Scope;
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes, Uuid};
 
 /// A fault that applies an action to matching requests. If several faults match a request, the one
-/// with the lowest id applies.
+/// with the lowest id applies. An error leaves the resources that it does not name to later faults.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RequestFault {
     /// The filter that selects requests.
@@ -20,8 +20,8 @@ pub struct RequestFault {
 /// The action that a fault applies to a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RequestAction {
-    /// Responds with this error without handling the request. The error is set in every error field
-    /// of the API's response.
+    /// Returns this error for the topic, partition or group that the fault names, or for all if it
+    /// names none, without handling them. The rest of the request is handled normally.
     Error(ErrorCode),
     /// Delays the request by this duration. Later requests on the same connection wait too.
     Delay(Duration),
@@ -60,7 +60,7 @@ pub enum RequestAction {
     },
     /// Handles the request and sets `throttle_time_ms` in its response to this duration. The
     /// connection carries no further requests for that time. Responses without that field are not
-    /// affected.
+    /// affected. As under a quota, a consumer's throttled Fetch is empty, and its next one is not.
     Throttle(Duration),
 }
 
@@ -258,14 +258,13 @@ impl RequestMatch {
     /// Returns `true` if a request matches the topic and partition filters. `id_of` resolves a
     /// topic name to its id.
     pub fn is_about(&self, request: &Request, id_of: impl Fn(&StrBytes) -> Option<Uuid>) -> bool {
-        let mut matches = |named: TopicRef<'_>, index: Option<i32>| {
-            let is_topic = self.topic.as_ref().is_none_or(|topic| match named {
-                TopicRef::Name(name) => name == topic,
-                TopicRef::Id(id) => id_of(topic) == Some(id),
-            });
-            is_topic && (index.is_none() || self.partition.is_none_or(|wanted| index == Some(wanted)))
-        };
-        !self.names_topics() || any_topic_matches(request, &mut matches)
+        self.scope(&id_of).matches_topics_of(request)
+    }
+
+    /// Returns the topic and the partition that the filter names.
+    pub(crate) fn scope(&self, id_of: &dyn Fn(&StrBytes) -> Option<Uuid>) -> Scope {
+        let topic_id = self.topic.as_ref().and_then(id_of);
+        Scope { topic: self.topic.clone(), topic_id, partition: self.partition, coordinator_key: None }
     }
 
     /// Combines the filter with an action to form a fault.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use klamm_common::{Address, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
-use super::{Fault, FaultId, FaultStatus, RequestAction, RequestFault, RequestMatch, SchemaRegistryFault};
+use super::{CutMode, DiskFault, NetworkFault, RequestFaultOptions, Fault, FaultId, FaultStatus, RequestAction, RequestFault, RequestMatch, SchemaRegistryFault};
 
 /// The value of a poison pill. `0xff` is invalid in UTF-8 and is not a schema registry's magic
 /// byte, and 11 of them overflow a varint of Avro or Protobuf.
@@ -131,6 +131,14 @@ pub enum FaultSpec {
         /// The other filters, and the action.
         fault: RequestFault,
     },
+    /// See [`FaultSpec::request`].
+    #[non_exhaustive]
+    Request {
+        /// The filters, and the action.
+        fault: RequestFault,
+        /// The further settings.
+        options: RequestFaultOptions,
+    },
 }
 
 /// The choice of the request that makes a fault fire, among those that the fault applies to.
@@ -148,15 +156,15 @@ impl Trigger {
 }
 
 impl FaultSpec {
-    /// Handles the next Produce request for a topic, then closes the connection instead of
+    /// Waits for a Produce request that writes to a topic, then closes the connection instead of
     /// responding. A producer retries immediately, which writes a duplicate unless it is
     /// idempotent.
     pub fn lose_ack(topic: impl Into<StrBytes>) -> Self {
         Self::on_next_produce(topic.into(), RequestAction::CloseAfter)
     }
 
-    /// Responds to the next Produce request for a topic with an error, and writes none of its
-    /// records.
+    /// Rejects the records for a topic in the next Produce request that has any. Those for other
+    /// topics are written.
     pub fn reject_produce(topic: impl Into<StrBytes>, error: ErrorCode) -> Self {
         Self::on_next_produce(topic.into(), RequestAction::Error(error))
     }
@@ -255,6 +263,42 @@ impl FaultSpec {
         Self::GroupRequest { group: group.into(), fault }
     }
 
+    /// Applies a request fault with further settings. Returns the simplest variant that has them.
+    pub fn request(fault: RequestFault, options: RequestFaultOptions) -> Self {
+        match options {
+            RequestFaultOptions { group, transactional_id: None, errors_after_handling: false } => match group {
+                Some(group) => Self::GroupRequest { group, fault },
+                None => fault.into(),
+            },
+            options => Self::Request { fault, options },
+        }
+    }
+
+    /// Returns the filters and the action of a request fault.
+    pub const fn request_fault(&self) -> Option<&RequestFault> {
+        match self {
+            Self::Basic(Fault::Request(fault)) | Self::GroupRequest { fault, .. } | Self::Request { fault, .. } => Some(fault),
+            _ => None,
+        }
+    }
+
+    /// Returns `true` if the fault had another effect up to release 0.3.0.
+    pub(crate) const fn was_corrected(&self) -> bool {
+        self.request_fault().is_some()
+            || matches!(
+                self,
+                Self::NotEnoughReplicas { .. }
+                    | Self::Redeliver { .. }
+                    | Self::Basic(
+                        Fault::Disk { fault: DiskFault::Slow { .. }, .. }
+                            | Fault::Network(
+                                NetworkFault::Cut { fate: CutMode::Lost, .. }
+                                    | NetworkFault::Partition { fate: CutMode::Lost, .. }
+                            )
+                    )
+            )
+    }
+
     /// Returns `true` if a fault other than [`FaultSpec::Basic`] stays armed after its injection.
     pub const fn is_lasting(&self) -> bool {
         self.trigger().is_some()
@@ -268,6 +312,7 @@ impl FaultSpec {
                     | Self::StaleMetadata { .. }
                     | Self::LimitApiVersion { .. }
                     | Self::GroupRequest { .. }
+| Self::Request { .. }
             )
     }
 
@@ -281,6 +326,7 @@ impl FaultSpec {
             fault: RequestFault { on: RequestMatch { client_id: filter, .. }, .. },
             ..
         }
+        | Self::Request { fault: RequestFault { on: RequestMatch { client_id: filter, .. }, .. }, .. }
         | Self::LoseUnreplicatedRecords { on: Trigger { client_id: filter, .. }, .. }
         | Self::RebalanceMidBatch { on: Trigger { client_id: filter, .. }, .. }
         | Self::TimeOutNextTransaction { on: Trigger { client_id: filter, .. }, .. } = &mut self
@@ -294,7 +340,7 @@ impl FaultSpec {
     /// faults unchanged.
     pub fn nth(mut self, n: u32) -> Self {
         match &mut self {
-            Self::Basic(Fault::Request(fault)) | Self::GroupRequest { fault, .. } => {
+            Self::Basic(Fault::Request(fault)) | Self::GroupRequest { fault, .. } | Self::Request { fault, .. } => {
                 fault.on = std::mem::take(&mut fault.on).nth(n)
             }
             Self::LoseUnreplicatedRecords { on, .. }
@@ -397,6 +443,7 @@ impl fmt::Display for FaultSpec {
                 write!(f, "limit {api:?} to version {version} on broker {broker}")
             }
             Self::GroupRequest { group, fault } => write!(f, "{fault} (only for group {group})"),
+            Self::Request { fault, options } => write!(f, "{fault}{options}"),
         }
     }
 }

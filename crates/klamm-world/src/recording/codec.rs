@@ -12,6 +12,7 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 
 use super::Recorded;
 use super::value::Value;
+use crate::fault::{FaultId, FaultSpec};
 use crate::input::{ClientRequest, Command, DriverInput, Input};
 use crate::settings::{BrokerSpec, LinkSettings, WorldSettings};
 
@@ -25,6 +26,9 @@ const DIGEST: u64 = 7;
 const COMMAND: u64 = 4;
 /// The command tag of [`DriverInput::Inject`].
 const INJECT_SPEC: u64 = 14;
+/// The command tag of a fault that [was corrected](FaultSpec::was_corrected). Under the older tags,
+/// such a fault is a [`DriverInput::InjectUncorrected`].
+const INJECT_CORRECTED: u64 = 15;
 /// The input tag of [`DriverInput::SchemaRegistry`].
 const SCHEMA_REGISTRY: u64 = 10;
 /// The input tag of [`DriverInput::HandshakeFailed`].
@@ -33,6 +37,16 @@ const HANDSHAKE_FAILED: u64 = 11;
 const MEMBER_DISCONNECTED: u64 = 12;
 /// The input tag of [`DriverInput::TestEnded`].
 const TEST_ENDED: u64 = 13;
+/// The input tag of [`DriverInput::ReleaseClients`].
+const RELEASE_CLIENTS: u64 = 14;
+
+fn under_old_tag(id: FaultId, spec: FaultSpec) -> DriverInput {
+    if spec.was_corrected() {
+        DriverInput::InjectUncorrected { id, spec: Box::new(spec) }
+    } else {
+        DriverInput::inject(id, spec)
+    }
+}
 
 /// An encoder that builds one entry at a time.
 #[derive(Debug, Default)]
@@ -170,9 +184,11 @@ impl Encoder {
     pub(super) fn driver_input(&mut self, input: &DriverInput) -> Result<(), String> {
         match input {
             DriverInput::Basic(input) => return self.input(input),
-            DriverInput::Inject { id, spec } => {
+            DriverInput::ReleaseClients => self.varint(RELEASE_CLIENTS),
+            DriverInput::Inject { id, spec } | DriverInput::InjectUncorrected { id, spec } => {
+                let is_corrected = spec.was_corrected() && matches!(input, DriverInput::Inject { .. });
                 self.varint(COMMAND);
-                self.varint(INJECT_SPEC);
+                self.varint(if is_corrected { INJECT_CORRECTED } else { INJECT_SPEC });
                 id.put(self);
                 spec.put(self);
             }
@@ -304,9 +320,10 @@ impl Encoder {
                 self.varint((*id).into());
             }
             Command::Inject { id, fault } => {
-                self.varint(8);
+                let spec = FaultSpec::Basic((**fault).clone());
+                self.varint(if spec.was_corrected() { INJECT_CORRECTED } else { 8 });
                 id.put(self);
-                fault.put(self);
+                if spec.was_corrected() { spec.put(self) } else { fault.put(self) }
             }
             Command::Heal(id) => {
                 self.varint(9);
@@ -537,7 +554,9 @@ impl Decoder {
     fn driver_input(&mut self, tag: u64) -> Decoded<DriverInput> {
         Ok(match tag {
             COMMAND => match self.varint()? {
-                INJECT_SPEC => DriverInput::inject(Value::take(self)?, Value::take(self)?),
+                8 => under_old_tag(Value::take(self)?, FaultSpec::Basic(Value::take(self)?)),
+                INJECT_SPEC => under_old_tag(Value::take(self)?, Value::take(self)?),
+                INJECT_CORRECTED => DriverInput::inject(Value::take(self)?, Value::take(self)?),
                 tag => Input::Command(self.command(tag)?).into(),
             },
             SCHEMA_REGISTRY => DriverInput::SchemaRegistry(Value::take(self)?),
@@ -545,6 +564,7 @@ impl Decoder {
             MEMBER_DISCONNECTED => {
                 DriverInput::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? }
             }
+            RELEASE_CLIENTS => DriverInput::ReleaseClients,
             TEST_ENDED => DriverInput::TestEnded,
             tag => self.input(tag)?.into(),
         })
@@ -619,7 +639,6 @@ impl Decoder {
             5 => Command::SetWallSkew { node: self.node()?, millis: self.signed()? },
             6 => Command::AddClient(self.client()?),
             7 => Command::StopClient(ClientId(self.number()?)),
-            8 => Command::Inject { id: Value::take(self)?, fault: Box::new(Value::take(self)?) },
             9 => Command::Heal(Value::take(self)?),
             10 => Command::HealAll,
             11 => Command::Client { client: Value::take(self)?, op: Box::new(self.client_op()?) },

@@ -335,6 +335,14 @@ fn fault_specs_round_trip() {
     let address = klamm_common::Address { host: "new".into(), port: 19092 };
     let specs = [
         FaultSpec::lose_ack("t"),
+        FaultSpec::request(
+            RequestMatch::any().then(RequestAction::Error(ErrorCode::RequestTimedOut)),
+            crate::fault::RequestFaultOptions {
+                group: Some("g".into()),
+                transactional_id: Some("tx".into()),
+                errors_after_handling: true,
+            },
+        ),
         FaultSpec::lose_unreplicated_records(partition()).nth(2),
         FaultSpec::rebalance_mid_batch("g").client_id("c"),
         FaultSpec::time_out_next_transaction("x"),

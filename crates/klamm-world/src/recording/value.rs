@@ -13,7 +13,7 @@ use super::codec::{Decoded, Decoder, Encoder, invalid};
 use crate::fault::{
     Breakpoint, Chance, ClusterFault, CutMode, DiskFault, DiskLocation, DiskOperation, DiskScope, Fault,
     FaultId, FaultSpec, Link, LogWork, MessageFilter, NetworkFault, NodeFault, Peer, PowerLossPolicy,
-    RequestAction, RequestFault, RequestMatch, RequestOrigin, SchemaRegistryAction, SchemaRegistryFault,
+    RequestAction, RequestFault, RequestFaultOptions, RequestMatch, RequestOrigin, SchemaRegistryAction, SchemaRegistryFault,
     SchemaRegistryMatch, SchemaRegistryRequest, Trigger, WrongCertificate,
 };
 use crate::input::SchemaRegistryInput;
@@ -199,6 +199,7 @@ fields! {
     ConnectionId { 0 }
     TopicPartition { topic, partition }
     RequestFault { on, action }
+    RequestFaultOptions { group, transactional_id, errors_after_handling }
     RequestMatch { api, client_id, connection, from, to, topic, partition, skip, count, chance }
     Link { from, to, both_ways }
     Breakpoint { at, node, partition, nth }
@@ -252,6 +253,7 @@ variants! {
         14 StaleMetadata { broker: broker }
         15 LimitApiVersion { broker: broker, api: api, version: version }
         16 GroupRequest { group: group, fault: fault }
+        17 Request { fault: fault, options: options }
     }
     SchemaRegistryAction {
         0 Down {}

@@ -153,7 +153,7 @@ impl World {
     /// Removes a connection and notifies its broker.
     pub(crate) fn close_connection(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
         if let Some(connection) = self.connections.close(id) {
-            if !self.faults.responses.is_empty() {
+            if self.faults.intercepts_responses() {
                 self.discard_response_faults(
                     |_, to| matches!(to, ReplyTo::Client { connection, .. } if *connection == id),
                 );

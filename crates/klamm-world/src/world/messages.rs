@@ -94,7 +94,7 @@ impl World {
                 };
                 self.receive_request(to, incoming, out);
             }
-            body @ (Body::Response { .. } | Body::Failure { .. }) if self.is_inbox_blocked(to) => {
+            body @ (Body::Response { call, .. } | Body::Failure { call, .. }) if self.is_inbox_blocked(to) && !self.bypasses_inbox(to, call) => {
                 if let Some(slot) = self.slot(to) {
                     self.slots[slot]
                         .inbox
@@ -163,6 +163,9 @@ impl World {
             self.current_client_request =
                 Some((incoming.reply_to, incoming.client_id.clone().unwrap_or_default()));
         }
+        if !self.faults.selections.is_empty() {
+            self.deny_failed_reads(slot, incoming.reply_to);
+        }
         self.handling = Some(incoming.reply_to);
         self.run_step(slot, out, |node, ctx| node.on_request(ctx, incoming));
         self.handling = None;
@@ -228,6 +231,7 @@ impl World {
 
     /// Closes a request's connection instead of responding.
     pub(super) fn disconnect_caller(&mut self, node: NodeId, to: ReplyTo, out: &mut Vec<Output>) {
+        self.faults.selections.remove(&to);
         match to {
             ReplyTo::Node { node: caller, call } => {
                 self.send(node, caller, Body::Failure { call, error: SendError::Disconnected });

@@ -38,9 +38,12 @@ impl World {
         }
         let (turns, last) = (self.trace.take_turns(), self.trace.effect());
         self.schedule.set_cause(last);
-        if self.faults.inboxes
-            && let Some((done, took)) = self.slow_down(slot)
-        {
+        let mut delay = None;
+        if self.faults.inboxes {
+            delay = self.slow_down(slot);
+            self.continue_heartbeats(slot, &mut effects, out);
+        }
+        if let Some((done, took)) = delay {
             self.charge_time(slot, took, &mut effects);
             let (node, incarnation) = (self.slots[slot].id, self.slots[slot].incarnation);
             if let Some(request) = self.handling {
@@ -125,7 +128,7 @@ impl World {
                 }
                 Effect::Throttle { to, by } => self.mute(to, by),
                 Effect::NoReply { to } => {
-                    if !self.faults.responses.is_empty() && self.closes_without_response(to) {
+                    if self.faults.intercepts_responses() && self.closes_without_response(to) {
                         self.disconnect_caller(node, to, out);
                     } else if let ReplyTo::Client { connection, ordinal } = to {
                         self.finish_request(connection, ordinal, None, None, out);

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::ErrorCode;
 use klamm_world::FaultSpec;
-use klamm_world::fault::{Chance, RequestAction, RequestMatch};
+use klamm_world::fault::{Chance, RequestAction, RequestFaultOptions, RequestMatch};
 
 use super::FaultHandle;
 use crate::cluster::BrokerId;
@@ -23,7 +23,7 @@ use crate::server_handle::ServerHandle;
 pub struct RequestRule<'a> {
     pub(super) handle: &'a ServerHandle,
     pub(super) filter: RequestMatch,
-    pub(super) group: Option<StrBytes>,
+    pub(super) options: RequestFaultOptions,
 }
 
 #[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
@@ -34,8 +34,15 @@ impl<'a> RequestRule<'a> {
     }
 
     /// Matches only requests that name this group, such as JoinGroup and OffsetCommit.
-    pub fn group(self, group: &str) -> Self {
-        Self { group: Some(crate::str_bytes(group)), ..self }
+    pub fn group(mut self, group: &str) -> Self {
+        self.options.group = Some(crate::str_bytes(group));
+        self
+    }
+
+    /// Matches only requests that name this transactional id, such as Produce and EndTxn.
+    pub fn transactional_id(mut self, transactional_id: &str) -> Self {
+        self.options.transactional_id = Some(crate::str_bytes(transactional_id));
+        self
     }
 
     /// Matches only requests from clients.
@@ -83,10 +90,19 @@ impl<'a> RequestRule<'a> {
         self.with(|on| on.chance(Chance::percent(percent)))
     }
 
-    /// Responds to the request with this error, without handling it.
+    /// Returns this error for the topic, partition or group that the rule names, or for all if it
+    /// names none, without handling them. The rest of the request is handled normally.
     #[track_caller]
     pub fn error(self, error: ErrorCode) -> Result<FaultHandle<'a>, Error> {
         self.then(RequestAction::Error(error))
+    }
+
+    /// Like [`Self::error`], but handles the whole request first, as a real `REQUEST_TIMED_OUT`
+    /// does. A Produce request counts only if it wrote to the rule's topic.
+    #[track_caller]
+    pub fn error_after(mut self, error: ErrorCode) -> Result<FaultHandle<'a>, Error> {
+        self.options.errors_after_handling = true;
+        self.error(error)
     }
 
     /// Delays the request by `by` before it reaches the node.
@@ -197,11 +213,7 @@ impl<'a> RequestRule<'a> {
     /// Applies any action, using the action type that scenarios and the simulator also use.
     #[track_caller]
     pub fn then(self, action: RequestAction) -> Result<FaultHandle<'a>, Error> {
-        let fault = self.filter.then(action);
-        let spec = match self.group {
-            Some(group) => FaultSpec::group_request(group, fault),
-            None => fault.into(),
-        };
+        let spec = FaultSpec::request(self.filter.then(action), self.options);
         Ok(FaultHandle { handle: self.handle, id: self.handle.inject(spec)? })
     }
 

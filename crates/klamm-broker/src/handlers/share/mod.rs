@@ -12,7 +12,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use rustc_hash::FxHasher;
 
 use crate::auth_helper::allows_topic;
-use crate::services::BrokerServices;
+use crate::services::{BrokerServices, is_denied};
 use crate::share::acknowledge::{Acknowledgement, RENEW};
 use crate::share::purgatory::PartitionAcknowledgements;
 use crate::share::session::{SessionKey, TopicPartitionId};
@@ -104,7 +104,7 @@ fn validate_partition_acknowledgements(
         }
         previous_last = batch.last;
     }
-    if !allows_topic(authorizer, AclOperation::Read, &known.name) {
+    if !allows_topic(authorizer, AclOperation::Read, &known.name) || is_denied(&services.denied_reads, &known.name, partition) {
         return Err(ErrorCode::TopicAuthorizationFailed);
     }
     if partition < 0 || i64::from(partition) >= known.partitions.len() as i64 {

@@ -13,7 +13,7 @@ use klamm_wire::messages::{ResponseKind, ShareFetchRequest, ShareFetchResponse};
 use super::{renews, session_key, validate_acknowledgements};
 use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
-use crate::services::BrokerServices;
+use crate::services::{BrokerServices, is_denied};
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::config::isolation;
 use crate::share::purgatory::{Fetched, RequestKind, ShareFetch};
@@ -138,7 +138,7 @@ fn resolve(
         let topics = &services.image().topics;
         let error = match topics.by_id(topic) {
             None => ErrorCode::UnknownTopicId,
-            Some(known) if !allows_topic(authorizer, AclOperation::Read, &known.name) => {
+            Some(known) if !allows_topic(authorizer, AclOperation::Read, &known.name) || is_denied(&services.denied_reads, &known.name, partition) => {
                 ErrorCode::TopicAuthorizationFailed
             }
             Some(_) if topics.partition(topic, partition).is_none() => ErrorCode::UnknownTopicOrPartition,

@@ -2,6 +2,7 @@
 
 use klamm_common::ReplyTo;
 use klamm_metadata::Authorizer;
+use klamm_wire::resource_error::Scope;
 use klamm_wire::StrBytes;
 
 use crate::replication::partition::Slot;
@@ -76,6 +77,8 @@ pub(crate) enum ReadAccess {
     Denied,
     /// The topics that the authorizer allowed when the fetch arrived.
     Allowed(Box<Authorizer>),
+    /// The partitions that no injected error fails, within the fetcher's own restriction.
+    Except(Box<(Vec<Scope>, Option<Self>)>),
 }
 
 /// A fetch, which either completes immediately or is delayed.

@@ -3,9 +3,10 @@
 use klamm_common::TopicPartition;
 use klamm_wire::api::APIS;
 use klamm_wire::request_groups::GROUP_APIS;
+use klamm_wire::request_transactions::TRANSACTION_APIS;
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 use klamm_world::FaultSpec;
-use klamm_world::fault::{Chance, RequestAction, RequestMatch, RequestOrigin};
+use klamm_world::fault::{Chance, RequestAction, RequestFaultOptions, RequestMatch, RequestOrigin};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span, Value};
@@ -76,15 +77,25 @@ impl Planner<'_> {
             _ => None,
         };
         let action = self.action(line)?;
-        let Some(group) = line.prop_text("group") else {
-            return self.inject_one(line, on.then(action).into());
-        };
-        if let Some(api) = on.api.filter(|api| !GROUP_APIS.contains(api)) {
-            let message = format!("{api:?} requests do not name a group");
-            let diagnostic = ScenarioError::new(message, line.get("group")?.span, "no request would match");
-            self.diagnostics.push(diagnostic.help("to match one consumer's requests, use `client=`"));
+        let filters = [
+            ("group", "group", "consumer", &GROUP_APIS[..]),
+            ("transactional-id", "transactional id", "producer", &TRANSACTION_APIS[..]),
+        ];
+        for (name, noun, client, apis) in filters {
+            if let (Some(value), Some(api)) = (line.get(name), on.api.filter(|api| !apis.contains(api))) {
+                let message = format!("{api:?} requests do not name a {noun}");
+                let diagnostic = ScenarioError::new(message, value.span, "no request would match");
+                self.diagnostics.push(diagnostic.help(format!("to match one {client}'s requests, use `client=`")));
+            }
         }
-        self.inject_spec(line, FaultSpec::group_request(group, on.then(action)))
+        let mut options = RequestFaultOptions::default();
+        options.group = line.prop_text("group").map(StrBytes::from);
+        options.transactional_id = line.prop_text("transactional-id").map(StrBytes::from);
+        options.errors_after_handling = line.get("error-after").is_some();
+        match FaultSpec::request(on.then(action), options) {
+            FaultSpec::Basic(fault) => self.inject_one(line, fault),
+            spec => self.inject_spec(line, spec),
+        }
     }
 
     /// Resolves the API that an argument names.
@@ -146,8 +157,8 @@ impl Planner<'_> {
             });
         }
         actions.extend(line.prop_time("delay").map(RequestAction::Delay));
-        // The second name in each pair is the old one.
-        let errors = ["error", "answer"].into_iter().filter_map(|name| line.prop_text(name));
+        // The second name in each list is the old one.
+        let errors = ["error", "answer", "error-after"].into_iter().filter_map(|name| line.prop_text(name));
         actions.extend(errors.filter_map(|error| ErrorCode::from_name(&error)).map(RequestAction::Error));
         let delays = ["delay-response", "delay-answer"].into_iter().filter_map(|name| line.prop_time(name));
         actions.extend(delays.map(RequestAction::DelayAnswer));
@@ -166,7 +177,8 @@ impl Planner<'_> {
                 format!("found {}", actions.len()),
             )
             .help(
-                "use one of: do, error, delay, delay-response, truncate-response, corrupt-response, throttle",
+                "use one of: do, error, error-after, delay, delay-response, truncate-response, \
+                 corrupt-response, throttle",
             ),
         );
         None

@@ -282,7 +282,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("first", Kind::Count, "affect only this many matching requests (default: all)"),
             prop("chance", Kind::Share, "affect each matching request with this probability"),
             prop("do", Kind::Text, "drop, drop-response, hold, hold-response, close-before or close-after"),
-            prop("error", Kind::Error, "respond with this error without processing the request"),
+            prop("error", Kind::Error, "return this error for the selected resources, without handling them"),
             prop("delay", Kind::Time, "delay the request by this duration"),
             prop("delay-response", Kind::Time, "delay the response by this duration"),
             prop(
@@ -298,9 +298,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             ),
             AS,
             MAY_NOT_FIRE,
+            prop("error-after", Kind::Error, "handle the request, then return this error, as after a timeout"),
+            prop("transactional-id", Kind::Name, "match requests that name this transactional id"),
         ],
         doc: "Injects a fault into the requests that match every given filter. Specify exactly one \
-             action: `do`, `error`, `delay`, `delay-response`, `truncate-response`, \
+             action: `do`, `error`, `error-after`, `delay`, `delay-response`, `truncate-response`, \
              `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or \
              AlterPartition, or omit it to match all APIs.",
         example: "fault Produce to=1 nth=1 do=drop-response as=lost-ack\nsend p a\nadvance 1s\nheal lost-ack",

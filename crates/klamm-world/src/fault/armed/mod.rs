@@ -6,18 +6,20 @@ mod faulty_disk;
 mod network;
 mod registry;
 mod request;
+mod selection;
 mod throttled;
 
 use klamm_common::{NodeId, ReplyTo, TopicIdPartition};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ApiKey;
 
 pub(crate) use self::faulty_disk::FaultyDisk;
 pub(crate) use self::network::{HeldMessage, NetworkFaults};
 pub use self::network::{NetworkRules, Passage};
 use self::registry::Registry;
-pub use self::request::Aim;
-pub(crate) use self::request::{ExtraFilter, Held, Matches, PendingResponseFault, RequestRule};
+pub use self::request::{Aim, RequestRule};
+pub use self::selection::{Arrival, Selection, prepare_throttled};
+pub(crate) use self::request::{ExtraFilter, Held, Matches, PendingResponseFault};
 use self::throttled::ThrottledLinks;
 use super::FaultId;
 
@@ -29,6 +31,14 @@ pub(crate) struct Faults {
     pub(crate) requests: Vec<RequestRule>,
     /// The faults to apply to the responses of requests that are being handled.
     pub(crate) responses: SortedMap<ReplyTo, PendingResponseFault>,
+    /// The errors to put into the responses of requests that are being handled.
+    pub(crate) selections: SortedMap<ReplyTo, PendingSelection>,
+    /// The warnings about faults that applied to requests which they were probably not meant for.
+    pub(crate) warnings: Vec<String>,
+    /// The faults that have a warning.
+    pub(crate) warned: SortedSet<FaultId>,
+    /// See [`World::use_uncorrected_faults`](crate::World::use_uncorrected_faults).
+    pub(crate) is_uncorrected: bool,
     /// The armed faults that have a [`Trigger`](super::Trigger), each with the number of requests
     /// until it fires.
     pub(crate) waiting: SortedMap<FaultId, u32>,
@@ -55,6 +65,14 @@ pub(crate) struct Faults {
     pub(crate) inboxes: bool,
 }
 
+/// The faults that were selected for a request which a node is handling.
+#[derive(Debug, Clone)]
+pub(crate) struct PendingSelection {
+    pub(crate) node: NodeId,
+    pub(crate) api: ApiKey,
+    pub(crate) selection: Selection,
+}
+
 /// The highest version of an API that a broker supports while a fault is armed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct VersionLimit {
@@ -69,6 +87,7 @@ impl Faults {
     pub(crate) fn intercepts_responses(&self) -> bool {
         self.matches_responses
             || !self.responses.is_empty()
+            || !self.selections.is_empty()
             || self.unreplicated.is_some()
             || !self.version_limits.is_empty()
     }

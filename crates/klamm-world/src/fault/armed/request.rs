@@ -3,26 +3,39 @@
 
 use std::collections::VecDeque;
 
-use klamm_common::{Incoming, NodeId, ReplyTo, Rng};
-use klamm_wire::{ApiKey, Response, StrBytes};
+use klamm_common::{ConnectionId, Incoming, NodeId, ReplyTo, Rng};
+use klamm_sorted::SortedSet;
+use klamm_wire::request_groups::names_group;
+use klamm_wire::request_transactions::names_transactional_id;
+use klamm_wire::resource_error::Scope;
+use klamm_wire::{ApiKey, Request, Response, StrBytes, Uuid};
 
-use crate::fault::{FaultId, RequestAction, RequestMatch};
+use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestFaultOptions, RequestMatch, RequestOrigin};
 
 /// An armed request fault and its state.
 #[derive(Debug, Clone)]
-pub(crate) struct RequestRule {
-    pub(crate) id: FaultId,
+pub struct RequestRule {
+    pub id: FaultId,
     pub(crate) on: RequestMatch,
     pub(crate) extra_filter: ExtraFilter,
     pub(crate) action: RequestAction,
+    pub(crate) options: RequestFaultOptions,
     selector: Aim,
+    /// The latest fault that took a request which this one matches.
+    pub(super) preceded_by: Option<FaultId>,
+    /// The number of Produce requests that did not count, because they wrote nothing.
+    pub(super) rejected_writes: u32,
+    /// The connections whose last Fetch request this fault throttled.
+    throttled_consumers: SortedSet<ConnectionId>,
     /// The messages held until the fault is healed.
     pub(crate) held: VecDeque<Held>,
 }
 
 /// The progress of a fault that fires on a request.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Matches {
+    pub(crate) preceded_by: Option<FaultId>,
+    pub(crate) rejected_writes: u32,
     /// The number of requests that have matched.
     pub(crate) count: u32,
     /// The first match on which the fault can fire, counted from 1.
@@ -36,8 +49,6 @@ pub(crate) enum ExtraFilter {
     All,
     /// Produce requests with `acks=all`.
     AcksAll,
-    /// Requests that name this group.
-    Group(StrBytes),
     /// Fetch requests between brokers.
     ReplicaFetches,
     /// Non-empty Fetch responses between brokers, including those to fetches that are already
@@ -79,14 +90,81 @@ pub(crate) struct PendingResponseFault {
 }
 
 impl RequestRule {
-    pub(crate) fn new(
-        seed: u64,
-        id: FaultId,
-        on: RequestMatch,
-        extra_filter: ExtraFilter,
-        action: RequestAction,
-    ) -> Self {
-        Self { id, on, extra_filter, action, selector: Aim::new(seed, id), held: VecDeque::new() }
+    /// Creates the rule of a fault that has not matched any request yet.
+    pub fn new(seed: u64, id: FaultId, on: RequestMatch, action: RequestAction) -> Self {
+        Self {
+            id,
+            on,
+            extra_filter: ExtraFilter::All,
+            action,
+            options: RequestFaultOptions::default(),
+            selector: Aim::new(seed, id),
+            preceded_by: None,
+            rejected_writes: 0,
+            throttled_consumers: SortedSet::new(),
+            held: VecDeque::new(),
+        }
+    }
+
+    /// Returns `true` if the fault can still fire, and its filters accept a request's header.
+    pub fn may_match(&self, header: &MatchedRequest<'_>) -> bool {
+        !self.is_exhausted() && !self.extra_filter.matches_responses() && self.on.fits(header)
+    }
+
+    /// Returns `true` if the fault names a topic or a partition.
+    pub const fn names_topics(&self) -> bool {
+        self.on.names_topics()
+    }
+
+    /// Returns `true` if the filters for `acks`, the group and the transactional id accept a request.
+    pub(super) fn accepts(&self, request: Option<&Request>) -> bool {
+        let RequestFaultOptions { group, transactional_id, .. } = &self.options;
+        let has_acks_all = matches!(request, Some(Request::Produce(produce)) if produce.acks == -1);
+        (self.extra_filter != ExtraFilter::AcksAll || has_acks_all)
+            && group.as_ref().is_none_or(|id| request.is_some_and(|it| names_group(it, id)))
+            && transactional_id.as_ref().is_none_or(|id| request.is_some_and(|it| names_transactional_id(it, id)))
+    }
+
+    pub(super) fn scope(&self, id_of: &dyn Fn(&StrBytes) -> Option<Uuid>) -> Scope {
+        let key = self.options.group.as_ref().or(self.options.transactional_id.as_ref());
+        Scope { coordinator_key: key.cloned(), ..self.on.scope(id_of) }
+    }
+
+    /// Returns `false` if a request must not count, because the action would have no effect on it.
+    pub(super) fn can_affect(&mut self, header: &MatchedRequest<'_>, request: Option<&Request>) -> bool {
+        match (request, self.action) {
+            // A consumer that has waited is within its quota again.
+            (Some(Request::Fetch(_)), RequestAction::Throttle(_)) => {
+                header.connection.is_none_or(|connection| !self.throttled_consumers.remove(&connection))
+            }
+            (_, RequestAction::Throttle(_) | RequestAction::CloseAfter) => true,
+            (Some(Request::Produce(produce)), action) if produce.acks == 0 => {
+                !action.applies_to_response() && !self.options.errors_after_handling
+            }
+            _ => true,
+        }
+    }
+
+    /// Records that the action applies to a request.
+    pub(super) fn note_applied(&mut self, header: &MatchedRequest<'_>) {
+        if let (RequestAction::Throttle(_), Some(ApiKey::Fetch)) = (self.action, header.api) {
+            self.throttled_consumers.extend(header.connection);
+        }
+    }
+
+    /// Returns `true` if only the response shows whether a request counts: for an error after
+    /// handling, and for [`FaultSpec::lose_ack`](crate::FaultSpec::lose_ack).
+    pub(super) const fn waits_for_response(&self) -> bool {
+        let selects_writes = matches!(
+            self.on,
+            RequestMatch { api: Some(ApiKey::Produce), from: Some(RequestOrigin::Clients), topic: Some(_), .. }
+        );
+        self.options.errors_after_handling || selects_writes && matches!(self.action, RequestAction::CloseAfter)
+    }
+
+    /// Returns `true` if the fault fires on the next request that it counts.
+    pub(super) fn would_hit(&self) -> bool {
+        self.selector.clone().hits(&self.on)
     }
 
     /// Counts a matching request and returns `true` if the fault fires on it.
@@ -95,16 +173,16 @@ impl RequestRule {
     }
 
     pub(crate) const fn matches(&self) -> Matches {
-        Matches { count: self.selector.matched, nth: self.on.skip.saturating_add(1) }
+        Matches { count: self.selector.matched, nth: self.on.skip.saturating_add(1), preceded_by: self.preceded_by, rejected_writes: self.rejected_writes }
     }
 
     pub(crate) fn is_exhausted(&self) -> bool {
         self.selector.is_used_up(&self.on)
     }
 
-    /// Returns `true` if the fault holds messages. Such a fault ends only when it is healed.
-    pub(crate) const fn holds(&self) -> bool {
-        self.action.holds()
+    /// Returns `true` if the fault is exhausted. One that holds messages ends only when it is healed.
+    pub fn has_ended(&self) -> bool {
+        self.is_exhausted() && !self.action.holds()
     }
 }
 

@@ -4,7 +4,7 @@ use klamm_common::{NodeId, ReplyTo};
 use klamm_metadata::METADATA_TOPIC;
 use klamm_wire::ApiKey;
 
-use crate::fault::armed::{ExtraFilter, RequestRule};
+use crate::fault::armed::RequestRule;
 use crate::fault::{DiskFault, DiskScope, Fault, MatchedRequest, NetworkFault, NodeFault};
 use crate::world::World;
 
@@ -33,6 +33,7 @@ impl World {
                 && matches!(caller, ReplyTo::Node { node, .. } if *node == from)
         });
         has_pending_response_fault
+            || self.faults.selections.values().any(|pending| (pending.api, pending.node) == (api, to))
             || self.faults.requests.iter().any(|rule| self.rule_matches_cycle(rule, api, from, to))
             || self.faults.registry.armed().any(|(_, fault)| match fault {
                 Fault::Network(fault) => affects_link(fault, from, to),
@@ -42,8 +43,8 @@ impl World {
 
     fn rule_matches_cycle(&self, rule: &RequestRule, api: ApiKey, from: NodeId, to: NodeId) -> bool {
         // A rule that matches responses fires only on those with records.
-        let is_for_group = matches!(rule.extra_filter, ExtraFilter::Group(_));
-        if rule.is_exhausted() || rule.extra_filter.matches_responses() || is_for_group {
+        let is_for_coordinator = rule.options.group.is_some() || rule.options.transactional_id.is_some();
+        if rule.is_exhausted() || rule.extra_filter.matches_responses() || is_for_coordinator {
             return false;
         }
         let request =

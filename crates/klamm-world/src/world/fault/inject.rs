@@ -122,9 +122,14 @@ impl World {
     /// `None` if the fault does not wait for a request.
     #[doc(hidden)]
     pub fn unfired_reason(&self, id: FaultId) -> Option<String> {
-        let Matches { count, nth } =
+        let Matches { count, nth, preceded_by, rejected_writes } =
             self.matches(id).or_else(|| self.faults.healed_matches.get(&id).copied())?;
+        if let (0, Some(earlier)) = (count, preceded_by) {
+            let spec = self.faults.registry.spec(earlier)?;
+            return Some(format!("the earlier fault {earlier} ({spec}) took the requests that matched"));
+        }
         let matched = match count {
+            0 if rejected_writes > 0 => return Some("the requests that matched wrote nothing".to_owned()),
             0 => return Some("no request matched".to_owned()),
             1 => "1 request matched".to_owned(),
             _ => format!("{count} requests matched"),
@@ -140,7 +145,7 @@ impl World {
     fn matches(&self, id: FaultId) -> Option<Matches> {
         if let Some(remaining) = self.faults.waiting.get(&id) {
             let nth = self.faults.registry.spec(id)?.trigger()?.nth;
-            return Some(Matches { count: nth - remaining, nth });
+            return Some(Matches { count: nth - remaining, nth, ..Matches::default() });
         }
         let rule = self.faults.requests.iter().find(|rule| rule.id == id)?;
         Some(rule.matches())

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, SendError};
+use klamm_common::{ConnectionId, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_sim_client::{self as client, ClientEvent};
 
 use crate::event::Event;
@@ -61,6 +61,9 @@ impl World {
     ) {
         let now_and_seed = (self.now(), self.settings.seed);
         match self.faults.network.passage(now_and_seed, (from, to), kind, &event) {
+            Passage::Arrives(_) if self.gap(kind, &event).is_some_and(|has_gap| *has_gap) => {
+                self.capture_message(from, to, &event, Err(CutMode::Lost));
+            }
             Passage::Arrives(delays) => {
                 let extra: Duration = delays.iter().map(|(_, by)| *by).sum();
                 for (id, by) in delays {
@@ -82,7 +85,34 @@ impl World {
                 self.capture_message(from, to, &event, Err(fate));
                 if fate == CutMode::Held {
                     self.faults.network.hold(HeldMessage { by, from, to, kind, event });
+                } else if let Some(has_gap) = self.gap(kind, &event) {
+                    *has_gap = true;
                 }
+            }
+        }
+    }
+
+    /// Returns the flag that is set once a client's connection has lost a message in this direction.
+    fn gap(&mut self, kind: MessageFilter, event: &Event) -> Option<&mut bool> {
+        let id = event.client_connection().filter(|_| !self.faults.is_uncorrected)?;
+        let open = self.connections.get(id)?;
+        Some(if kind == MessageFilter::Requests { &mut open.has_lost_request } else { &mut open.has_lost_response })
+    }
+
+    /// Handles [`DriverInput::ReleaseClients`](crate::DriverInput::ReleaseClients).
+    pub(in crate::world) fn release_clients(&mut self, out: &mut Vec<Output>) {
+        self.schedule.make_due(Event::delays_client);
+        self.faults.responses.retain(|to, _| matches!(to, ReplyTo::Node { .. }));
+        for slot in &self.slots {
+            self.network.drain(OUTSIDE, slot.id);
+            self.network.drain(slot.id, OUTSIDE);
+        }
+        for (id, _) in self.connections.iter().collect::<Vec<_>>() {
+            let Some(connection) = self.connections.get(id) else { continue };
+            connection.muted_until = Timestamp::ZERO;
+            if connection.has_lost_request || connection.has_lost_response {
+                self.close_connection(id, out);
+                self.notify_client_closed(id, out);
             }
         }
     }

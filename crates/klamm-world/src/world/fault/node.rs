@@ -138,6 +138,7 @@ impl World {
             return None;
         }
         let done = entry.inbox.spend(now, cost);
+        entry.inbox.is_busy_with_disk = slowness.is_zero();
         entry.requests.busy += cost;
         for (id, by) in entry.inbox.slow.clone() {
             self.fired(id, Some(node), || format!("delayed a step by {by:?}"));

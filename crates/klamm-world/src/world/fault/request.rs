@@ -1,17 +1,15 @@
 //! Applies faults to requests and their responses.
 
 use bytes::{Bytes, BytesMut};
-use klamm_common::{Incoming, NodeId, Origin, ReplyTo, TopicPartition};
+use klamm_common::{Incoming, NodeId, ReplyTo};
 use klamm_sim_client as client;
-use klamm_wire::api::api_of;
 use klamm_wire::error_response::error_response;
-use klamm_wire::request_groups::names_group;
 use klamm_wire::throttle::set_throttle_time;
-use klamm_wire::{ApiKey, FetchResponse, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, FetchResponse, Request, Response};
 
 use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
-use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestMatch, RequestOrigin};
+use crate::fault::{FaultId, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::{Output, ResponseCorruption};
 use crate::world::World;
 
@@ -25,8 +23,13 @@ impl World {
         action: RequestAction,
     ) {
         self.faults.matches_responses |= extra_filter.matches_responses();
-        let rule = RequestRule::new(self.settings.seed, id, on, extra_filter, action);
-        let at = self.faults.requests.partition_point(|other| other.id < id);
+        let mut rule = RequestRule::new(self.settings.seed, id, on, action);
+        rule.extra_filter = extra_filter;
+        self.arm_rule(rule);
+    }
+
+    pub(super) fn arm_rule(&mut self, rule: RequestRule) {
+        let at = self.faults.requests.partition_point(|other| other.id < rule.id);
         self.faults.requests.insert(at, rule);
     }
 
@@ -50,89 +53,11 @@ impl World {
     /// will never be sent.
     pub(crate) fn discard_response_faults(&mut self, gone: impl Fn(NodeId, &ReplyTo) -> bool) {
         self.faults.responses.retain(|to, pending| !gone(pending.node, to));
+        self.faults.selections.retain(|to, pending| !gone(pending.node, to));
     }
 
-    /// Applies request faults to a request that arrives at a node. Returns the request if the node
-    /// should handle it.
-    pub(crate) fn apply_request_faults(
-        &mut self,
-        node: NodeId,
-        incoming: Box<Incoming>,
-        out: &mut Vec<Output>,
-    ) -> Option<Box<Incoming>> {
-        let api = api_of(&incoming.request).key;
-        let mut rules = std::mem::take(&mut self.faults.requests);
-        let mut pending = None;
-        for rule in &mut rules {
-            if !rule.is_exhausted()
-                && !rule.extra_filter.matches_responses()
-                && self.matches_request(rule, node, api, &incoming)
-                && rule.hits()
-            {
-                pending = Some(PendingResponseFault { id: rule.id, action: rule.action, api, node });
-                break;
-            }
-        }
-        let is_exhausted = |rule: &RequestRule| rule.is_exhausted() && !rule.holds();
-        for rule in rules.iter().filter(|rule| is_exhausted(rule)) {
-            self.faults.registry.disarm(rule.id);
-        }
-        rules.retain(|rule| !is_exhausted(rule));
-        self.faults.requests = rules;
-        let Some(pending) = pending else { return Some(incoming) };
-        self.act_on_request(pending, incoming, out)
-    }
-
-    fn matches_request(&self, rule: &RequestRule, node: NodeId, api: ApiKey, incoming: &Incoming) -> bool {
-        let (connection, from) = match &incoming.origin {
-            Origin::Client { connection, .. } => (Some(*connection), None),
-            Origin::Node(node) | Origin::Forwarded { by: node, .. } => (None, Some(*node)),
-        };
-        let client_id = incoming.client_id.as_ref();
-        if !rule.on.fits(&MatchedRequest { api: Some(api), client_id, connection, from, to: node }) {
-            return false;
-        }
-        let is_controller = |node: NodeId| self.settings.controllers.contains(&node);
-        let passes_extra_filter = match &rule.extra_filter {
-            ExtraFilter::All => true,
-            ExtraFilter::AcksAll => {
-                matches!(&*incoming.request, Request::Produce(produce) if produce.acks == -1)
-            }
-            ExtraFilter::Group(group) => names_group(&incoming.request, group),
-            ExtraFilter::ReplicaFetches => {
-                !is_controller(node) && from.is_some_and(|node| !is_controller(node))
-            }
-            ExtraFilter::ReplicaFetchResponses
-            | ExtraFilter::QuorumFetchResponses
-            | ExtraFilter::MetadataFetchResponses => false,
-        };
-        let id_of = |topic: &StrBytes| self.metadata()?.topics.id(topic);
-        passes_extra_filter
-            && (rule.on.is_about(&incoming.request, id_of)
-                || self.session_includes(node, &incoming.request, &rule.on.topic, rule.on.partition))
-    }
-
-    /// Returns `true` if the session of an incremental fetch includes a matching partition. The
-    /// request itself lists only the partitions that changed.
-    fn session_includes(
-        &self,
-        node: NodeId,
-        request: &Request,
-        topic: &Option<StrBytes>,
-        partition: Option<i32>,
-    ) -> bool {
-        let Request::Fetch(fetch) = request else { return false };
-        let Some(broker) = self.broker(node).filter(|_| fetch.session_id != 0 && fetch.session_epoch > 0)
-        else {
-            return false;
-        };
-        broker.fetch_session_partitions(fetch.session_id).iter().any(|of: &TopicPartition| {
-            topic.as_ref().is_none_or(|topic| *topic == of.topic)
-                && partition.is_none_or(|partition| partition == of.partition)
-        })
-    }
-
-    fn act_on_request(
+    /// Applies an action to a whole request. Returns the request if the node should handle it now.
+    pub(super) fn act_on_request(
         &mut self,
         pending: PendingResponseFault,
         incoming: Box<Incoming>,
@@ -163,9 +88,9 @@ impl World {
             }
             RequestAction::Hold => self.hold(id, Held::Request { node, incarnation, incoming }),
             RequestAction::CloseBefore => self.disconnect_caller(node, to, out),
-            _ => {}
+            _ => self.leave_without_response(to),
         }
-        self.fired(id, Some(node), || action.describe_fired(&format!("the {api:?} request {}", sender(&to))));
+        self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)));
         None
     }
 
@@ -183,6 +108,11 @@ impl World {
         }
         if matches!(to, ReplyTo::Client { .. }) {
             self.limit_advertised_versions(node, &mut response);
+        }
+        if self.complete_selection(to, Some(&mut response)) {
+            self.faults.responses.remove(&to);
+            self.disconnect_caller(node, to, out);
+            return None;
         }
         let pending =
             self.faults.responses.remove(&to).or_else(|| self.match_fetch_response(node, to, &response));
@@ -221,6 +151,11 @@ impl World {
                 if !set_throttle_time(&mut response, i32::try_from(by.as_millis()).unwrap_or(i32::MAX)) {
                     return Some(response);
                 }
+                if let Response::Fetch(fetch) = &mut response
+                    && self.throttles_like_a_quota(to)
+                {
+                    fetch.topics.clear();
+                }
                 match to {
                     ReplyTo::Node { node: caller, .. } => {
                         let until = self.now() + by;
@@ -230,14 +165,14 @@ impl World {
                 }
                 self.reply(node, to, response, None, out);
             }
-            RequestAction::DropResponse
-            | RequestAction::Error(_)
+            RequestAction::DropResponse => self.leave_without_response(to),
+            RequestAction::Error(_)
             | RequestAction::Delay(_)
             | RequestAction::Drop
             | RequestAction::Hold
             | RequestAction::CloseBefore => {}
         }
-        self.fired(id, Some(node), || action.describe_fired(&format!("the {api:?} request {}", sender(&to))));
+        self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)));
         None
     }
 
@@ -290,16 +225,35 @@ impl World {
         })
     }
 
-    /// Returns `true` if a fault closes the connection after a request that has no response.
+    /// Applies the faults of a request that has no response. Returns `true` if one closes the
+    /// connection.
     pub(crate) fn closes_without_response(&mut self, to: ReplyTo) -> bool {
-        let Some(pending) = self.faults.responses.remove(&to) else { return false };
-        let closes = pending.action == RequestAction::CloseAfter;
-        if closes {
-            self.fired(pending.id, Some(pending.node), || {
-                pending.action.describe_fired(&format!("the {:?} request", pending.api))
-            });
+        let has_failed = self.complete_selection(to, None);
+        let Some(PendingResponseFault { id, action, api, node }) = self.faults.responses.remove(&to) else {
+            return has_failed;
+        };
+        match action {
+            RequestAction::CloseAfter => {}
+            RequestAction::Throttle(by) if self.throttles_like_a_quota(to) => self.mute(to, by),
+            _ => return has_failed,
         }
-        closes
+        self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)));
+        has_failed || action == RequestAction::CloseAfter
+    }
+
+    /// Returns `true` if a throttled Fetch is empty, and a write with `acks=0` is throttled too.
+    pub(super) const fn throttles_like_a_quota(&self, to: ReplyTo) -> bool {
+        !self.faults.is_uncorrected && matches!(to, ReplyTo::Client { .. })
+    }
+
+    /// Records that a request will never get a response.
+    fn leave_without_response(&mut self, to: ReplyTo) {
+        self.faults.selections.remove(&to);
+        if let ReplyTo::Client { connection, .. } = to
+            && let Some(connection) = self.connections.get(connection)
+        {
+            connection.has_lost_response = true;
+        }
     }
 
     fn hold(&mut self, id: FaultId, held: Held) {
@@ -309,14 +263,16 @@ impl World {
     }
 }
 
-fn sender(to: &ReplyTo) -> String {
-    match to {
+/// Returns a phrase such as `the Fetch request from node 1`.
+pub(super) fn describe_request(api: ApiKey, to: &ReplyTo) -> String {
+    let sender = match to {
         ReplyTo::Node { node, .. } => format!("from node {node}"),
         ReplyTo::Client { connection, .. } => match client::owner(*connection) {
             Some(client) => format!("from client {}", client.0),
             None => format!("on connection {}", connection.0),
         },
-    }
+    };
+    format!("the {api:?} request {sender}")
 }
 
 /// Flips bits in the first non-empty records of a Fetch response. Returns `false` if it has no

@@ -4,11 +4,9 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_sim_client::rules::offsets::offset_commit_topics;
 use klamm_sim_client::rules::response_kind;
 use klamm_wire::messages::{GroupId, OffsetCommitRequest, ResponseKind};
-use klamm_wire::request_groups::GROUP_APIS;
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes, Uuid};
 
 use super::cannot;
-use crate::fault::armed::ExtraFilter;
 use crate::fault::{Fault, FaultError, FaultId, FaultSpec, RequestAction, RequestFault, RequestOrigin};
 use crate::input::Output;
 use crate::status::GroupStatus;
@@ -18,29 +16,6 @@ use crate::world::World;
 const OFFSET_COMMIT_VERSION: i16 = 2;
 
 impl World {
-    /// Checks a request fault for one group, which need not exist yet.
-    pub(super) fn check_group_request(
-        &self,
-        spec: &FaultSpec,
-        group: &str,
-        fault: &RequestFault,
-    ) -> Result<(), FaultError> {
-        if group.is_empty() {
-            return Err(cannot(spec, "the group id is empty"));
-        }
-        if let Some(api) = fault.on.api.filter(|api| !GROUP_APIS.contains(api)) {
-            return Err(cannot(
-                spec,
-                &format!("{api:?} requests do not name a group; match the client id instead"),
-            ));
-        }
-        self.check_match(&fault.on)
-    }
-
-    pub(super) fn arm_group_request(&mut self, id: FaultId, group: &StrBytes, fault: &RequestFault) {
-        self.arm_request(id, fault.on.clone(), ExtraFilter::Group(group.clone()), fault.action);
-    }
-
     /// Returns the member that sent `request`, if it is a commit for a group that `node`
     /// coordinates and it advances an offset. Automatic commits also repeat unchanged offsets.
     pub(super) fn advancing_member(
@@ -111,7 +86,7 @@ impl World {
             return Err(cannot(spec, "its coordinator is paused; resume that broker first"));
         }
         let rewind = |(partition, offset): (&TopicPartition, &i64)| {
-            Some((partition.clone(), self.records_before(partition, *offset, records).first()?.offset))
+            Some((partition.clone(), self.rewound_offset(partition, *offset, records)?))
         };
         let offsets: Vec<_> = view.offsets.iter().filter_map(rewind).collect();
         // Evicting a member also redelivers what it has read and not committed.
@@ -129,6 +104,26 @@ impl World {
             return Err(cannot(spec, &reason));
         }
         Ok((status, offsets))
+    }
+
+    /// Returns the offset from which a consumer reads up to `count` records below `end`. Aborted
+    /// records do not count, because a consumer may not see them.
+    fn rewound_offset(&self, at: &TopicPartition, end: i64, count: u32) -> Option<i64> {
+        let leader = self.partition(&at.topic, at.partition)?.leader?;
+        let mut stored = count;
+        loop {
+            let records = self.records_before(at, end, stored);
+            let first = records.first()?.offset;
+            if self.faults.is_uncorrected {
+                return Some(first);
+            }
+            let committed = self.broker(leader)?.committed_records(&at.topic, at.partition, first, records.len())?;
+            match committed.iter().filter(|record| record.offset < end).nth_back(count as usize - 1) {
+                Some(record) => return Some(record.offset),
+                None if records.len() < stored as usize => return Some(first),
+                None => stored = stored.saturating_mul(2),
+            }
+        }
     }
 
     /// Returns an in-sync follower that cannot fetch from a partition's leader, and so keeps writes

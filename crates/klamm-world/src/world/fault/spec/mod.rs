@@ -5,6 +5,7 @@ mod groups;
 mod metadata;
 mod outages;
 mod records;
+mod requests;
 mod transactions;
 mod versions;
 
@@ -53,7 +54,8 @@ impl World {
                 self.check_broker(*broker, "limited to an API version")?;
                 self.check_version_limit(spec, *api, *version)
             }
-            FaultSpec::GroupRequest { group, fault } => self.check_group_request(spec, group, fault),
+            FaultSpec::GroupRequest { group, fault } => self.check_request_options(spec, fault, &requests::for_group(group)),
+FaultSpec::Request { fault, options } => self.check_request_options(spec, fault, options),
             FaultSpec::SchemaRegistry(_) if !self.has_schema_registry() => Err(cannot(
                 spec,
                 "the cluster has no Schema Registry; start it with the schema-registry option",
@@ -103,7 +105,8 @@ impl World {
             &FaultSpec::LimitApiVersion { broker, api, version } => {
                 self.limit_version(VersionLimit { id, broker, api, version }, out);
             }
-            FaultSpec::GroupRequest { group, fault } => self.arm_group_request(id, group, fault),
+            FaultSpec::GroupRequest { group, fault } => self.arm_with_options(id, fault, requests::for_group(group)),
+FaultSpec::Request { fault, options } => self.arm_with_options(id, fault, options.clone()),
             FaultSpec::Basic(_)
             | FaultSpec::LoseUnreplicatedRecords { .. }
             | FaultSpec::RebalanceMidBatch { .. }

@@ -1,0 +1,41 @@
+//! Finds the transactional ids that a client's request refers to.
+
+use crate::messages::TransactionalId;
+use crate::{ApiKey, Request};
+
+/// The key type of a transactional id in a FindCoordinator request (`CoordinatorType.TRANSACTION`).
+const TRANSACTION_KEY: i8 = 1;
+
+/// The APIs whose requests name a transactional id.
+pub const TRANSACTION_APIS: [ApiKey; 8] = [
+    ApiKey::AddOffsetsToTxn,
+    ApiKey::AddPartitionsToTxn,
+    ApiKey::DescribeTransactions,
+    ApiKey::EndTxn,
+    ApiKey::FindCoordinator,
+    ApiKey::InitProducerId,
+    ApiKey::Produce,
+    ApiKey::TxnOffsetCommit,
+];
+
+/// Returns `true` if a request names a transactional id, which must not be empty.
+pub fn names_transactional_id(request: &Request, transactional_id: &str) -> bool {
+    let is_id = |id: &TransactionalId| *id.0 == *transactional_id;
+    match request {
+        Request::AddOffsetsToTxn(request) => is_id(&request.transactional_id),
+        Request::AddPartitionsToTxn(request) => {
+            is_id(&request.v3_and_below_transactional_id)
+                || request.transactions.iter().any(|entry| is_id(&entry.transactional_id))
+        }
+        Request::DescribeTransactions(request) => request.transactional_ids.iter().any(is_id),
+        Request::EndTxn(request) => is_id(&request.transactional_id),
+        Request::FindCoordinator(request) => {
+            let mut keys = std::iter::once(&request.key).chain(&request.coordinator_keys);
+            request.key_type == TRANSACTION_KEY && keys.any(|key| **key == *transactional_id)
+        }
+        Request::InitProducerId(request) => request.transactional_id.as_ref().is_some_and(is_id),
+        Request::Produce(request) => request.transactional_id.as_ref().is_some_and(is_id),
+        Request::TxnOffsetCommit(request) => is_id(&request.transactional_id),
+        _ => false,
+    }
+}

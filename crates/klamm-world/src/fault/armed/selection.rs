@@ -1,0 +1,167 @@
+//! Selects the faults that apply to a request. A world and a proxy both use this.
+//!
+//! The faults are tried in the order of their ids. An error takes the resources that it names, and
+//! leaves the others to later faults. Any other action takes the whole request.
+
+use std::borrow::Cow;
+
+use klamm_wire::messages::ResponseKind;
+use klamm_wire::resource_error::{Remainder, ResourceError, SESSIONLESS_EPOCH, Scope, remove_failed};
+use klamm_wire::{Request, Response, StrBytes, Uuid};
+
+use super::request::RequestRule;
+use crate::fault::{FaultId, MatchedRequest, RequestAction};
+
+/// A request that has arrived at a node.
+#[derive(Clone, Copy)]
+pub struct Arrival<'a> {
+    pub header: MatchedRequest<'a>,
+    pub version: i16,
+    /// The body with all partitions of its session, or `None` if it was not decoded.
+    pub request: Option<&'a Request>,
+    /// Resolves a topic's name to its id.
+    pub topic_id: &'a dyn Fn(&StrBytes) -> Option<Uuid>,
+    /// Whether the first fault that matches takes the whole request, whatever its effect.
+    pub is_indivisible: bool,
+}
+
+/// The faults that apply to one request.
+#[derive(Debug, Clone, Default)]
+pub struct Selection {
+    /// The errors that keep resources from being handled.
+    pub errors: Vec<(FaultId, ResourceError)>,
+    /// The action for the rest of the request.
+    pub action: Option<(FaultId, RequestAction)>,
+    deferred: Vec<Deferred>,
+}
+
+/// A fault that counts a request only once it has been handled. A Produce request must also have
+/// written to the fault's scope.
+#[derive(Debug, Clone)]
+struct Deferred {
+    id: FaultId,
+    scope: Scope,
+    /// The error, or `None` for a lost acknowledgement.
+    error: Option<ResourceError>,
+}
+
+impl Selection {
+    /// Counts a request against the rules for which `is_eligible` holds, and returns those that apply.
+    pub fn new(
+        rules: &mut [RequestRule],
+        arrival: Arrival<'_>,
+        is_eligible: &dyn Fn(&RequestRule) -> bool,
+    ) -> Self {
+        let mut selection = Self::default();
+        let mut rest = arrival.request.map(Cow::Borrowed);
+        let mut last_applied = None;
+        let mut is_taken = false;
+        for rule in rules {
+            if !rule.may_match(&arrival.header) || !is_eligible(rule) || !rule.accepts(arrival.request) {
+                continue;
+            }
+            let scope = rule.scope(arrival.topic_id);
+            let is_about = |request: Option<&Request>| {
+                request.map_or_else(|| !rule.on.names_topics(), |request| scope.matches_topics_of(request))
+            };
+            let mut error = None;
+            let is_available = match (rule.action, rest.as_deref()) {
+                _ if is_taken || !rule.accepts(rest.as_deref()) => false,
+                (RequestAction::Error(code), Some(rest)) if !arrival.is_indivisible => {
+                    error = ResourceError::take(rest, arrival.version, scope.clone(), code);
+                    error.is_some() && !selection.errors.iter().any(|(_, other)| *other.scope() == scope)
+                }
+                (_, rest) => is_about(rest),
+            };
+            if !is_available {
+                if is_about(arrival.request) {
+                    rule.preceded_by = last_applied.or(rule.preceded_by);
+                }
+                continue;
+            }
+            if !arrival.is_indivisible && !rule.can_affect(&arrival.header, arrival.request) {
+                continue;
+            }
+            let is_deferred = !arrival.is_indivisible && rule.waits_for_response();
+            if is_deferred {
+                selection.deferred.push(Deferred { id: rule.id, scope, error: error.clone() });
+            }
+            let applies = if is_deferred { rule.would_hit() } else { rule.hits() };
+            if !applies {
+                continue;
+            }
+            last_applied = Some(rule.id);
+            is_taken = match (&error, &mut rest) {
+                (Some(error), Some(rest)) => !error.remove_from(rest.to_mut()),
+                _ => true,
+            };
+            match error {
+                _ if is_deferred => {}
+                Some(error) => selection.errors.push((rule.id, error)),
+                None => {
+                    rule.note_applied(&arrival.header);
+                    selection.action = Some((rule.id, rule.action));
+                }
+            }
+        }
+        selection
+    }
+
+    /// Returns `true` if [`Self::complete`] must be called with the response.
+    pub const fn needs_response(&self) -> bool {
+        !self.errors.is_empty() || !self.deferred.is_empty()
+    }
+
+    /// Removes the resources that fail from the request.
+    pub fn remove_failed(&self, request: &mut Request) -> Remainder {
+        remove_failed(request, &Vec::from_iter(self.errors.iter().map(|(_, error)| error)))
+    }
+
+    /// Puts the errors into the response, which is `None` after a write with `acks=0`. Returns the
+    /// faults that fire only now. If one has [`RequestAction::CloseAfter`], the caller must close
+    /// the connection.
+    pub fn complete(
+        &self,
+        rules: &mut [RequestRule],
+        mut response: Option<&mut Response>,
+    ) -> Vec<(FaultId, RequestAction)> {
+        let mut fired = Vec::new();
+        for Deferred { id, scope, error } in &self.deferred {
+            let Some(rule) = rules.iter_mut().find(|rule| rule.id == *id && !rule.is_exhausted()) else {
+                continue;
+            };
+            if response.as_deref_mut().is_some_and(|response| is_rejected_write(response, scope)) {
+                rule.rejected_writes += 1;
+            } else if rule.hits() {
+                fired.push((*id, rule.action));
+                let (Some(error), Some(response)) = (error, response.as_deref_mut()) else { break };
+                error.apply_after_handling(response);
+            }
+        }
+        if let Some(response) = response {
+            // Where scopes overlap, the earlier fault prevails.
+            for (_, error) in self.errors.iter().rev() {
+                error.apply(response);
+            }
+        }
+        fired
+    }
+}
+
+fn is_rejected_write(response: &mut Response, scope: &Scope) -> bool {
+    let Response::Other(kind) = response else { return false };
+    let ResponseKind::Produce(produce) = &mut **kind else { return false };
+    scope.writes(produce).is_empty()
+}
+
+/// Prepares a consumer's request for a throttled response, which starts no fetch session
+/// (`FullFetchContext`). Returns `true` if that changed the request.
+pub const fn prepare_throttled(request: &mut Request) -> bool {
+    match request {
+        Request::Fetch(fetch) if fetch.session_epoch == 0 => {
+            fetch.session_epoch = SESSIONLESS_EPOCH;
+            true
+        }
+        _ => false,
+    }
+}

@@ -14,6 +14,7 @@ mod reduced;
 mod report;
 #[cfg(feature = "page")]
 mod start;
+mod wait;
 
 #[cfg(feature = "page")]
 pub use page::{Page, PageError};
@@ -23,3 +24,4 @@ pub use reduced::ReducedReport;
 pub use report::{ActionLog, RunPosition, SourceLine, TestReport};
 #[cfg(feature = "page")]
 pub use start::StartData;
+pub use wait::Wait;

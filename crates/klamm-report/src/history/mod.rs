@@ -4,15 +4,20 @@
 //! show any moment without an engine. A *moment* is the index of an instant at which something
 //! happened. Unlike a time, it is unique.
 
+mod attribution;
 mod decoded;
 mod events;
 mod export;
+mod fetch_sessions;
 mod fields;
 mod groups;
 mod logs;
 mod partition;
 mod record;
+mod request_list;
 mod requests;
+mod selection;
+mod sent_request;
 mod summary;
 
 use std::sync::Arc;
@@ -28,7 +33,10 @@ use self::events::Events;
 use self::groups::CommittedOffsets;
 use self::logs::Logs;
 pub use self::partition::LastLog;
+pub use self::request_list::{RequestListError, list_requests};
 use self::requests::Requests;
+pub use self::selection::RequestFilter;
+pub use self::sent_request::{AppliedFault, SentRequest};
 
 /// The maximum number of instants to replay. An instant is a point in time at which something
 /// happens.

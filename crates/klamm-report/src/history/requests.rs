@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use bytes::Bytes;
-use klamm_common::{ConnectionId, NodeId, TopicPartition, TraceKind};
+use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId, TopicPartition, TraceKind};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
@@ -11,15 +11,18 @@ use klamm_world::fault::FiredRequest;
 use klamm_world::{ClientRequest, Input, Output};
 use serde::Serialize;
 
+use super::attribution::ended_unaffected;
 use super::decoded::{DecodedPayloads, Part};
 use super::export::{Details, Location};
+use super::fetch_sessions::FetchSessions;
 use super::record::Content;
+use super::selection::{RequestFilter, Resources, Selection};
 use super::summary::{self, Commit, Span};
-use super::{Instant, fields, millis, partition_of};
+use super::{AppliedFault, Instant, SentRequest, fields, millis, partition_of};
 
 /// The maximum number of requests to keep. Routine requests are dropped first, and failed ones
 /// last.
-const MAX_REQUESTS: usize = 20_000;
+pub(super) const MAX_REQUESTS: usize = 20_000;
 /// The maximum size of the fields of all requests, in bytes. They are omitted in the same order.
 const MAX_FIELD_BYTES: usize = 16 << 20;
 /// The maximum size of the previews of all records that were sent and not appended, in bytes.
@@ -27,7 +30,7 @@ const MAX_UNWRITTEN_BYTES: usize = 4 << 20;
 
 /// How a request ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
+#[serde(into = "String")]
 enum Outcome {
     Pending,
     Responded,
@@ -37,6 +40,19 @@ enum Outcome {
     NoResponse,
     ClosedByBroker,
     ClosedByClient,
+}
+
+impl From<Outcome> for String {
+    fn from(outcome: Outcome) -> Self {
+        Self::from(match outcome {
+            Outcome::Pending => "pending",
+            Outcome::Responded => "responded",
+            Outcome::Damaged => "damaged",
+            Outcome::NoResponse => "no-response",
+            Outcome::ClosedByBroker => "closed-by-broker",
+            Outcome::ClosedByClient => "closed-by-client",
+        })
+    }
 }
 
 /// What the list of requests shows.
@@ -56,7 +72,7 @@ struct Row {
     outcome: Outcome,
     /// The names of the error codes in the response.
     errors: Vec<String>,
-    /// The effect of the fault that fired at this request.
+    /// The effects of the faults that fired at this request.
     fault: Option<String>,
     /// Whether the request only keeps a client running, such as a heartbeat or an empty fetch.
     routine: bool,
@@ -94,6 +110,9 @@ struct Exchange {
     response: Option<Response>,
     /// The batches that had not been appended when the request ended.
     unwritten: Vec<Unappended>,
+    /// Empty unless the requests are filtered.
+    resources: Resources,
+    faults: Vec<AppliedFault>,
 }
 
 /// Returns a key that is higher for the requests that are more likely to explain a failure.
@@ -111,12 +130,22 @@ struct Unappended {
     batches: Bytes,
 }
 
+/// A request that is in flight.
+#[derive(Debug)]
+struct InFlight {
+    correlation_id: i32,
+    api: &'static str,
+    /// The request's id, unless the filter omits it.
+    id: Option<u32>,
+    /// The ids of the faults that have fired at it.
+    faults: Vec<u32>,
+}
+
 #[derive(Debug)]
 struct Connection {
     broker: NodeId,
     is_closed: bool,
-    /// The correlation id and the id of each request that is in flight.
-    pending: Vec<(i32, u32)>,
+    pending: Vec<InFlight>,
 }
 
 /// The requests of a run.
@@ -125,6 +154,8 @@ pub(super) struct Requests {
     /// The requests that are kept, ordered by id.
     kept: Vec<Exchange>,
     count: u32,
+    /// The filter of a test's list. A report has none.
+    selection: Option<Selection>,
     connections: SortedMap<ConnectionId, Connection>,
     unappended: Vec<Unappended>,
     /// The transactional id of each producer id that has sent a transactional batch.
@@ -137,9 +168,16 @@ fn find(kept: &mut [Exchange], id: u32) -> Option<&mut Exchange> {
 }
 
 impl Requests {
+    /// Creates a table of only the matching requests, without klamm's own in-process calls.
+    pub(super) fn matching(filter: RequestFilter) -> Self {
+        Self { selection: Some(Selection { filter, sessions: FetchSessions::default() }), ..Self::default() }
+    }
+
     /// Observes the input of an instant, and the faults that fired in it.
     pub(super) fn observe_request(&mut self, instant: &Instant<'_>) {
         match instant.input {
+            Some(Input::Connect { host, .. })
+                if self.selection.is_some() && *host.host == *IN_PROCESS_HOST => {}
             Some(Input::Connect { connection, broker, .. }) => {
                 let opened = Connection { broker: *broker, is_closed: false, pending: Vec::new() };
                 self.connections.insert(*connection, opened);
@@ -148,8 +186,8 @@ impl Requests {
             _ => {}
         }
         for event in instant.events {
-            if let TraceKind::FaultFired { text, .. } = &event.kind {
-                self.attribute(text);
+            if let TraceKind::FaultFired { fault, text } = &event.kind {
+                self.attribute(*fault, text, instant.outputs);
             }
         }
     }
@@ -157,8 +195,19 @@ impl Requests {
     fn add(&mut self, instant: &Instant<'_>, sent: &ClientRequest) {
         let Some(connection) = self.connections.get_mut(&sent.connection) else { return };
         let (id, broker, world) = (self.count, connection.broker, instant.world);
+        let api = api_of(&sent.request).name;
+        let resources = match &mut self.selection {
+            Some(selection) => selection.select(world, broker, sent),
+            None => Some(Resources::default()),
+        };
+        connection.pending.push(InFlight {
+            correlation_id: sent.correlation_id,
+            api,
+            id: resources.is_some().then_some(id),
+            faults: Vec::new(),
+        });
+        let Some(resources) = resources else { return };
         self.count += 1;
-        connection.pending.push((sent.correlation_id, id));
         if let Request::Produce(request) = &sent.request {
             for topic in &request.topic_data {
                 self.unappended.extend(topic.partition_data.iter().map(|data| Unappended {
@@ -185,7 +234,7 @@ impl Requests {
             end_ms: None,
             client: sent.client_id.as_deref().unwrap_or_default().to_owned(),
             broker: broker.0,
-            api: api_of(&sent.request).name,
+            api,
             version: sent.api_version,
             request: summary::request(world, &sent.request, instant.decoded),
             response: String::new(),
@@ -201,6 +250,8 @@ impl Requests {
             request: sent.request.clone(),
             response: None,
             unwritten: Vec::new(),
+            resources,
+            faults: Vec::new(),
         });
         // The request raced with a close by the broker, and is dropped.
         if connection.is_closed {
@@ -212,20 +263,28 @@ impl Requests {
     }
 
     /// Attributes a fault to its request. `text` is that of the `FaultFired` event.
-    fn attribute(&mut self, text: &str) -> Option<()> {
-        let FiredRequest { api, connection, effect } = FiredRequest::parse(text)?;
-        for (_, id) in &self.connections.get(&connection)?.pending {
-            if let Some(exchange) = find(&mut self.kept, *id).filter(|exchange| exchange.row.api == api) {
-                exchange.row.fault = Some(effect);
-                break;
-            }
-        }
+    fn attribute(&mut self, fault: u32, text: &str, outputs: &[Output]) -> Option<()> {
+        let fired = FiredRequest::parse(text)?;
+        let pending = &mut self.connections.get_mut(&fired.connection)?.pending;
+        // A fault fires once per request. Prefer the oldest request that it can have affected.
+        let request = pending
+            .iter_mut()
+            .filter(|request| request.api == fired.api && !request.faults.contains(&fault))
+            .min_by_key(|request| ended_unaffected(&fired, request.correlation_id, outputs))?;
+        request.faults.push(fault);
+        let exchange = find(&mut self.kept, request.id?)?;
+        exchange.faults.push(AppliedFault { id: fault, effect: fired.effect });
+        let effects: Vec<_> = exchange.faults.iter().map(|fault| fault.effect.as_str()).collect();
+        exchange.row.fault = Some(effects.join("; "));
         Some(())
     }
 
     /// Observes the responses and the closed connections of an instant.
     pub(super) fn observe_responses(&mut self, instant: &Instant<'_>) {
         for output in instant.outputs {
+            if let Some(selection) = &mut self.selection {
+                selection.sessions.observe_output(output);
+            }
             let (connection, correlation_id, outcome, response) = match output {
                 Output::Response { connection, correlation_id, response, .. } => {
                     (connection, correlation_id, Outcome::Responded, Some(response))
@@ -243,9 +302,10 @@ impl Requests {
                 _ => continue,
             };
             if let Some(Connection { pending, .. }) = self.connections.get_mut(connection)
-                && let Some(index) = pending.iter().position(|(of, _)| of == correlation_id)
+                && let Some(index) =
+                    pending.iter().position(|request| request.correlation_id == *correlation_id)
+                && let Some(id) = pending.remove(index).id
             {
-                let (_, id) = pending.remove(index);
                 self.end(instant, id, outcome, response);
             }
         }
@@ -258,7 +318,7 @@ impl Requests {
     fn close(&mut self, instant: &Instant<'_>, connection: ConnectionId, outcome: Outcome) {
         let Some(connection) = self.connections.get_mut(&connection) else { return };
         connection.is_closed = true;
-        for (_, id) in std::mem::take(&mut connection.pending) {
+        for id in std::mem::take(&mut connection.pending).into_iter().filter_map(|request| request.id) {
             self.end(instant, id, outcome, None);
         }
     }
@@ -324,6 +384,32 @@ impl Requests {
     /// Returns the number of requests that were dropped.
     pub(super) const fn omitted(&self) -> usize {
         self.count as usize - self.kept.len()
+    }
+
+    /// Returns whether there are more requests than [`Requests::prune`] keeps.
+    pub(super) const fn exceeds_limit(&self) -> bool {
+        self.count as usize > MAX_REQUESTS
+    }
+
+    /// Returns the requests in order, for a test.
+    pub(super) fn into_list(self) -> Vec<SentRequest> {
+        let mut list = Vec::new();
+        for Exchange { row, resources, faults, .. } in self.kept {
+            list.push(SentRequest {
+                at_ms: row.at_ms,
+                client: row.client,
+                broker: row.broker,
+                api: row.api.to_owned(),
+                version: row.version,
+                topics: resources.topics(),
+                partitions: resources.partitions.iter().map(ToString::to_string).collect(),
+                summary: row.request,
+                outcome: row.outcome.into(),
+                errors: row.errors,
+                faults,
+            });
+        }
+        list
     }
 
     /// Returns the requests in order, and adds their fields and unwritten records to `details`.

@@ -1,0 +1,29 @@
+//! Tests that a test's list of requests is complete, or else an error.
+
+use klamm_report::history::{RequestFilter, RequestListError, list_requests};
+use klamm_wire::ApiKey;
+use klamm_wire::messages::{ApiVersionsRequest, HeartbeatRequest};
+
+use crate::recorder::Recorder;
+
+#[test]
+fn limit_counts_only_matching_requests() {
+    let mut recorder = Recorder::start();
+    recorder.send(1, ApiKey::ApiVersions, 0, ApiVersionsRequest::default());
+    for _ in 0..20_000 {
+        recorder.send(1, ApiKey::Heartbeat, 0, HeartbeatRequest::default());
+    }
+    let (recording, mut filter) = (recorder.recording(), RequestFilter::default());
+    let too_many = RequestListError::unavailable("more than 20000 requests match; add a filter");
+    assert_eq!(list_requests(&recording, &filter).err(), Some(too_many));
+    filter.on.api = Some(ApiKey::ApiVersions);
+    assert_eq!(list_requests(&recording, &filter).unwrap().len(), 1);
+}
+
+#[test]
+fn diverging_replay_has_no_list() {
+    let mut recorder = Recorder::start();
+    recorder.write_bad_digest();
+    let result = list_requests(&recorder.recording(), &RequestFilter::default());
+    assert!(matches!(result, Err(RequestListError::Unavailable(_))), "{result:?}");
+}

@@ -27,6 +27,7 @@ mod routes;
 mod schemas;
 mod search;
 mod server;
+mod wait;
 mod web_ui;
 
 pub use engine::EngineCommand;

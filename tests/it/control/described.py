@@ -16,10 +16,10 @@ CHECKS = [
     checks.content_type_conformance,
     checks.response_schema_conformance,
 ]
-# These operations may block: steps wait as long as they specify, a large clock advance is slow, and
-# a followed trace never ends. Disconnecting is valid client behavior.
+# These operations may block: steps and waits take as long as they specify, a large clock advance is
+# slow, and a followed trace never ends. Disconnecting is valid client behavior.
 TIMEOUT_S = 2
-MAY_WAIT = {"steps", "injectFault", "advanceClock", "trace", "rows"}
+MAY_WAIT = {"steps", "injectFault", "advanceClock", "trace", "rows", "requests", "waitUntilFired"}
 
 
 # Thousands of partitions would only slow the test down.
@@ -45,6 +45,7 @@ NAMES |= {"subject": "orders-value", "transactional_id": "payments"}
 # Valid queries for operations whose parameters must be consistent.
 QUERIES = {"why": {"partition": "orders-0"}, "exploration": {"faults": "all"}, "findings": {}}
 QUERIES |= {name: {} for name in ["topicSummaries", "groupSummaries", "partitions", "groupLag", "subjects"]}
+QUERIES |= {"requests": {}, "waitUntilFired": {"times": 0}}
 # Valid bodies for operations whose fields have a syntax of their own.
 BODIES = {"explore": {}, "replayFault": {"token": "rebalance@OffsetCommit:billing-1:billing:orders:0:2"}}
 BODIES |= {"searchRecords": {"contains": "a"}, "produceRecord": {"value": "c"}, "resetOffsets": {"to": "earliest"}}

@@ -9,13 +9,25 @@ use super::steps::{Script, invalid_steps_error, message};
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
-use crate::route::{Route, get, post};
+use crate::route::{Reply, ResponseFormat, Route, get, json, post, query};
+use crate::{grammar, wait};
 
 /// A step that injects a fault.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NewFault {
     pub(super) step: Script,
+}
+
+/// The wait for a fault to fire.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FiredQuery {
+    /// The number of times that the fault must have fired. The default is 1.
+    times: Option<u64>,
+    /// The maximum real time to wait. The default is `30s`.
+    #[schemars(regex(pattern = grammar::TIME))]
+    timeout: Option<String>,
 }
 
 /// An injected fault.
@@ -57,7 +69,25 @@ fn faults(server: &Server) -> Vec<Fault> {
 fn fault(hosted: &HostedCluster, request: &ApiRequest) -> Result<Fault, ApiError> {
     let id = request.int_path_param(0, "the fault id")?;
     let found = faults(&hosted.server()).into_iter().find(|fault| i64::from(fault.id) == i64::from(id));
-    found.ok_or_else(|| ApiError::not_found("FAULT_NOT_FOUND", format!("fault {id} does not exist")))
+    found.ok_or_else(|| not_found_error(id.into()))
+}
+
+fn not_found_error(id: i64) -> ApiError {
+    ApiError::not_found("FAULT_NOT_FOUND", format!("fault {id} does not exist"))
+}
+
+/// Waits until a fault has fired. `status` returns the fault, and the reason why it has not fired.
+pub(super) fn wait_until_fired(
+    request: &ApiRequest,
+    query: &FiredQuery,
+    status: impl Fn() -> Result<(FaultInfo, Option<String>), ApiError>,
+) -> Result<Reply, ApiError> {
+    let wait = wait::parse(query.times.unwrap_or(1), query.timeout.as_deref())?;
+    json(wait::run(wait, request, |elapsed| {
+        let (fault, reason) = status()?;
+        let has_fired = wait.poll_fault(&fault, reason.as_deref(), elapsed).map_err(wait::timeout_error)?;
+        Ok(has_fired.then(|| Fault::from(fault)))
+    })?)
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -101,6 +131,22 @@ pub(super) fn routes() -> Vec<Route> {
             "fault",
             "Returns a fault, including how often it has fired and how many messages it holds.",
             fault,
+        ),
+        query(
+            ("GET", "/v1/faults/{fault}/fired"),
+            "waitUntilFired",
+            "Waits until a fault has fired, and returns it.",
+            ResponseFormat::Json(|generator| generator.subschema_for::<Fault>()),
+            |hosted, request, query: FiredQuery| {
+                let server = hosted.running_server()?;
+                let id = FaultId(fault(hosted, request)?.id);
+                wait_until_fired(request, &query, || {
+                    wait::check_running(&server)?;
+                    let status =
+                        server.inspect(|world| Some((world.fault_info(id)?, world.unfired_reason(id))));
+                    status.ok_or_else(|| not_found_error(id.0.into()))
+                })
+            },
         ),
         get(
             ("DELETE", "/v1/faults/{fault}"),

@@ -17,6 +17,7 @@ mod proxied;
 mod recording;
 mod records;
 mod report;
+mod requests;
 mod search;
 pub(crate) mod steps;
 mod subjects;
@@ -48,6 +49,7 @@ pub(crate) fn routes() -> Vec<Route> {
         clock::routes(),
         steps::routes(),
         faults::routes(),
+        requests::routes(),
         exploration::routes(),
         trace::routes(),
         timeline::routes(),

@@ -10,7 +10,7 @@ use serde_json::Value;
 const MARKER: &str = "<!-- requests: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 /// The section headings, by path prefix. All other paths go in the section "Cluster".
-const SECTIONS: [(&str, &str); 16] = [
+const SECTIONS: [(&str, &str); 17] = [
     ("Overview", "/v1/overview"),
     ("Nodes", "/v1/nodes"),
     ("Topics", "/v1/topics"),
@@ -21,6 +21,7 @@ const SECTIONS: [(&str, &str); 16] = [
     ("Clock", "/v1/clock"),
     ("Steps", "/v1/steps"),
     ("Faults", "/v1/faults"),
+    ("Client requests", "/v1/requests"),
     ("Exploration", "/v1/exploration"),
     ("Trace", "/v1/trace"),
     ("Why", "/v1/why"),

@@ -24,7 +24,7 @@ use self::backend::ProxyBackend;
 use crate::error::ApiError;
 use crate::request::ApiRequest;
 use crate::route::{Reply, Route, json};
-use crate::routes::faults::{Fault, NewFault};
+use crate::routes::faults::{Fault, NewFault, wait_until_fired};
 use crate::routes::steps::{Outcome, SessionResult, Steps, invalid_steps_error, message};
 use crate::routes::topics::NewTopic;
 
@@ -73,6 +73,11 @@ const HANDLERS: &[(&str, Handler)] = &[
     }),
     ("faults", |proxied, _| json(proxied.faults())),
     ("fault", |proxied, api_request| json(Fault::from(proxied.fault(api_request)?))),
+    ("waitUntilFired", |proxied, api_request| {
+        wait_until_fired(api_request, &api_request.query()?, || {
+            Ok((proxied.fault(api_request)?.into(), None))
+        })
+    }),
     ("injectFault", |proxied, api_request| {
         let NewFault { step } = api_request.body(Some("step"))?;
         let result = proxied.run_steps(api_request, |session| session.inject("step", &step.text()))?;

@@ -11,6 +11,7 @@ use tinyjson::JsonValue;
 
 use crate::error::Error;
 use crate::json::Json as _;
+use crate::line::time;
 use crate::process::{Process, lock};
 use crate::status::World;
 use crate::timeout;
@@ -59,6 +60,16 @@ impl Api {
 
     pub(crate) fn get(&self, path: &str) -> Result<JsonValue, Error> {
         self.json(path, self.request(Method::Get, path))
+    }
+
+    /// Sends a GET request that waits for up to `timeout`. `path` must have a query string.
+    pub(crate) fn wait(&self, path: &str, timeout: Duration) -> Result<JsonValue, Error> {
+        match self.get(&format!("{path}&timeout={}", time(timeout))) {
+            Err(Error::Refused { name, message }) if name == "TIMEOUT" => {
+                Err(self.record_error(Error::Timeout { after: timeout, state: message }))
+            }
+            result => result,
+        }
     }
 
     #[track_caller]
@@ -148,7 +159,9 @@ impl Api {
                 Ok(None) | Err(RecvTimeoutError::Disconnected) => {
                     return Err(Error::Dead(self.process.failure_reason()));
                 }
-                Err(RecvTimeoutError::Timeout) if LONG_REQUESTS.contains(&path) => {
+                Err(RecvTimeoutError::Timeout)
+                    if LONG_REQUESTS.contains(&path) || path.contains("&timeout=") =>
+                {
                     self.get("/v1/cluster")?;
                 }
                 Err(RecvTimeoutError::Timeout) => return Err(timeout::error(self.timeout)),

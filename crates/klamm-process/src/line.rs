@@ -37,6 +37,32 @@ pub(crate) fn quoted(text: &str) -> String {
     format!("{text:?}")
 }
 
+/// Reverses [`quoted`]. Any other value is unchanged.
+pub(crate) fn unquoted(value: &str) -> String {
+    let Some(escaped) = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) else {
+        return value.to_owned();
+    };
+    let (mut text, mut chars) = (String::new(), escaped.chars());
+    while let Some(next) = chars.next() {
+        if next != '\\' {
+            text.push(next);
+            continue;
+        }
+        text.extend(match chars.next() {
+            Some('0') => Some('\0'),
+            Some('n') => Some('\n'),
+            Some('r') => Some('\r'),
+            Some('t') => Some('\t'),
+            Some('u') => {
+                let digits: String = chars.by_ref().skip(1).take_while(char::is_ascii_hexdigit).collect();
+                u32::from_str_radix(&digits, 16).ok().and_then(char::from_u32)
+            }
+            other => other,
+        });
+    }
+    text
+}
+
 /// Formats a duration with its unit.
 pub(crate) fn time(time: Duration) -> String {
     if time.subsec_nanos().is_multiple_of(1_000_000) {
@@ -72,6 +98,12 @@ pub(crate) fn peer(peer: Peer) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn unquoting_restores_the_string() {
+        let text = "a \"b\" \\n\0\n\r\t\u{301}ö";
+        assert_eq!(unquoted(&quoted(text)), text);
+    }
 
     #[test]
     fn strings_and_node_lists_are_quoted() {

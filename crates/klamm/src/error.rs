@@ -18,8 +18,8 @@ pub enum Error {
     /// The cluster cannot be forked.
     #[error(transparent)]
     CannotFork(#[from] ForkError),
-    /// A trace assertion, a step or a scenario failed, or the findings are unavailable. The message
-    /// has the details.
+    /// A trace assertion, a step or a scenario failed, or the findings or requests cannot be
+    /// listed. The message has the details.
     #[error("{0}")]
     Trace(String),
     /// The fault is invalid and was not injected, or a group or replica is not available.

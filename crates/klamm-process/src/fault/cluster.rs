@@ -25,12 +25,23 @@ impl<'a> Faults<'a> {
     /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
     /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
-        RequestRule { handle: self.handle, line: Line::new("fault").arg(&api.into().name()) }
+        let name = api.into().name();
+        RequestRule {
+            handle: self.handle,
+            line: Line::new("fault").arg(&name),
+            query: format!("api={name}&"),
+        }
+    }
+
+    /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such as
+    /// Fetch.
+    pub fn on_client(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
+        self.on(api).from_clients()
     }
 
     /// Starts a rule for the requests of any API.
     pub fn on_any_request(self) -> RequestRule<'a> {
-        RequestRule { handle: self.handle, line: Line::new("fault") }
+        RequestRule { handle: self.handle, line: Line::new("fault"), query: String::new() }
     }
 
     /// Starts a rule for the requests to the Schema Registry.

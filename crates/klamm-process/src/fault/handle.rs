@@ -1,6 +1,7 @@
 //! The id, status and handle of an injected fault.
 
 use std::fmt;
+use std::time::Duration;
 
 use tinyjson::JsonValue;
 
@@ -8,6 +9,7 @@ use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::json::Json as _;
 use crate::or_panic;
+use crate::spawn_blocking::spawn_blocking;
 
 /// The id of an injected fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -69,6 +71,26 @@ impl FaultHandle<'_> {
         self.status().fired
     }
 
+    /// Waits until the fault has fired at least `times` times.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Timeout`] after `timeout` of real time, with the reason why the fault has
+    /// not fired.
+    pub async fn wait_until_fired(self, times: u64, timeout: Duration) -> Result<(), Error> {
+        let (api, path) = (self.handle.api.clone(), self.fired_path(times));
+        spawn_blocking(move || api.wait(&path, timeout).map(drop)).await
+    }
+
+    /// Like [`Self::wait_until_fired`], but blocks.
+    ///
+    /// # Errors
+    ///
+    /// See [`Self::wait_until_fired`].
+    pub fn wait_until_fired_blocking(self, times: u64, timeout: Duration) -> Result<(), Error> {
+        self.handle.api.wait(&self.fired_path(times), timeout).map(drop)
+    }
+
     /// Returns the number of messages that the fault is currently holding.
     #[track_caller]
     pub fn held(self) -> usize {
@@ -86,6 +108,10 @@ impl FaultHandle<'_> {
     #[track_caller]
     pub fn heal(self) {
         or_panic(self.handle.heal(self.id));
+    }
+
+    fn fired_path(self, times: u64) -> String {
+        format!("/v1/faults/{}/fired?times={times}", self.id)
     }
 
     #[track_caller]

@@ -8,6 +8,7 @@ mod network;
 mod node;
 mod request;
 mod request_generated;
+mod request_list;
 mod schema_registry;
 
 pub use self::breakpoint::{ArmedBreakpoint, BreakpointBuilder};
@@ -16,6 +17,7 @@ pub use self::handle::{FaultHandle, FaultId, FaultStatus};
 pub use self::network::Network;
 pub use self::node::{Node, WrongCertificate};
 pub use self::request::RequestRule;
+pub use self::request_list::{AppliedFault, SentRequest};
 pub use self::schema_registry::SchemaRegistryRule;
 use crate::cluster::Cluster;
 pub use crate::ids::Peer;

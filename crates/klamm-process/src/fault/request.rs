@@ -3,9 +3,10 @@
 use std::fmt::Display;
 
 use super::handle::{FaultHandle, inject};
+use crate::api::path_segment;
 use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
-use crate::line::Line;
+use crate::line::{Line, unquoted};
 
 /// A builder for a request fault. Add filters to select requests, then call an action method to
 /// inject the fault. A request must match every filter.
@@ -19,12 +20,15 @@ use crate::line::Line;
 pub struct RequestRule<'a> {
     pub(super) handle: &'a ClusterHandle,
     pub(super) line: Line,
+    /// The filters as query parameters, each followed by `&`.
+    pub(super) query: String,
 }
 
 impl<'a> RequestRule<'a> {
     /// Adds a filter.
     pub(super) fn with(self, name: &str, value: impl Display) -> Self {
-        Self { handle: self.handle, line: self.line.prop(name, &value) }
+        let query = format!("{}{name}={}&", self.query, path_segment(&unquoted(&value.to_string())));
+        Self { handle: self.handle, line: self.line.prop(name, &value), query }
     }
 
     /// Adds the action and injects the fault.

@@ -4,9 +4,14 @@ mod breakpoint;
 mod network;
 mod node;
 mod request;
+mod request_list;
 mod schema_registry;
 
+use std::time::{Duration, Instant};
+
 pub use klamm_common::BreakpointKind;
+use klamm_report::Wait;
+pub use klamm_report::history::{AppliedFault, SentRequest};
 use klamm_wire::ApiKey;
 pub use klamm_world::ResponseCorruption;
 #[doc(inline)]
@@ -29,9 +34,9 @@ use crate::server_handle::ServerHandle;
 /// # fn main() -> Result<(), klamm::Error> {
 /// let cluster = Cluster::builder().topic("orders", 1, 3).start_blocking()?;
 /// // Apply the second produce request to "orders", but drop its response.
-/// let lost = cluster.faults().on(ApiKey::Produce).topic("orders").nth(2).drop_response()?;
+/// let lost = cluster.faults().on_client(ApiKey::Produce).topic("orders").nth(2).drop_response()?;
 /// // Fail 10% of all metadata requests.
-/// cluster.faults().on(ApiKey::Metadata).chance_percent(10).error(ErrorCode::LeaderNotAvailable)?;
+/// cluster.faults().on_client(ApiKey::Metadata).chance_percent(10).error(ErrorCode::LeaderNotAvailable)?;
 /// assert_eq!(lost.fired(), 0);
 /// // No client has connected, so neither fault has fired.
 /// assert_eq!(cluster.faults().unfired().len(), 2);
@@ -49,6 +54,12 @@ impl<'a> Faults<'a> {
     /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         RequestRule { handle: self.handle, filter: RequestMatch::api(api.into()), group: None }
+    }
+
+    /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such as
+    /// Fetch.
+    pub fn on_client(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
+        self.on(api).from_clients()
     }
 
     /// Starts a rule for the requests of any API.
@@ -299,6 +310,33 @@ impl FaultHandle<'_> {
     /// Returns the number of times the fault has fired.
     pub fn fired(self) -> u64 {
         self.handle.inspect(|world| world.fault_info(self.id).map_or(0, |status| status.fired))
+    }
+
+    /// Waits until the fault has fired at least `times` times.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Timeout`] after `timeout` of real time, with the reason why the fault has
+    /// not fired.
+    pub async fn wait_until_fired(self, times: u64, timeout: Duration) -> Result<(), Error> {
+        let (wait, start) = (Wait::new(times, timeout), Instant::now());
+        let poll = |world: &klamm_world::World| {
+            let (fault, reason) = (world.fault_info(self.id)?, world.unfired_reason(self.id));
+            match wait.poll_fault(&fault, reason.as_deref(), start.elapsed()) {
+                Ok(has_fired) => has_fired.then_some(Ok(())),
+                Err(state) => Some(Err(Error::Timeout { after: timeout, state })),
+            }
+        };
+        self.handle.wait_for(Duration::MAX, poll).await.expect("only the poll ends the wait")
+    }
+
+    /// Like [`Self::wait_until_fired`], but blocks.
+    ///
+    /// # Errors
+    ///
+    /// See [`Self::wait_until_fired`].
+    pub fn wait_until_fired_blocking(self, times: u64, timeout: Duration) -> Result<(), Error> {
+        klamm_server::block_on(self.wait_until_fired(times, timeout))
     }
 
     /// Returns the number of messages that the fault is currently holding.

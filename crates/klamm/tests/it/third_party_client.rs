@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use klamm::{Cluster, TestResult};
+use klamm::{ApiKey, Cluster, ErrorCode, TestResult};
 use rskafka::BackoffConfig;
 use rskafka::chrono::DateTime;
 use rskafka::client::error::Error;
@@ -45,6 +45,23 @@ async fn fetch(partition: &PartitionClient, offset: i64) -> Result<Vec<Record>, 
 /// Returns a builder without retention, which would delete the records for their fixed timestamp.
 fn builder() -> klamm::Builder {
     Cluster::builder().config("log.retention.ms", "-1")
+}
+
+#[tokio::test]
+async fn waits_for_requests_and_faults_let_a_client_on_the_same_thread_run() -> TestResult {
+    let cluster = builder().topic("orders", 1, 3).start().await?;
+    let (orders, timeout) = (orders(&cluster).await?, Duration::from_mins(1));
+    let writes = cluster.faults().on_client(ApiKey::Produce).topic("orders");
+    let fault = writes.clone().nth(1).error(ErrorCode::NotLeaderOrFollower)?;
+    let (sent, fired, offsets) = tokio::join!(
+        writes.wait_for_requests(2, timeout),
+        fault.wait_until_fired(1, timeout),
+        produce(&orders, "book")
+    );
+    fired?;
+    assert_eq!(offsets?, [0]);
+    assert_eq!(sent?[0].errors, ["NOT_LEADER_OR_FOLLOWER"]);
+    Ok(())
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ mod in_process {
     }
 
     mod failures;
+    mod requests;
     mod suite;
 }
 
@@ -19,5 +20,6 @@ mod child_process {
     use crate::local_binary::cluster as builder;
 
     mod failures;
+    mod requests;
     mod suite;
 }

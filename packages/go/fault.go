@@ -3,6 +3,7 @@ package klamm
 import (
 	"fmt"
 	"maps"
+	"time"
 
 	"klamm/internal/line"
 	"klamm/steps"
@@ -32,6 +33,11 @@ func (c *Cluster) On(name string) *On {
 	return &On{c.api, line.New("fault", args...)}
 }
 
+// OnClient is like [Cluster.On], but only for requests from clients. Brokers also send some APIs, such as Fetch.
+func (c *Cluster) OnClient(name string) *On {
+	return c.On(name).From("clients")
+}
+
 // Inject runs a fault step, such as [steps.Cut] or [steps.Disk], and returns the faults that it created.
 func (c *Cluster) Inject(step steps.Step) []*Fault {
 	c.api.Helper()
@@ -48,6 +54,13 @@ func (c *Cluster) Heal() {
 func (f *Fault) Fired() int {
 	f.api.Helper()
 	return f.state().Fired
+}
+
+// WaitUntilFired waits until the fault has fired at least the given number of times. It fails the test after the
+// timeout, in real time.
+func (f *Fault) WaitUntilFired(times int, timeout time.Duration) {
+	f.api.Helper()
+	f.api.get(fmt.Sprintf("/v1/faults/%d/fired?times=%d&timeout=%s", f.id, times, line.Time(timeout)), nil)
 }
 
 // Held returns the number of messages that the fault currently holds. Healing releases them.

@@ -107,7 +107,7 @@ export class Api {
       // The timeout of a socket is not affected by fake timers.
       outgoing.once("socket", (socket) => {
         socket.setTimeout(timeoutMs).on("timeout", () => {
-          if (incoming === undefined && LONG_REQUESTS.includes(url.pathname)) {
+          if (incoming === undefined && (LONG_REQUESTS.includes(url.pathname) || "timeout" in query)) {
             this.get(["cluster"]).then(() => socket.setTimeout(timeoutMs), fail);
           } else {
             this.#timeoutError().then(fail);

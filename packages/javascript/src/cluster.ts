@@ -290,6 +290,11 @@ export class Cluster extends Recipes implements AsyncDisposable {
     return new Requests(this.faults, api);
   }
 
+  /** Like `on`, but only for requests from clients. Brokers also send some APIs, such as Fetch. */
+  onClient(api?: string): Requests {
+    return this.on(api).from("clients");
+  }
+
   /** Starts building a fault of the Schema Registry: `onSchemaRegistry().nth(1).status(503)`. */
   onSchemaRegistry(): SchemaRegistryRequests {
     return new SchemaRegistryRequests(this.faults);

@@ -2,7 +2,8 @@
 
 import type { Api } from "./api.js";
 import { RequestWords } from "./generated.js";
-import { Line, type Scalar } from "./line.js";
+import { Line, type Scalar, type Time } from "./line.js";
+import type { SentRequest } from "./requests.js";
 import { type FaultState, inject } from "./session.js";
 
 /** A fault that was injected. */
@@ -26,6 +27,11 @@ export class Fault {
   /** Whether the fault can still fire. */
   get armed(): Promise<boolean> {
     return this.#now().then((now) => now.armed);
+  }
+
+  /** Waits in real time until the fault has fired at least `times` times. */
+  async waitUntilFired(times = 1, { timeout = "30s" }: { timeout?: Time } = {}): Promise<void> {
+    await this.api.get(["faults", this.id, "fired"], { times, timeout });
   }
 
   /** Removes the fault and releases the messages that it holds. */
@@ -52,9 +58,14 @@ export class Faults {
   async heal(): Promise<void> {
     await this.api.delete(["faults"]);
   }
+
+  /** @internal Sends the query of {@link Requests.waitForRequests}. */
+  listRequests(query: Record<string, Scalar | undefined>): Promise<SentRequest[]> {
+    return this.api.get(["requests"], query);
+  }
 }
 
-/** A request fault builder: add filters, then call an action. */
+/** A request fault builder: add filters, then call an action or list the requests. */
 export class Requests extends RequestWords<Requests, Promise<Fault>> {
   constructor(
     private readonly faults: Faults,
@@ -62,6 +73,19 @@ export class Requests extends RequestWords<Requests, Promise<Fault>> {
     private readonly filters: Record<string, Scalar> = {},
   ) {
     super();
+  }
+
+  /**
+   * Returns the matching requests that clients have sent in this test, oldest first. Rejects if the list would be
+   * incomplete.
+   */
+  requests(): Promise<SentRequest[]> {
+    return this.waitForRequests(0);
+  }
+
+  /** Waits in real time for at least `count` matching requests, and returns all of them. */
+  waitForRequests(count = 1, { timeout = "30s" }: { timeout?: Time } = {}): Promise<SentRequest[]> {
+    return this.faults.listRequests({ ...this.filters, api: this.api, count, timeout });
   }
 
   protected filter(name: string, value: Scalar): Requests {

@@ -16,6 +16,7 @@ export type * from "./generated.js";
 export { Expected as expected, Kept as kept, Placed as placed } from "./generated.js";
 export { Line, type Many, type Nodes, type Peer, type Scalar, type Time } from "./line.js";
 export { Node } from "./node.js";
+export type { AppliedFault, SentRequest } from "./requests.js";
 export type { TestContext } from "./runner.js";
 export { SchemaRegistryRequests } from "./schema-registry.js";
 export type { Settings } from "./settings.js";

@@ -263,7 +263,7 @@ fn request_fault_builder() -> String {
     let doc = "A request fault builder: {@code on(\"Produce\").topic(\"orders\").nth(1).dropResponse()}. \
                Add filters, then call an action, which injects the fault immediately.";
     javadoc(doc, &[], "", &mut out);
-    out.push_str("public final class On extends RequestFault {\n  On(Api api, String name) {\n    super(api, name);\n  }\n");
+    out.push_str("public final class On extends RequestQuery {\n  On(Api api, String name) {\n    super(api, name);\n  }\n");
     let mut method = |name: &str, doc: &str, parameters: &[(&str, &str, &str)], fault: bool, call: &str| {
         let mut tags: Vec<_> =
             parameters.iter().map(|(_, name, doc)| format!("@param {name} {doc}")).collect();

@@ -32,6 +32,7 @@ from klamm._generated import Kept as kept
 from klamm._generated import Placed as placed
 from klamm._line import Line
 from klamm._node import Node
+from klamm._requests import AppliedFault, SentRequest
 from klamm._schema_registry import SchemaRegistryRequests
 from klamm._state import (
     Event,
@@ -52,6 +53,7 @@ from klamm._steps import StepLines
 step = StepLines()
 
 __all__ = [
+    "AppliedFault",
     "BinaryNotFoundError",
     "BrokerIdNotRegisteredError",
     "Clock",
@@ -88,6 +90,7 @@ __all__ = [
     "ReplicaNotAvailableError",
     "Requests",
     "SchemaRegistryRequests",
+    "SentRequest",
     "Snapshot",
     "StartError",
     "Topic",

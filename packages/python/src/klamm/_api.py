@@ -131,7 +131,7 @@ class Api:
                 headers["Klamm-Source"] = source
             connection.request(method, url, sent, headers)
             socket = connection.sock
-            if url in LONG_REQUESTS:
+            if url in LONG_REQUESTS or "timeout" in params:
                 self._await_response(connection)
             response = connection.getresponse()
             if response.status < 400:

@@ -408,6 +408,10 @@ class Cluster(Recipes):
         """
         return Requests(self.faults, api, {})
 
+    def on_client(self, api: str | None = None) -> Requests:
+        """Like `on`, but only for requests from clients. Brokers also send Fetch, for example."""
+        return self.on(api).from_("clients")
+
     def on_schema_registry(self) -> SchemaRegistryRequests:
         """Starts building a Schema Registry fault: `on_schema_registry().nth(1).status(503)`."""
         return SchemaRegistryRequests(self.faults, {})

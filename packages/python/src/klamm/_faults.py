@@ -7,7 +7,8 @@ from typing import Any
 
 from klamm._api import Api
 from klamm._generated import RequestWords
-from klamm._line import Line, Scalar
+from klamm._line import Line, Scalar, Time, as_time
+from klamm._requests import SentRequest, parse_request
 from klamm._session import Session
 
 __tracebackhide__ = True
@@ -39,6 +40,10 @@ class Fault:
         """Whether the fault can still fire."""
         return bool(self._now()["armed"])
 
+    def wait_until_fired(self, times: int = 1, timeout: Time = "30s") -> None:
+        """Waits in real time until the fault has fired at least `times` times."""
+        self._api.get("faults", self.id, "fired", times=times, timeout=as_time(timeout))
+
     def heal(self) -> None:
         """Removes the fault and releases the messages that it holds."""
         self._api.delete("faults", self.id)
@@ -65,7 +70,7 @@ class Faults:
 
 
 class Requests(RequestWords["Requests", Fault]):
-    """A request fault builder: add filters, then call an action."""
+    """A request fault builder: add filters, then call an action or list the requests."""
 
     def __init__(
         self, faults: Faults, api: str | None, filters: Mapping[str, Scalar | None]
@@ -73,6 +78,18 @@ class Requests(RequestWords["Requests", Fault]):
         self._faults = faults
         self._kind = api
         self._filters = dict(filters)
+
+    def requests(self) -> list[SentRequest]:
+        """Returns the matching requests that clients have sent in this test, oldest first.
+
+        Raises `RefusedError` if the list would be incomplete.
+        """
+        return self.wait_for_requests(0)
+
+    def wait_for_requests(self, count: int = 1, timeout: Time = "30s") -> list[SentRequest]:
+        """Waits in real time for at least `count` matching requests, and returns all of them."""
+        query = self._filters | {"api": self._kind, "count": count, "timeout": as_time(timeout)}
+        return [parse_request(request) for request in self._faults._api.get("requests", **query)]
 
     def _filter(self, name: str, value: Scalar | None) -> Requests:
         return Requests(self._faults, self._kind, self._filters | {name: value})

@@ -167,7 +167,8 @@ final class Api {
     } else {
       request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(Json.write(body)));
     }
-    HttpResponse<byte[]> response = exchange(request.build(), LONG_REQUESTS.contains(path));
+    boolean isLong = LONG_REQUESTS.contains(path) || path.contains("&timeout=");
+    HttpResponse<byte[]> response = exchange(request.build(), isLong);
     if (response.statusCode() >= 400) {
       throw rejection(new String(response.body(), StandardCharsets.UTF_8), body);
     }

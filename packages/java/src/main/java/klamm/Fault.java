@@ -1,5 +1,6 @@
 package klamm;
 
+import java.time.Duration;
 import java.util.List;
 
 /** An injected fault. It stays in effect until it is healed. */
@@ -41,6 +42,22 @@ public final class Fault {
    */
   public boolean armed() {
     return state().get("armed").flag();
+  }
+
+  /** Waits until the fault has fired, for up to 30 seconds. */
+  public void waitUntilFired() {
+    waitUntilFired(1, Klamm.DEFAULT_TIMEOUT);
+  }
+
+  /**
+   * Waits until the fault has fired a number of times.
+   *
+   * @param times the minimum number of times
+   * @param timeout the maximum real time to wait
+   * @throws KlammException after the timeout, with the reason why the fault has not fired
+   */
+  public void waitUntilFired(int times, Duration timeout) {
+    api.get("/v1/faults/" + id + "/fired?times=" + times + "&timeout=" + Values.time(timeout));
   }
 
   /** Removes the fault and releases the messages that it holds. */

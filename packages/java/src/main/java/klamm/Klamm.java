@@ -19,7 +19,7 @@ import org.opentest4j.TestAbortedException;
  * previous step.
  */
 public final class Klamm implements AutoCloseable, Recipes {
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+  static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   private final KlammProcess process;
@@ -205,6 +205,25 @@ public final class Klamm implements AutoCloseable, Recipes {
    */
   public On on() {
     return new On(api, null);
+  }
+
+  /**
+   * Like {@link #on(String)}, but only for requests from clients. Brokers also send some APIs, such as Fetch.
+   *
+   * @param name the Kafka API name
+   * @return a builder: add filters, then call an action or list the requests
+   */
+  public On onClient(String name) {
+    return on(name).from("clients");
+  }
+
+  /**
+   * Like {@link #onClient(String)}, but matches requests of every API.
+   *
+   * @return a builder: add filters, then call an action or list the requests
+   */
+  public On onClient() {
+    return on().from("clients");
   }
 
   /**

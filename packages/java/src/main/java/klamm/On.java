@@ -7,7 +7,7 @@ import java.time.Duration;
  * A request fault builder: {@code on("Produce").topic("orders").nth(1).dropResponse()}. Add filters, then call an
  * action, which injects the fault immediately.
  */
-public final class On extends RequestFault {
+public final class On extends RequestQuery {
   On(Api api, String name) {
     super(api, name);
   }

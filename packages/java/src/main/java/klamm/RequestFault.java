@@ -24,6 +24,13 @@ abstract class RequestFault {
     props.put(property, value);
   }
 
+  /** Returns the filters as query parameters, each preceded by an ampersand. */
+  final String queryParameters() {
+    StringBuilder query = new StringBuilder(name == null ? "" : "&api=" + Api.part(name));
+    props.forEach((key, value) -> query.append('&').append(key).append('=').append(Api.part(value.toString())));
+    return query.toString();
+  }
+
   /** Injects the fault. The builder can be reused for another fault. */
   final Fault inject(String property, Object value) {
     Step fault = name == null ? new Step(keyword) : new Step(keyword, name);

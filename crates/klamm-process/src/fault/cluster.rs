@@ -33,8 +33,8 @@ impl<'a> Faults<'a> {
         }
     }
 
-    /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such as
-    /// Fetch.
+    /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such
+    /// as Fetch.
     pub fn on_client(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         self.on(api).from_clients()
     }

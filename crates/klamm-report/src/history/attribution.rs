@@ -7,7 +7,7 @@ use klamm_world::fault::FiredRequest;
 
 use super::fields::{error_codes, error_name};
 
-/// Returns `true` if a request ended in this instant in a way that does not show the fault's effect.
+/// Returns `true` if a request ended in this instant without showing the fault's effect.
 pub(super) fn ended_unaffected(fired: &FiredRequest<'_>, request: i32, outputs: &[Output]) -> bool {
     let (key, effect) = ((&fired.connection, &request), &fired.effect);
     for output in outputs {

@@ -36,7 +36,8 @@ use crate::server_handle::ServerHandle;
 /// // Apply the second produce request to "orders", but drop its response.
 /// let lost = cluster.faults().on_client(ApiKey::Produce).topic("orders").nth(2).drop_response()?;
 /// // Fail 10% of all metadata requests.
-/// cluster.faults().on_client(ApiKey::Metadata).chance_percent(10).error(ErrorCode::LeaderNotAvailable)?;
+/// let metadata = cluster.faults().on_client(ApiKey::Metadata);
+/// metadata.chance_percent(10).error(ErrorCode::LeaderNotAvailable)?;
 /// assert_eq!(lost.fired(), 0);
 /// // No client has connected, so neither fault has fired.
 /// assert_eq!(cluster.faults().unfired().len(), 2);
@@ -56,8 +57,8 @@ impl<'a> Faults<'a> {
         RequestRule { handle: self.handle, filter: RequestMatch::api(api.into()), group: None }
     }
 
-    /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such as
-    /// Fetch.
+    /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such
+    /// as Fetch.
     pub fn on_client(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         self.on(api).from_clients()
     }

@@ -113,7 +113,7 @@ func (o *On) HoldAnswer() *Fault {
 	return o.inject("do", "hold-answer")
 }
 
-// Error: respond with this error without processing the request.
+// Error: return this error for the selected resources, without handling them.
 func (o *On) Error(value string) *Fault {
 	o.api.Helper()
 	return o.inject("error", value)
@@ -175,4 +175,15 @@ func (o *On) As(value string) *On {
 // MayNotFire: allow the fault to never fire without failing the test.
 func (o *On) MayNotFire() *On {
 	return o.put("may-not-fire", true)
+}
+
+// ErrorAfter: handle the request, then return this error, as after a timeout.
+func (o *On) ErrorAfter(value string) *Fault {
+	o.api.Helper()
+	return o.inject("error-after", value)
+}
+
+// TransactionalID: match requests that name this transactional id.
+func (o *On) TransactionalID(value string) *On {
+	return o.put("transactional-id", value)
 }

@@ -23,6 +23,7 @@ mod dump_log;
 mod engine;
 mod failover;
 mod fast;
+mod fault_oracle;
 mod faults_clients;
 mod faults_harness;
 mod faults_unclean;

@@ -2,7 +2,7 @@
 //! the proxy, and are affected by its faults.
 
 mod bad_input;
-mod client;
+pub(crate) mod client;
 mod control;
 mod faults;
 mod forwarding;

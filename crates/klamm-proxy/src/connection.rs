@@ -13,10 +13,10 @@ use klamm_wire::api::{decode_request, decode_response, encode_request, encode_re
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::FetchRequest;
 use klamm_wire::resource_error::Remainder;
-use klamm_world::selection::{Arrival, Selection, prepare_throttled};
 use klamm_wire::{ApiKey, ErrorCode, Request, RequestHeader, Response, addresses, throttle};
 use klamm_world::ResponseCorruption;
 use klamm_world::fault::{FaultId, MatchedRequest, MessageFilter, RequestAction};
+use klamm_world::selection::{Arrival, Selection, prepare_throttled};
 use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
@@ -187,7 +187,8 @@ impl Connection {
             }
             let is_throttled = matches!(matched, Some((_, RequestAction::Throttle(_))));
             if is_throttled && prepare_throttled(&mut decoded.request) || !selection.errors.is_empty() {
-                request = encode_request(&decoded.header, &decoded.request).map_err(protocol_error)?.slice(4..);
+                request =
+                    encode_request(&decoded.header, &decoded.request).map_err(protocol_error)?.slice(4..);
             }
         }
         match matched {
@@ -228,7 +229,8 @@ impl Connection {
                 self.track_fetch_session(header.version, fetch, &response);
             }
             if selection.needs_response() {
-                let (_, kind) = decode_response(decoded.header.api_key, header.version, response).map_err(protocol_error)?;
+                let (_, kind) = decode_response(decoded.header.api_key, header.version, response)
+                    .map_err(protocol_error)?;
                 response = self.complete(&decoded.header, &selection, Response::from_decoded(kind))?;
             }
         }
@@ -248,12 +250,19 @@ impl Connection {
     }
 
     /// Returns the faults that apply to this request.
-    async fn select_faults(&self, header: MatchedRequest<'_>, version: i16, request: Option<&Request>) -> Selection {
+    async fn select_faults(
+        &self,
+        header: MatchedRequest<'_>,
+        version: i16,
+        request: Option<&Request>,
+    ) -> Selection {
         if !self.shared.faults.may_match(&header) {
             return Selection::default();
         }
         let expanded = match request {
-            Some(Request::Fetch(fetch)) => Some(Request::Fetch(self.shared.sessions.expand(self.node, fetch))),
+            Some(Request::Fetch(fetch)) => {
+                Some(Request::Fetch(self.shared.sessions.expand(self.node, fetch)))
+            }
             _ => None,
         };
         let request = expanded.as_ref().or(request);
@@ -268,7 +277,12 @@ impl Connection {
     }
 
     /// Puts the selected errors into a response, and encodes it.
-    fn complete(&self, header: &RequestHeader, selection: &Selection, mut response: Response) -> Result<Bytes, Disconnect> {
+    fn complete(
+        &self,
+        header: &RequestHeader,
+        selection: &Selection,
+        mut response: Response,
+    ) -> Result<Bytes, Disconnect> {
         if self.shared.faults.complete(selection, Some(&mut response)) {
             return Err(Disconnect::Closed);
         }
@@ -286,8 +300,7 @@ impl Connection {
         if header.expects_no_response {
             return Err(Disconnect::Closed);
         }
-        let decoded =
-            decode_request(request).map_err(protocol_error)?;
+        let decoded = decode_request(request).map_err(protocol_error)?;
         let response = error_response(&decoded.request, header.version, error).ok_or(Disconnect::Closed)?;
         self.respond(encode(&decoded.header, &response)?).await
     }
@@ -394,7 +407,12 @@ impl Connection {
     }
 
     /// Applies network faults to a message. Waits while they hold it, and returns when it is due.
-    async fn arrival_time(&mut self, kind: MessageFilter, bytes: usize, mut sent_at: Instant) -> Result<Instant, Disconnect> {
+    async fn arrival_time(
+        &mut self,
+        kind: MessageFilter,
+        bytes: usize,
+        mut sent_at: Instant,
+    ) -> Result<Instant, Disconnect> {
         loop {
             match self.shared.faults.delivery(self.node, kind, bytes, sent_at) {
                 Delivery::Delayed(delay) => return Ok(sent_at + delay),

@@ -5,11 +5,11 @@ use std::time::Duration;
 use klamm_common::{NodeId, Timestamp};
 use klamm_sorted::SortedMap;
 use klamm_wire::{Api, Response};
-use klamm_world::selection::{Arrival, RequestRule, Selection};
 use klamm_world::fault::{
     CutMode, Fault, FaultError, FaultId, FaultStatus, Link, MatchedRequest, MessageFilter, NetworkFault,
     NetworkRules, OUTSIDE, Passage, Peer, RequestAction, RequestOrigin,
 };
+use klamm_world::selection::{Arrival, RequestRule, Selection};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -117,8 +117,8 @@ impl Faults {
         selection
     }
 
-    /// Puts the selected errors into a response, which is `None` for `acks=0`. Returns `true` if the
-    /// connection must be closed instead.
+    /// Puts the selected errors into a response, which is `None` for `acks=0`. Returns `true` if
+    /// the connection must be closed instead.
     pub(crate) fn complete(&self, selection: &Selection, response: Option<&mut Response>) -> bool {
         let mut state = self.state.lock();
         let cannot_respond = response.is_none() && !selection.errors.is_empty();
@@ -153,7 +153,13 @@ impl Faults {
     }
 
     /// Applies the network faults to a message of `bytes` bytes between a client and a broker.
-    pub(crate) fn delivery(&self, broker: NodeId, kind: MessageFilter, bytes: usize, sent_at: Instant) -> Delivery {
+    pub(crate) fn delivery(
+        &self,
+        broker: NodeId,
+        kind: MessageFilter,
+        bytes: usize,
+        sent_at: Instant,
+    ) -> Delivery {
         let now = Timestamp(u64::try_from((sent_at - self.started_at).as_nanos()).unwrap_or(u64::MAX));
         let direction = if kind == MessageFilter::Requests { (OUTSIDE, broker) } else { (broker, OUTSIDE) };
         let mut state = self.state.lock();

@@ -15,9 +15,7 @@ use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::frame::split_frame;
 use socket2::SockRef;
 
-use klamm_wire::{
-    ApiKey, Request, RequestHeader, Response, StrBytes,
-};
+use klamm_wire::{ApiKey, Request, RequestHeader, Response, StrBytes};
 
 /// The timeouts for connecting and authenticating to a broker.
 const TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(5), request: Duration::from_secs(10) };

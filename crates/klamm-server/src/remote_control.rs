@@ -222,7 +222,10 @@ fn restore(state: &Mutex<State>) -> Result<(), String> {
 /// Applies the client's inputs until its recording ends.
 fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -> Result<(), String> {
     while let Ok(Some((at, input))) = reader.next_input() {
-        if !input.as_basic().map_or(matches!(input, DriverInput::Inject { .. } | DriverInput::InjectUncorrected { .. }), is_accepted) {
+        if !input.as_basic().map_or(
+            matches!(input, DriverInput::Inject { .. } | DriverInput::InjectUncorrected { .. }),
+            is_accepted,
+        ) {
             return Err(
                 "the scenario port accepts only commands, clock inputs and administrative requests; \
                  send other Kafka requests to the brokers' listeners"

@@ -30,7 +30,8 @@ pub enum Response {
 }
 
 impl Response {
-    /// Converts a decoded response. Unlike `from`, it returns [`Response::Fetch`] for a Fetch response.
+    /// Converts a decoded response. Unlike `from`, it returns [`Response::Fetch`] for a Fetch
+    /// response.
     #[cfg(feature = "client")]
     pub fn from_decoded(kind: ResponseKind) -> Self {
         use crate::{ErrorCode, FetchPartition, FetchTopic};

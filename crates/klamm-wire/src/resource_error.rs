@@ -97,6 +97,12 @@ impl ResourceError {
         }
     }
 
+    /// Returns `true` if the error only changes results of a request that has no side effects. It
+    /// then has no effect if the response lacks those results.
+    pub const fn only_edits(&self) -> bool {
+        !self.is_withheld() && !matches!(self.part, Request::Fetch(_) | Request::ShareFetch(_))
+    }
+
     /// Returns the response to the part that fails, or `None` if the error only edits results.
     fn response(&self) -> Option<Response> {
         match self.level {

@@ -58,9 +58,14 @@ impl Event {
     /// Returns the connection of a client's request or response that is in transit.
     pub(crate) fn client_connection(&self) -> Option<ConnectionId> {
         match self {
-            Self::FromClient { request, .. } | Self::FromExternalClient { request, .. } => Some(request.connection),
+            Self::FromClient { request, .. } | Self::FromExternalClient { request, .. } => {
+                Some(request.connection)
+            }
             Self::ToClient(_, ClientEvent::Response { connection, .. })
-            | Self::ToExternalClient { output: Output::Response { connection, .. } | Output::Damaged { connection, .. }, .. } => Some(*connection),
+            | Self::ToExternalClient {
+                output: Output::Response { connection, .. } | Output::Damaged { connection, .. },
+                ..
+            } => Some(*connection),
             _ => None,
         }
     }

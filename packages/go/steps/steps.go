@@ -3282,8 +3282,8 @@ func (l *ReleaseFetchesStep) Step() *line.Line {
 	return l.line
 }
 
-// Fault: Injects a fault into the requests that match every given filter. Specify exactly one action: do, error, delay,
-// delay-response, truncate-response, corrupt-response or throttle. Name the API as Kafka does, such as Produce, Fetch or
+// Fault: Injects a fault into the requests that match every given filter. Specify exactly one action: do, error, error-after,
+// delay, delay-response, truncate-response, corrupt-response or throttle. Name the API as Kafka does, such as Produce, Fetch or
 // AlterPartition, or omit it to match all APIs.
 //
 //   - api: a string (optional)
@@ -3367,7 +3367,7 @@ func (l *FaultStep) Do(value string) *FaultStep {
 	return l
 }
 
-// Error: respond with this error without processing the request: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+// Error: return this error for the selected resources, without handling them: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
 func (l *FaultStep) Error(value string) *FaultStep {
 	l.line.Props["error"] = value
 	return l
@@ -3436,6 +3436,18 @@ func (l *FaultStep) As(value string) *FaultStep {
 // MayNotFire: do not fail the scenario if the fault never fires (default: false).
 func (l *FaultStep) MayNotFire(value bool) *FaultStep {
 	l.line.Props["may-not-fire"] = value
+	return l
+}
+
+// ErrorAfter: handle the request, then return this error, as after a timeout: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
+func (l *FaultStep) ErrorAfter(value string) *FaultStep {
+	l.line.Props["error-after"] = value
+	return l
+}
+
+// TransactionalID: match requests that name this transactional id.
+func (l *FaultStep) TransactionalID(value string) *FaultStep {
+	l.line.Props["transactional-id"] = value
 	return l
 }
 

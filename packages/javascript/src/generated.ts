@@ -837,7 +837,7 @@ export interface StepsFault {
   chance?: number;
   /** Drop, drop-response, hold, hold-response, close-before or close-after. */
   do?: string;
-  /** Respond with this error without processing the request. */
+  /** Return this error for the selected resources, without handling them. */
   error?: string;
   /**
    * An alias of `error`.
@@ -877,6 +877,10 @@ export interface StepsFault {
   as?: string;
   /** Do not fail the scenario if the fault never fires (default: false). */
   mayNotFire?: boolean;
+  /** Handle the request, then return this error, as after a timeout. */
+  errorAfter?: string;
+  /** Match requests that name this transactional id. */
+  transactionalId?: string;
 }
 
 /** The options of `disk`. */
@@ -1836,9 +1840,9 @@ export abstract class Steps<T> {
 
   /**
    * Injects a fault into the requests that match every given filter. Specify exactly one action:
-   * `do`, `error`, `delay`, `delay-response`, `truncate-response`, `corrupt-response` or
-   * `throttle`. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it
-   * to match all APIs.
+   * `do`, `error`, `error-after`, `delay`, `delay-response`, `truncate-response`,
+   * `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or
+   * AlterPartition, or omit it to match all APIs.
    */
   fault(api?: string | StepsFault, options?: StepsFault): T {
     return this.line("fault", [api, options]);
@@ -2505,7 +2509,7 @@ export abstract class RequestWords<Chain, Handle> {
     return this.inject("do", "hold-answer");
   }
 
-  /** Respond with this error without processing the request. */
+  /** Return this error for the selected resources, without handling them. */
   error(value: string): Handle {
     return this.inject("error", value);
   }
@@ -2570,5 +2574,15 @@ export abstract class RequestWords<Chain, Handle> {
   /** Allow the fault to never fire without failing the test. */
   mayNotFire(): Chain {
     return this.filter("may-not-fire", true);
+  }
+
+  /** Handle the request, then return this error, as after a timeout. */
+  errorAfter(value: string): Handle {
+    return this.inject("error-after", value);
+  }
+
+  /** Match requests that name this transactional id. */
+  transactionalId(value: string): Chain {
+    return this.filter("transactional-id", value);
   }
 }

@@ -15,32 +15,32 @@ use klamm_wire::{ApiKey, BatchBuilder, Request, RequestHeader, Uuid};
 use klamm_world::FaultId;
 
 /// The topic that every test cluster has, with one partition on each of three brokers.
-pub(super) const TOPIC: &str = "orders";
+pub(crate) const TOPIC: &str = "orders";
 /// The time to wait before concluding that no response is coming.
 const SILENCE: Duration = Duration::from_millis(300);
 
 /// Starts three klamm brokers and a proxy in front of them.
-pub(super) fn start() -> (Cluster, Proxy) {
+pub(crate) fn start() -> (Cluster, Proxy) {
     let cluster = Cluster::builder().brokers(3).topic(TOPIC, 3, 1).start_blocking().unwrap();
     let proxy = Proxy::start(&ProxySettings::new(cluster.bootstrap_servers())).unwrap();
     (cluster, proxy)
 }
 
 /// Returns the address that the proxy advertises for a broker.
-pub(super) fn address(proxy: &Proxy, broker: i32) -> String {
+pub(crate) fn address(proxy: &Proxy, broker: i32) -> String {
     let endpoint = proxy.brokers().into_iter().find(|endpoint| endpoint.id == broker).unwrap();
     format!("{}:{}", endpoint.host, endpoint.port)
 }
 
 /// Waits until a fault has fired at least `times` times.
-pub(super) fn fires(proxy: &Proxy, fault: FaultId, times: u64) {
+pub(crate) fn fires(proxy: &Proxy, fault: FaultId, times: u64) {
     let fired = || proxy.fault(fault).filter(|fault| fault.fired >= times).map(drop);
     assert!(wait_until(TIMEOUT, fired).is_some(), "{}", proxy.fault(fault).unwrap());
 }
 
 /// The outcome of reading from a connection.
 #[derive(Debug, PartialEq)]
-pub(super) enum Received {
+pub(crate) enum Received {
     Response(Box<ResponseKind>),
     /// A frame that is not a valid response to the request.
     Malformed(Bytes),
@@ -49,7 +49,7 @@ pub(super) enum Received {
 }
 
 impl Received {
-    pub(super) fn into_response(self) -> ResponseKind {
+    pub(crate) fn into_response(self) -> ResponseKind {
         match self {
             Self::Response(response) => *response,
             other => panic!("expected a response, got {other:?}"),
@@ -57,25 +57,25 @@ impl Received {
     }
 }
 
-pub(super) struct Client {
-    pub(super) stream: TcpStream,
+pub(crate) struct Client {
+    pub(crate) stream: TcpStream,
     last_request: Option<(ApiKey, i16)>,
     correlation_id: i32,
 }
 
 impl Client {
-    pub(super) fn to(address: &str) -> Self {
+    pub(crate) fn to(address: &str) -> Self {
         let stream = TcpStream::connect(address).unwrap();
         Self { stream, last_request: None, correlation_id: 0 }
     }
 
     /// Sends a request and waits for the response or for the connection to close.
-    pub(super) fn request(&mut self, version: i16, request: impl Into<Request>) -> Received {
+    pub(crate) fn request(&mut self, version: i16, request: impl Into<Request>) -> Received {
         self.send(version, request);
         self.receive(TIMEOUT)
     }
 
-    pub(super) fn send(&mut self, version: i16, request: impl Into<Request>) {
+    pub(crate) fn send(&mut self, version: i16, request: impl Into<Request>) {
         let request = request.into();
         self.correlation_id += 1;
         let api_key = klamm_wire::api::api_of(&request).key;
@@ -91,11 +91,11 @@ impl Client {
     }
 
     /// Returns whether nothing arrives within `SILENCE`.
-    pub(super) fn is_silent(&mut self) -> bool {
+    pub(crate) fn is_silent(&mut self) -> bool {
         self.receive(SILENCE) == Received::Timeout
     }
 
-    pub(super) fn receive(&mut self, within: Duration) -> Received {
+    pub(crate) fn receive(&mut self, within: Duration) -> Received {
         self.stream.set_read_timeout(Some(within)).unwrap();
         let mut size = [0; 4];
         match self.stream.read_exact(&mut size) {
@@ -121,7 +121,7 @@ impl Client {
 }
 
 /// Builds a Produce request with one record. Identifies the topic by `id`, if given.
-pub(super) fn produce(id: Option<Uuid>, partition: i32, acks: i16) -> ProduceRequest {
+pub(crate) fn produce(id: Option<Uuid>, partition: i32, acks: i16) -> ProduceRequest {
     let mut batch = BatchBuilder::new();
     batch.push(0, None, Some(b"value"), &[]);
     let records = batch.build().unwrap().to_bytes();

@@ -86,7 +86,15 @@ fn fault() -> &'static Keyword {
 
 /// Returns `true` if a property of `fault` is an action rather than a filter.
 pub(super) fn is_action(prop: &Prop) -> bool {
-    let actions = ["error", "error-after", "delay", "delay-response", "truncate-response", "corrupt-response", "throttle"];
+    let actions = [
+        "error",
+        "error-after",
+        "delay",
+        "delay-response",
+        "truncate-response",
+        "corrupt-response",
+        "throttle",
+    ];
     actions.contains(&prop.name) || is_alias(prop.name)
 }
 

@@ -98,7 +98,12 @@ impl Broker {
         let services = &mut self.components.services;
         services.controller_link.channel.timers.cancel(&Timer::Heartbeat);
         // This timer causes no event.
-        let _ = services.controller_link.on_timer(&services.config, &services.storage.dirs, ctx, Timer::Heartbeat);
+        let _ = services.controller_link.on_timer(
+            &services.config,
+            &services.storage.dirs,
+            ctx,
+            Timer::Heartbeat,
+        );
     }
 
     /// Arms a breakpoint, at which the broker either reports that it was reached or pauses the

@@ -12,8 +12,8 @@ use crate::replication::partition::fetch::TopicRef;
 
 impl Broker {
     /// Returns an incremental Fetch or ShareFetch request with all partitions of its session, or
-    /// `None` for any other request. With `is_uncorrected`, only a Fetch request gets them, including
-    /// those that it removes from the session.
+    /// `None` for any other request. With `is_uncorrected`, only a Fetch request gets them,
+    /// including those that it removes from the session.
     pub fn with_session_partitions(&self, request: &Request, is_uncorrected: bool) -> Option<Request> {
         match request {
             Request::Fetch(fetch) if fetch.session_epoch > 0 => self.expand_fetch(fetch, is_uncorrected),
@@ -39,7 +39,9 @@ impl Broker {
             });
             if keeps_forgotten || !is_forgotten {
                 let topic = FetchTopic::default().with_topic(name).with_topic_id(id);
-                expanded.topics.push(topic.with_partitions(vec![FetchPartition::default().with_partition(index)]));
+                expanded
+                    .topics
+                    .push(topic.with_partitions(vec![FetchPartition::default().with_partition(index)]));
             }
         }
         Some(expanded.into())
@@ -53,7 +55,9 @@ impl Broker {
             let mut forgotten = request.forgotten_topics_data.iter();
             if !forgotten.any(|topic| topic.topic_id == id && topic.partitions.contains(&index)) {
                 let partition = FetchPartition::default().with_partition_index(index);
-                expanded.topics.push(FetchTopic::default().with_topic_id(id).with_partitions(vec![partition]));
+                expanded
+                    .topics
+                    .push(FetchTopic::default().with_topic_id(id).with_partitions(vec![partition]));
             }
         }
         Some(expanded.into())
@@ -88,11 +92,13 @@ impl Broker {
         let replicas = &mut self.components.replica_manager.replicas;
         for topic in &request.topic_data {
             for data in &topic.partition_data {
-                let by_name = || replicas.slot_by_name(&TopicPartition::new(topic.name.0.clone(), data.index));
+                let by_name =
+                    || replicas.slot_by_name(&TopicPartition::new(topic.name.0.clone(), data.index));
                 let slot = replicas.slot_by_id(topic.topic_id, data.index).or_else(by_name);
                 let Some(replica) = slot.and_then(|slot| replicas.get_mut(slot)) else { continue };
                 replica.metrics.record_append(data.records.as_ref().map_or(0, bytes::Bytes::len), Err(code));
-                let of_topic = results.iter_mut().filter(|it| it.name == topic.name && it.topic_id == topic.topic_id);
+                let of_topic =
+                    results.iter_mut().filter(|it| it.name == topic.name && it.topic_id == topic.topic_id);
                 for result in of_topic.flat_map(|topic| &mut topic.partition_responses) {
                     if result.index == data.index && is_unexpected_append_error(code) {
                         result.log_start_offset = replica.log.log_start_offset();

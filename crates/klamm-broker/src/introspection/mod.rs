@@ -6,8 +6,8 @@
 
 pub(crate) mod explain;
 pub(crate) mod faults;
-mod injected_errors;
 mod idle;
+mod injected_errors;
 pub(crate) mod inspect;
 pub(crate) mod metrics;
 pub(crate) mod status;

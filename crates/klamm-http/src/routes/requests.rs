@@ -27,6 +27,9 @@ struct RequestsQuery {
     client: Option<String>,
     /// A group that the request names.
     group: Option<String>,
+    /// A transactional id that the request names.
+    #[serde(rename = "transactional-id")]
+    transactional_id: Option<String>,
     /// A topic that the request is about.
     topic: Option<String>,
     /// A partition that the request is about, such as `orders-0`.
@@ -50,7 +53,8 @@ struct RequestsQuery {
 impl RequestsQuery {
     fn into_filter(self) -> Result<RequestFilter, ApiError> {
         let mut filter = RequestFilter::default();
-        filter.group = self.group.map(Into::into);
+        filter.options.group = self.group.map(Into::into);
+        filter.options.transactional_id = self.transactional_id.map(Into::into);
         filter.on.api = self.api.as_deref().map(parse_api).transpose()?;
         filter.on.to = self.to.map(NodeId);
         filter.on.client_id = self.client.map(Into::into);

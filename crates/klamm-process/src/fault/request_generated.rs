@@ -123,7 +123,7 @@ impl<'a> RequestRule<'a> {
         self.inject("do", "hold-answer")
     }
 
-    /// Respond with this error without processing the request.
+    /// Return this error for the selected resources, without handling them.
     #[track_caller]
     pub fn error(self, value: ErrorCode) -> Result<FaultHandle<'a>, Error> {
         self.inject("error", value.name())
@@ -188,5 +188,16 @@ impl<'a> RequestRule<'a> {
     /// Allow the fault to never fire without failing the test.
     pub fn may_not_fire(self) -> Self {
         self.with("may-not-fire", "#true")
+    }
+
+    /// Handle the request, then return this error, as after a timeout.
+    #[track_caller]
+    pub fn error_after(self, value: ErrorCode) -> Result<FaultHandle<'a>, Error> {
+        self.inject("error-after", value.name())
+    }
+
+    /// Match requests that name this transactional id.
+    pub fn transactional_id(self, value: &str) -> Self {
+        self.with("transactional-id", quoted(value))
     }
 }

@@ -18,7 +18,7 @@ pub(super) fn ended_unaffected(fired: &FiredRequest<'_>, request: i32, outputs: 
                 return !effect.starts_with("throttled") && !has_error_of(response, effect);
             }
             Output::NoResponse { connection, correlation_id } if (connection, correlation_id) == key => {
-                return true;
+                return !effect.starts_with("throttled");
             }
             _ => {}
         }

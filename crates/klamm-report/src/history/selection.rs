@@ -5,9 +5,8 @@ use std::fmt;
 use klamm_common::{EventId, NodeId, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
-use klamm_wire::request_groups::{GROUP_APIS, names_group};
 use klamm_wire::request_topics::{TopicRef, any_topic_matches};
-use klamm_world::fault::{RequestMatch, RequestOrigin};
+use klamm_world::fault::{RequestFaultOptions, RequestMatch, RequestOrigin};
 use klamm_world::{ClientRequest, World};
 
 use super::fetch_sessions::FetchSessions;
@@ -18,7 +17,8 @@ use super::topic_name;
 #[non_exhaustive]
 pub struct RequestFilter {
     pub on: RequestMatch,
-    pub group: Option<StrBytes>,
+    /// The group and the transactional id.
+    pub options: RequestFaultOptions,
     /// The trace event that ended the previous test. Earlier requests do not match.
     pub since: Option<EventId>,
 }
@@ -35,13 +35,7 @@ impl RequestFilter {
         if matches!(on.from, Some(RequestOrigin::Nodes | RequestOrigin::Node(_))) {
             return Err("only the requests of clients can be listed; remove the filter for the sender".into());
         }
-        match (&self.group, on.api) {
-            (Some(group), _) if group.is_empty() => Err("the group id is empty".into()),
-            (Some(_), Some(api)) if !GROUP_APIS.contains(&api) => {
-                Err(format!("{api:?} requests do not name a group; match the client id instead"))
-            }
-            _ => Ok(()),
-        }
+        self.options.validate(on.api)
     }
 
     fn matches(&self, broker: NodeId, sent: &ClientRequest, resources: &Resources) -> bool {
@@ -51,15 +45,18 @@ impl RequestFilter {
             && on.connection.is_none_or(|connection| connection == sent.connection)
             && (on.client_id.is_none() || on.client_id == sent.client_id)
             && (!on.names_topics() || resources.matches(on))
-            && self.group.as_ref().is_none_or(|group| names_group(&sent.request, group))
+            && self.options.matches(&sent.request)
     }
 }
 
 impl fmt::Display for RequestFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.on)?;
-        if let Some(group) = &self.group {
+        if let Some(group) = &self.options.group {
             write!(f, " of group {group}")?;
+        }
+        if let Some(id) = &self.options.transactional_id {
+            write!(f, " of transactional id {id}")?;
         }
         Ok(())
     }

@@ -116,12 +116,17 @@ fn check_steps(lines: &[Line], access: ClusterAccess, diagnostics: &mut Vec<Scen
                 "not portable",
             );
             diagnostics.push(diagnostic.help("use `client=` instead"));
-        } else if let Some((name, value)) =
-            line.props.iter().find(|(name, _)| keyword == "fault" && (name == "error-after" || name == "transactional-id"))
+        } else if let Some((name, value)) = line
+            .props
+            .iter()
+            .find(|(name, _)| keyword == "fault" && (name == "error-after" || name == "transactional-id"))
         {
             let message = format!("a fault with `{name}` requires a klamm cluster");
             let diagnostic = ScenarioError::new(message, value.span, "not portable");
-            diagnostics.push(diagnostic.help("use `client=` to select a producer, and `do=close-after` to lose a response"));
+            diagnostics.push(
+                diagnostic
+                    .help("use `client=` to select a producer, and `do=close-after` to lose a response"),
+            );
         } else if line.keyword.starts_with("expect") {
             check_expectations(&line.block, access, diagnostics);
         } else {

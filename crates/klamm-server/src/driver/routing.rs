@@ -95,7 +95,9 @@ impl State {
 
 /// Returns whether a fault can close the connection of the request at which it fires.
 fn closes(fault: &FaultSpec) -> bool {
-    let Some(fault) = fault.request_fault() else { return matches!(fault, FaultSpec::LimitApiVersion { .. }) };
+    let Some(fault) = fault.request_fault() else {
+        return matches!(fault, FaultSpec::LimitApiVersion { .. });
+    };
     matches!(
         fault.action,
         RequestAction::CloseBefore | RequestAction::CloseAfter | RequestAction::Truncate { .. }

@@ -30,7 +30,9 @@ pub(super) fn fail_results(response: &mut ResponseKind, scope: &Scope, level: Le
                 } else if scope.includes(name, None) {
                     topic.error_code = code;
                     topic.partitions.clear();
-                    topic.topic_authorized_operations = i32::MIN;
+                    if error == ErrorCode::TopicAuthorizationFailed {
+                        topic.topic_authorized_operations = i32::MIN;
+                    }
                     if topic.name.is_some() {
                         topic.topic_id = Uuid::nil();
                     }
@@ -71,6 +73,15 @@ pub(super) fn fail_results(response: &mut ResponseKind, scope: &Scope, level: Le
                 }
             }
         }
+        ResponseKind::AlterShareGroupOffsets(response) if error != ErrorCode::UnknownTopicOrPartition => {
+            for topic in &mut response.responses {
+                if let Some(id) =
+                    scope.topic_id.filter(|_| scope.includes(TopicRef::Name(&topic.topic_name), None))
+                {
+                    topic.topic_id = id;
+                }
+            }
+        }
         ResponseKind::ShareFetch(response) => {
             for topic in &mut response.responses {
                 for partition in selected!(topic, TopicRef::Id(topic.topic_id)) {
@@ -79,7 +90,8 @@ pub(super) fn fail_results(response: &mut ResponseKind, scope: &Scope, level: Le
                     partition.records = Some(bytes::Bytes::new());
                     partition.acquired_records.clear();
                     if partition.acknowledge_error_code != 0 {
-                        (partition.acknowledge_error_code, partition.acknowledge_error_message) = (code, None);
+                        (partition.acknowledge_error_code, partition.acknowledge_error_message) =
+                            (code, None);
                     }
                 }
             }

@@ -25,7 +25,9 @@ impl Level {
         match request {
             _ if is_request_error(code) => Self::Request,
             Request::Metadata(_) | Request::DescribeTopicPartitions(_) => match code {
-                E::LeaderNotAvailable | E::ListenerNotFound | E::ReplicaNotAvailable => Self::DescribedPartition,
+                E::LeaderNotAvailable | E::ListenerNotFound | E::ReplicaNotAvailable => {
+                    Self::DescribedPartition
+                }
                 _ => Self::Resource,
             },
             Request::OffsetFetch(_) if fails_group && version >= 8 => Self::Group,

@@ -25,7 +25,12 @@ macro_rules! entries {
 /// Adds or replaces the partitions of topics that have one key, or both a name and an id.
 macro_rules! partitions {
     ($into:ident, $from:ident, $list:ident.$key:ident, $inner:ident.$index:ident) => {
-        combine!($into.$list, $from.$list, |old, new| old.$key == new.$key, entries!(old, new, $inner, $index))
+        combine!(
+            $into.$list,
+            $from.$list,
+            |old, new| old.$key == new.$key,
+            entries!(old, new, $inner, $index)
+        )
     };
     ($into:ident, $from:ident, $list:ident.$name:ident | topic_id, $inner:ident.$index:ident) => {
         combine!(
@@ -46,6 +51,18 @@ fn is_same_topic(name: &StrBytes, id: Uuid, requested_name: &StrBytes, requested
 pub(super) fn merge(response: &mut Response, failed: Response) {
     match (response, failed) {
         (Response::Fetch(a), Response::Fetch(b)) if a.error_code == ErrorCode::None => {
+            // A topic can have several entries.
+            a.topics.retain_mut(|old| {
+                for new in b
+                    .topics
+                    .iter()
+                    .filter(|new| is_same_topic(&old.topic, old.topic_id, &new.topic, new.topic_id))
+                {
+                    old.partitions
+                        .retain(|old| new.partitions.iter().all(|new| new.partition != old.partition));
+                }
+                !old.partitions.is_empty()
+            });
             partitions!(a, b, topics.topic | topic_id, partitions.partition);
         }
         (Response::Other(response), Response::Other(failed)) => merge_kinds(response, *failed),
@@ -67,7 +84,11 @@ fn merge_kinds(response: &mut Kind, failed: Kind) {
             combine!(
                 $into,
                 $from,
-                |old, new| if new.topic_id.is_nil() { old.name == new.name } else { old.topic_id == new.topic_id },
+                |old, new| if new.topic_id.is_nil() {
+                    old.name == new.name
+                } else {
+                    old.topic_id == new.topic_id
+                },
                 *old = new
             )
         };

@@ -92,27 +92,48 @@ impl Scope {
         let config = |kind: i8, name: &StrBytes| all_topics || kind == TOPIC_RESOURCE && topic(name);
         let key = |key: &StrBytes| all_topics && self.includes_key(key);
         Some(match request {
-            Request::Produce(r) => partitions!(r.topic_data, |t| TopicRef::new(&t.name, t.topic_id), partition_data.index),
-            Request::Fetch(r) => partitions!(r.topics, |t| TopicRef::new(&t.topic, t.topic_id), partitions.partition),
+            Request::Produce(r) => {
+                partitions!(r.topic_data, |t| TopicRef::new(&t.name, t.topic_id), partition_data.index)
+            }
+            Request::Fetch(r) => {
+                partitions!(r.topics, |t| TopicRef::new(&t.topic, t.topic_id), partitions.partition)
+            }
             Request::ListOffsets(r) => partitions!(r.topics, |t| Name(&t.name), partitions.partition_index),
-            Request::OffsetForLeaderEpoch(r) => partitions!(r.topics, |t| Name(&t.topic), partitions.partition),
+            Request::OffsetForLeaderEpoch(r) => {
+                partitions!(r.topics, |t| Name(&t.topic), partitions.partition)
+            }
             Request::DeleteRecords(r) => partitions!(r.topics, |t| Name(&t.name), partitions.partition_index),
             Request::DescribeProducers(r) => partitions!(r.topics, |t| Name(&t.name), partition_indexes),
-            Request::OffsetCommit(r) => partitions!(r.topics, |t| TopicRef::new(&t.name, t.topic_id), partitions.partition_index),
-            Request::TxnOffsetCommit(r) => partitions!(r.topics, |t| TopicRef::new(&t.name, t.topic_id), partitions.partition_index),
+            Request::OffsetCommit(r) => {
+                partitions!(r.topics, |t| TopicRef::new(&t.name, t.topic_id), partitions.partition_index)
+            }
+            Request::TxnOffsetCommit(r) => {
+                partitions!(r.topics, |t| TopicRef::new(&t.name, t.topic_id), partitions.partition_index)
+            }
             Request::OffsetDelete(r) => partitions!(r.topics, |t| Name(&t.name), partitions.partition_index),
-            Request::AddPartitionsToTxn(r) if version < 4 => partitions!(r.v3_and_below_topics, |t| Name(&t.name), partitions),
-            Request::ElectLeaders(r) => partitions!(r.topic_partitions.as_mut()?, |t| Name(&t.topic), partitions),
-            Request::AlterPartitionReassignments(r) => partitions!(r.topics, |t| Name(&t.name), partitions.partition_index),
+            Request::AddPartitionsToTxn(r) if version < 4 => {
+                partitions!(r.v3_and_below_topics, |t| Name(&t.name), partitions)
+            }
+            Request::ElectLeaders(r) => {
+                partitions!(r.topic_partitions.as_mut()?, |t| Name(&t.topic), partitions)
+            }
+            Request::AlterPartitionReassignments(r) => {
+                partitions!(r.topics, |t| Name(&t.name), partitions.partition_index)
+            }
             Request::ShareFetch(r) => partitions!(r.topics, |t| Id(t.topic_id), partitions.partition_index),
-            Request::ShareAcknowledge(r) => partitions!(r.topics, |t| Id(t.topic_id), partitions.partition_index),
-            Request::AlterShareGroupOffsets(r) => partitions!(r.topics, |t| Name(&t.topic_name), partitions.partition_index),
+            Request::ShareAcknowledge(r) => {
+                partitions!(r.topics, |t| Id(t.topic_id), partitions.partition_index)
+            }
+            Request::AlterShareGroupOffsets(r) => {
+                partitions!(r.topics, |t| Name(&t.topic_name), partitions.partition_index)
+            }
             Request::AlterReplicaLogDirs(r) => {
                 r.dirs.retain_mut(|dir| partitions!(dir.topics, |t| Name(&t.name), partitions));
                 !r.dirs.is_empty()
             }
             Request::WriteTxnMarkers(r) => {
-                r.markers.retain_mut(|marker| partitions!(marker.topics, |t| Name(&t.name), partition_indexes));
+                r.markers
+                    .retain_mut(|marker| partitions!(marker.topics, |t| Name(&t.name), partition_indexes));
                 !r.markers.is_empty()
             }
             Request::OffsetFetch(r) if version < 8 => match &mut r.topics {
@@ -123,7 +144,12 @@ impl Scope {
                 r.groups.retain_mut(|group| match &mut group.topics {
                     Some(topics) if !all_topics => {
                         let is_group = self.includes_key(&group.group_id);
-                        partitions!(topics, |t| TopicRef::new(&t.name, t.topic_id), partition_indexes, is_group)
+                        partitions!(
+                            topics,
+                            |t| TopicRef::new(&t.name, t.topic_id),
+                            partition_indexes,
+                            is_group
+                        )
                     }
                     _ => keep(key(&group.group_id)),
                 });
@@ -151,11 +177,17 @@ impl Scope {
             Request::CreateTopics(r) => entries!(r.topics, |t| topic(&t.name)),
             Request::CreatePartitions(r) => entries!(r.topics, |t| topic(&t.name)),
             Request::DeleteTopics(r) if version < 6 => entries!(r.topic_names, |name| topic(name)),
-            Request::DeleteTopics(r) => entries!(r.topics, |t| self.includes(name_or_id(t.name.as_ref(), t.topic_id), None)),
+            Request::DeleteTopics(r) => {
+                entries!(r.topics, |t| self.includes(name_or_id(t.name.as_ref(), t.topic_id), None))
+            }
             Request::DeleteShareGroupOffsets(r) => entries!(r.topics, |t| topic(&t.topic_name)),
-            Request::DescribeConfigs(r) => entries!(r.resources, |c| config(c.resource_type, &c.resource_name)),
+            Request::DescribeConfigs(r) => {
+                entries!(r.resources, |c| config(c.resource_type, &c.resource_name))
+            }
             Request::AlterConfigs(r) => entries!(r.resources, |c| config(c.resource_type, &c.resource_name)),
-            Request::IncrementalAlterConfigs(r) => entries!(r.resources, |c| config(c.resource_type, &c.resource_name)),
+            Request::IncrementalAlterConfigs(r) => {
+                entries!(r.resources, |c| config(c.resource_type, &c.resource_name))
+            }
 
             Request::FindCoordinator(r) if version >= 4 => entries!(r.coordinator_keys, |id| key(id)),
             Request::DescribeGroups(r) => entries!(r.groups, |id| key(id)),

@@ -34,10 +34,12 @@ impl Explainer<'_> {
                 && applies(rule)
             {
                 let (id, error) = (rule.id, error.name());
-                let armed = self.last(EventKind::FaultArmed, |event| {
-                    matches!(event.kind, TraceKind::FaultArmed { fault, .. } if fault == id.0)
-                });
-                let sentence = format!("{requests} can fail with {error}, which fault {id} injects ({spec}).");
+                let armed = self.last(
+                    EventKind::FaultArmed,
+                    |event| matches!(event.kind, TraceKind::FaultArmed { fault, .. } if fault == id.0),
+                );
+                let sentence =
+                    format!("{requests} can fail with {error}, which fault {id} injects ({spec}).");
                 self.add_with_event(sentence, armed);
             }
         }

@@ -87,9 +87,9 @@ impl World {
                 explainer.consume(partition, *offset, *read_committed)?;
             }
             Question::Group(group) => {
-explainer.injected_group_errors(group);
-explainer.group(group)?;
-}
+                explainer.injected_group_errors(group);
+                explainer.group(group)?;
+            }
         }
         // Remove duplicates, which occur when the same sentence applies to two replicas.
         let mut reasons: Vec<Reason> = Vec::new();

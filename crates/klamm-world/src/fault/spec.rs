@@ -6,7 +6,10 @@ use bytes::Bytes;
 use klamm_common::{Address, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
-use super::{CutMode, DiskFault, NetworkFault, RequestFaultOptions, Fault, FaultId, FaultStatus, RequestAction, RequestFault, RequestMatch, SchemaRegistryFault};
+use super::{
+    CutMode, DiskFault, Fault, FaultId, FaultStatus, NetworkFault, RequestAction, RequestFault,
+    RequestFaultOptions, RequestMatch, SchemaRegistryFault,
+};
 
 /// The value of a poison pill. `0xff` is invalid in UTF-8 and is not a schema registry's magic
 /// byte, and 11 of them overflow a varint of Avro or Protobuf.
@@ -266,10 +269,12 @@ impl FaultSpec {
     /// Applies a request fault with further settings. Returns the simplest variant that has them.
     pub fn request(fault: RequestFault, options: RequestFaultOptions) -> Self {
         match options {
-            RequestFaultOptions { group, transactional_id: None, errors_after_handling: false } => match group {
-                Some(group) => Self::GroupRequest { group, fault },
-                None => fault.into(),
-            },
+            RequestFaultOptions { group, transactional_id: None, errors_after_handling: false } => {
+                match group {
+                    Some(group) => Self::GroupRequest { group, fault },
+                    None => fault.into(),
+                }
+            }
             options => Self::Request { fault, options },
         }
     }
@@ -277,7 +282,9 @@ impl FaultSpec {
     /// Returns the filters and the action of a request fault.
     pub const fn request_fault(&self) -> Option<&RequestFault> {
         match self {
-            Self::Basic(Fault::Request(fault)) | Self::GroupRequest { fault, .. } | Self::Request { fault, .. } => Some(fault),
+            Self::Basic(Fault::Request(fault))
+            | Self::GroupRequest { fault, .. }
+            | Self::Request { fault, .. } => Some(fault),
             _ => None,
         }
     }
@@ -312,7 +319,7 @@ impl FaultSpec {
                     | Self::StaleMetadata { .. }
                     | Self::LimitApiVersion { .. }
                     | Self::GroupRequest { .. }
-| Self::Request { .. }
+                    | Self::Request { .. }
             )
     }
 
@@ -326,7 +333,9 @@ impl FaultSpec {
             fault: RequestFault { on: RequestMatch { client_id: filter, .. }, .. },
             ..
         }
-        | Self::Request { fault: RequestFault { on: RequestMatch { client_id: filter, .. }, .. }, .. }
+        | Self::Request {
+            fault: RequestFault { on: RequestMatch { client_id: filter, .. }, .. }, ..
+        }
         | Self::LoseUnreplicatedRecords { on: Trigger { client_id: filter, .. }, .. }
         | Self::RebalanceMidBatch { on: Trigger { client_id: filter, .. }, .. }
         | Self::TimeOutNextTransaction { on: Trigger { client_id: filter, .. }, .. } = &mut self
@@ -340,9 +349,9 @@ impl FaultSpec {
     /// faults unchanged.
     pub fn nth(mut self, n: u32) -> Self {
         match &mut self {
-            Self::Basic(Fault::Request(fault)) | Self::GroupRequest { fault, .. } | Self::Request { fault, .. } => {
-                fault.on = std::mem::take(&mut fault.on).nth(n)
-            }
+            Self::Basic(Fault::Request(fault))
+            | Self::GroupRequest { fault, .. }
+            | Self::Request { fault, .. } => fault.on = std::mem::take(&mut fault.on).nth(n),
             Self::LoseUnreplicatedRecords { on, .. }
             | Self::RebalanceMidBatch { on, .. }
             | Self::TimeOutNextTransaction { on, .. } => on.nth = n,

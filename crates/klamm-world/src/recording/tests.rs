@@ -336,7 +336,7 @@ fn fault_specs_round_trip() {
     let specs = [
         FaultSpec::lose_ack("t"),
         FaultSpec::request(
-            RequestMatch::any().then(RequestAction::Error(ErrorCode::RequestTimedOut)),
+            RequestMatch::any().then(RequestAction::Error(klamm_wire::ErrorCode::RequestTimedOut)),
             crate::fault::RequestFaultOptions {
                 group: Some("g".into()),
                 transactional_id: Some("tx".into()),

@@ -13,8 +13,8 @@ use super::codec::{Decoded, Decoder, Encoder, invalid};
 use crate::fault::{
     Breakpoint, Chance, ClusterFault, CutMode, DiskFault, DiskLocation, DiskOperation, DiskScope, Fault,
     FaultId, FaultSpec, Link, LogWork, MessageFilter, NetworkFault, NodeFault, Peer, PowerLossPolicy,
-    RequestAction, RequestFault, RequestFaultOptions, RequestMatch, RequestOrigin, SchemaRegistryAction, SchemaRegistryFault,
-    SchemaRegistryMatch, SchemaRegistryRequest, Trigger, WrongCertificate,
+    RequestAction, RequestFault, RequestFaultOptions, RequestMatch, RequestOrigin, SchemaRegistryAction,
+    SchemaRegistryFault, SchemaRegistryMatch, SchemaRegistryRequest, Trigger, WrongCertificate,
 };
 use crate::input::SchemaRegistryInput;
 

@@ -94,7 +94,9 @@ impl World {
                 };
                 self.receive_request(to, incoming, out);
             }
-            body @ (Body::Response { call, .. } | Body::Failure { call, .. }) if self.is_inbox_blocked(to) && !self.bypasses_inbox(to, call) => {
+            body @ (Body::Response { call, .. } | Body::Failure { call, .. })
+                if self.is_inbox_blocked(to) && !self.bypasses_inbox(to, call) =>
+            {
                 if let Some(slot) = self.slot(to) {
                     self.slots[slot]
                         .inbox

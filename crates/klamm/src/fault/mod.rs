@@ -54,7 +54,11 @@ impl<'a> Faults<'a> {
     /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
     /// fault.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
-        RequestRule { handle: self.handle, filter: RequestMatch::api(api.into()), options: RequestFaultOptions::default() }
+        RequestRule {
+            handle: self.handle,
+            filter: RequestMatch::api(api.into()),
+            options: RequestFaultOptions::default(),
+        }
     }
 
     /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such
@@ -65,7 +69,11 @@ impl<'a> Faults<'a> {
 
     /// Starts a rule for the requests of any API.
     pub fn on_any_request(self) -> RequestRule<'a> {
-        RequestRule { handle: self.handle, filter: RequestMatch::any(), options: RequestFaultOptions::default() }
+        RequestRule {
+            handle: self.handle,
+            filter: RequestMatch::any(),
+            options: RequestFaultOptions::default(),
+        }
     }
 
     /// Starts a rule for the requests to the Schema Registry.

@@ -67,7 +67,7 @@ impl RequestRule<'_> {
     fn list_filter(&self) -> RequestFilter {
         let mut filter = RequestFilter::default();
         filter.on = self.filter.clone();
-        filter.group = self.group.clone();
+        filter.options = self.options.clone();
         filter.since = Some(self.handle.findings_start());
         filter
     }

@@ -2382,11 +2382,13 @@ class Steps(ABC, Generic[T]):
         throttle: Time | None = None,
         as_: str | None = None,
         may_not_fire: bool | None = None,
+        error_after: str | None = None,
+        transactional_id: str | None = None,
     ) -> T:
         """Injects a fault into the requests that match every given filter. Specify exactly one
-        action: `do`, `error`, `delay`, `delay-response`, `truncate-response`, `corrupt-response`
-        or `throttle`. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or
-        omit it to match all APIs.
+        action: `do`, `error`, `error-after`, `delay`, `delay-response`, `truncate-response`,
+        `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or
+        AlterPartition, or omit it to match all APIs.
 
         from_: match requests from `clients`, from `nodes` or from one node id
         to: match requests sent to this node
@@ -2399,7 +2401,7 @@ class Steps(ABC, Generic[T]):
         first: affect only this many matching requests (default: all)
         chance: affect each matching request with this probability
         do: drop, drop-response, hold, hold-response, close-before or close-after
-        error: respond with this error without processing the request
+        error: return this error for the selected resources, without handling them
         delay: delay the request by this duration
         delay_response: delay the response by this duration
         truncate_response: deliver only this many bytes of the response, then close the
@@ -2408,6 +2410,8 @@ class Steps(ABC, Generic[T]):
         throttle: throttle the client for this duration, and report that in the response
         as_: a name for the fault, for use with `heal` and `fired`
         may_not_fire: do not fail the scenario if the fault never fires (default: False)
+        error_after: handle the request, then return this error, as after a timeout
+        transactional_id: match requests that name this transactional id
         """
         return self._line(
             "fault",
@@ -2436,6 +2440,8 @@ class Steps(ABC, Generic[T]):
                 "throttle": as_time(throttle),
                 "as": as_,
                 "may-not-fire": may_not_fire,
+                "error-after": error_after,
+                "transactional-id": transactional_id,
             },
         )
 
@@ -3452,7 +3458,7 @@ class RequestWords(ABC, Generic[Chain, Handle]):
         return self._inject("do", "hold-answer")
 
     def error(self, value: str) -> Handle:
-        """Respond with this error without processing the request."""
+        """Return this error for the selected resources, without handling them."""
         return self._inject("error", value)
 
     def delay(self, value: Time) -> Handle:
@@ -3494,3 +3500,11 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     def may_not_fire(self) -> Chain:
         """Allow the fault to never fire without failing the test."""
         return self._filter("may-not-fire", True)
+
+    def error_after(self, value: str) -> Handle:
+        """Handle the request, then return this error, as after a timeout."""
+        return self._inject("error-after", value)
+
+    def transactional_id(self, value: str) -> Chain:
+        """Match requests that name this transactional id."""
+        return self._filter("transactional-id", value)

@@ -104,7 +104,9 @@ fn validate_partition_acknowledgements(
         }
         previous_last = batch.last;
     }
-    if !allows_topic(authorizer, AclOperation::Read, &known.name) || is_denied(&services.denied_reads, &known.name, partition) {
+    if !allows_topic(authorizer, AclOperation::Read, &known.name)
+        || is_denied(&services.denied_reads, &known.name, partition)
+    {
         return Err(ErrorCode::TopicAuthorizationFailed);
     }
     if partition < 0 || i64::from(partition) >= known.partitions.len() as i64 {

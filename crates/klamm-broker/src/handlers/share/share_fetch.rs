@@ -138,7 +138,10 @@ fn resolve(
         let topics = &services.image().topics;
         let error = match topics.by_id(topic) {
             None => ErrorCode::UnknownTopicId,
-            Some(known) if !allows_topic(authorizer, AclOperation::Read, &known.name) || is_denied(&services.denied_reads, &known.name, partition) => {
+            Some(known)
+                if !allows_topic(authorizer, AclOperation::Read, &known.name)
+                    || is_denied(&services.denied_reads, &known.name, partition) =>
+            {
                 ErrorCode::TopicAuthorizationFailed
             }
             Some(_) if topics.partition(topic, partition).is_none() => ErrorCode::UnknownTopicOrPartition,

@@ -2,8 +2,8 @@
 
 use klamm_common::ReplyTo;
 use klamm_metadata::Authorizer;
-use klamm_wire::resource_error::Scope;
 use klamm_wire::StrBytes;
+use klamm_wire::resource_error::Scope;
 
 use crate::replication::partition::Slot;
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch, PartitionRef, TopicRef};

@@ -85,7 +85,8 @@ impl Planner<'_> {
             if let (Some(value), Some(api)) = (line.get(name), on.api.filter(|api| !apis.contains(api))) {
                 let message = format!("{api:?} requests do not name a {noun}");
                 let diagnostic = ScenarioError::new(message, value.span, "no request would match");
-                self.diagnostics.push(diagnostic.help(format!("to match one {client}'s requests, use `client=`")));
+                self.diagnostics
+                    .push(diagnostic.help(format!("to match one {client}'s requests, use `client=`")));
             }
         }
         let mut options = RequestFaultOptions::default();

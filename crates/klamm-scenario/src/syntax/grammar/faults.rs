@@ -298,7 +298,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             ),
             AS,
             MAY_NOT_FIRE,
-            prop("error-after", Kind::Error, "handle the request, then return this error, as after a timeout"),
+            prop(
+                "error-after",
+                Kind::Error,
+                "handle the request, then return this error, as after a timeout",
+            ),
             prop("transactional-id", Kind::Name, "match requests that name this transactional id"),
         ],
         doc: "Injects a fault into the requests that match every given filter. Specify exactly one \

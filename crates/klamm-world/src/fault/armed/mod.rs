@@ -18,8 +18,8 @@ pub(crate) use self::network::{HeldMessage, NetworkFaults};
 pub use self::network::{NetworkRules, Passage};
 use self::registry::Registry;
 pub use self::request::{Aim, RequestRule};
-pub use self::selection::{Arrival, Selection, prepare_throttled};
 pub(crate) use self::request::{ExtraFilter, Held, Matches, PendingResponseFault};
+pub use self::selection::{Arrival, Selection, prepare_throttled};
 use self::throttled::ThrottledLinks;
 use super::FaultId;
 

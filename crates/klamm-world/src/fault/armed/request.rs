@@ -5,12 +5,12 @@ use std::collections::VecDeque;
 
 use klamm_common::{ConnectionId, Incoming, NodeId, ReplyTo, Rng};
 use klamm_sorted::SortedSet;
-use klamm_wire::request_groups::names_group;
-use klamm_wire::request_transactions::names_transactional_id;
 use klamm_wire::resource_error::Scope;
 use klamm_wire::{ApiKey, Request, Response, StrBytes, Uuid};
 
-use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestFaultOptions, RequestMatch, RequestOrigin};
+use crate::fault::{
+    FaultId, MatchedRequest, RequestAction, RequestFaultOptions, RequestMatch, RequestOrigin,
+};
 
 /// An armed request fault and its state.
 #[derive(Debug, Clone)]
@@ -116,13 +116,12 @@ impl RequestRule {
         self.on.names_topics()
     }
 
-    /// Returns `true` if the filters for `acks`, the group and the transactional id accept a request.
+    /// Returns `true` if the filters for `acks`, the group and the transactional id accept a
+    /// request.
     pub(super) fn accepts(&self, request: Option<&Request>) -> bool {
-        let RequestFaultOptions { group, transactional_id, .. } = &self.options;
         let has_acks_all = matches!(request, Some(Request::Produce(produce)) if produce.acks == -1);
         (self.extra_filter != ExtraFilter::AcksAll || has_acks_all)
-            && group.as_ref().is_none_or(|id| request.is_some_and(|it| names_group(it, id)))
-            && transactional_id.as_ref().is_none_or(|id| request.is_some_and(|it| names_transactional_id(it, id)))
+            && request.is_none_or(|request| self.options.matches(request))
     }
 
     pub(super) fn scope(&self, id_of: &dyn Fn(&StrBytes) -> Option<Uuid>) -> Scope {
@@ -157,9 +156,15 @@ impl RequestRule {
     pub(super) const fn waits_for_response(&self) -> bool {
         let selects_writes = matches!(
             self.on,
-            RequestMatch { api: Some(ApiKey::Produce), from: Some(RequestOrigin::Clients), topic: Some(_), .. }
+            RequestMatch {
+                api: Some(ApiKey::Produce),
+                from: Some(RequestOrigin::Clients),
+                topic: Some(_),
+                ..
+            }
         );
-        self.options.errors_after_handling || selects_writes && matches!(self.action, RequestAction::CloseAfter)
+        self.options.errors_after_handling
+            || selects_writes && matches!(self.action, RequestAction::CloseAfter)
     }
 
     /// Returns `true` if the fault fires on the next request that it counts.
@@ -173,14 +178,20 @@ impl RequestRule {
     }
 
     pub(crate) const fn matches(&self) -> Matches {
-        Matches { count: self.selector.matched, nth: self.on.skip.saturating_add(1), preceded_by: self.preceded_by, rejected_writes: self.rejected_writes }
+        Matches {
+            count: self.selector.matched,
+            nth: self.on.skip.saturating_add(1),
+            preceded_by: self.preceded_by,
+            rejected_writes: self.rejected_writes,
+        }
     }
 
     pub(crate) fn is_exhausted(&self) -> bool {
         self.selector.is_used_up(&self.on)
     }
 
-    /// Returns `true` if the fault is exhausted. One that holds messages ends only when it is healed.
+    /// Returns `true` if the fault is exhausted. One that holds messages ends only when it is
+    /// healed.
     pub fn has_ended(&self) -> bool {
         self.is_exhausted() && !self.action.holds()
     }

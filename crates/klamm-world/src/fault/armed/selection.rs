@@ -36,7 +36,7 @@ pub struct Selection {
 }
 
 /// A fault that counts a request only once it has been handled. A Produce request must also have
-/// written to the fault's scope.
+/// written to the fault's scope, and an error must change the response.
 #[derive(Debug, Clone)]
 struct Deferred {
     id: FaultId,
@@ -46,7 +46,8 @@ struct Deferred {
 }
 
 impl Selection {
-    /// Counts a request against the rules for which `is_eligible` holds, and returns those that apply.
+    /// Counts a request against the rules for which `is_eligible` holds, and returns those that
+    /// apply.
     pub fn new(
         rules: &mut [RequestRule],
         arrival: Arrival<'_>,
@@ -56,6 +57,7 @@ impl Selection {
         let mut rest = arrival.request.map(Cow::Borrowed);
         let mut last_applied = None;
         let mut is_taken = false;
+        let mut failed_scopes = Vec::new();
         for rule in rules {
             if !rule.may_match(&arrival.header) || !is_eligible(rule) || !rule.accepts(arrival.request) {
                 continue;
@@ -69,7 +71,7 @@ impl Selection {
                 _ if is_taken || !rule.accepts(rest.as_deref()) => false,
                 (RequestAction::Error(code), Some(rest)) if !arrival.is_indivisible => {
                     error = ResourceError::take(rest, arrival.version, scope.clone(), code);
-                    error.is_some() && !selection.errors.iter().any(|(_, other)| *other.scope() == scope)
+                    error.is_some() && !failed_scopes.contains(&scope)
                 }
                 (_, rest) => is_about(rest),
             };
@@ -82,15 +84,17 @@ impl Selection {
             if !arrival.is_indivisible && !rule.can_affect(&arrival.header, arrival.request) {
                 continue;
             }
-            let is_deferred = !arrival.is_indivisible && rule.waits_for_response();
+            let is_deferred = !arrival.is_indivisible
+                && (rule.waits_for_response() || error.as_ref().is_some_and(ResourceError::only_edits));
             if is_deferred {
-                selection.deferred.push(Deferred { id: rule.id, scope, error: error.clone() });
+                selection.deferred.push(Deferred { id: rule.id, scope: scope.clone(), error: error.clone() });
             }
             let applies = if is_deferred { rule.would_hit() } else { rule.hits() };
             if !applies {
                 continue;
             }
             last_applied = Some(rule.id);
+            failed_scopes.push(scope);
             is_taken = match (&error, &mut rest) {
                 (Some(error), Some(rest)) => !error.remove_from(rest.to_mut()),
                 _ => true,
@@ -125,27 +129,45 @@ impl Selection {
         rules: &mut [RequestRule],
         mut response: Option<&mut Response>,
     ) -> Vec<(FaultId, RequestAction)> {
-        let mut fired = Vec::new();
+        let (mut fired, mut late_errors) = (Vec::new(), Vec::new());
         for Deferred { id, scope, error } in &self.deferred {
             let Some(rule) = rules.iter_mut().find(|rule| rule.id == *id && !rule.is_exhausted()) else {
                 continue;
             };
             if response.as_deref_mut().is_some_and(|response| is_rejected_write(response, scope)) {
                 rule.rejected_writes += 1;
-            } else if rule.hits() {
+            } else if error
+                .as_ref()
+                .zip(response.as_deref())
+                .is_none_or(|(error, response)| changes(error, response))
+                && rule.hits()
+            {
                 fired.push((*id, rule.action));
-                let (Some(error), Some(response)) = (error, response.as_deref_mut()) else { break };
-                error.apply_after_handling(response);
+                let Some(error) = error else { break };
+                late_errors.push(error);
             }
         }
         if let Some(response) = response {
-            // Where scopes overlap, the earlier fault prevails.
+            // Where scopes overlap, the earlier fault prevails. A write keeps its first error, and
+            // any other result its last.
+            if !matches!(response, Response::Other(kind) if matches!(**kind, ResponseKind::Produce(_))) {
+                late_errors.reverse();
+            }
+            for error in late_errors {
+                error.apply_after_handling(response);
+            }
             for (_, error) in self.errors.iter().rev() {
                 error.apply(response);
             }
         }
         fired
     }
+}
+
+fn changes(error: &ResourceError, response: &Response) -> bool {
+    let mut failed = response.clone();
+    error.apply_after_handling(&mut failed);
+    failed != *response
 }
 
 fn is_rejected_write(response: &mut Response, scope: &Scope) -> bool {

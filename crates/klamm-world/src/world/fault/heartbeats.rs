@@ -31,9 +31,7 @@ impl World {
         if !self.waits_only_for_disk(slot) {
             return;
         }
-        let is_heartbeat = |effect: &mut Effect| {
-            matches!(effect, Effect::Send { request, .. } if matches!(**request, Request::BrokerHeartbeat(_)))
-        };
+        let is_heartbeat = |effect: &mut Effect| matches!(effect, Effect::Send { request, .. } if matches!(**request, Request::BrokerHeartbeat(_)));
         let mut heartbeats = effects.extract_if(.., is_heartbeat).collect();
         self.apply_effects(slot, &mut heartbeats, out);
         let entry = &self.slots[slot];

@@ -92,11 +92,16 @@ impl World {
         }
     }
 
-    /// Returns the flag that is set once a client's connection has lost a message in this direction.
+    /// Returns the flag that is set once a client's connection has lost a message in this
+    /// direction.
     fn gap(&mut self, kind: MessageFilter, event: &Event) -> Option<&mut bool> {
         let id = event.client_connection().filter(|_| !self.faults.is_uncorrected)?;
         let open = self.connections.get(id)?;
-        Some(if kind == MessageFilter::Requests { &mut open.has_lost_request } else { &mut open.has_lost_response })
+        Some(if kind == MessageFilter::Requests {
+            &mut open.has_lost_request
+        } else {
+            &mut open.has_lost_response
+        })
     }
 
     /// Handles [`DriverInput::ReleaseClients`](crate::DriverInput::ReleaseClients).

@@ -42,7 +42,8 @@ impl World {
         }
         let action = selection.action;
         if selection.needs_response() {
-            let expects_response = !matches!(&*incoming.request, Request::Produce(produce) if produce.acks == 0);
+            let expects_response =
+                !matches!(&*incoming.request, Request::Produce(produce) if produce.acks == 0);
             let remainder = selection.remove_failed(&mut incoming.request);
             if !selection.errors.is_empty() {
                 // The inspected batches are listed by their positions in the whole request.
@@ -89,8 +90,9 @@ impl World {
             let was_counted = is_forwarded && rule.on.from.is_none() && rule.on.to.is_none();
             !was_counted && (rule.extra_filter != ExtraFilter::ReplicaFetches || is_between_brokers)
         };
-        let expanded =
-            self.broker(node).and_then(|broker| broker.with_session_partitions(&incoming.request, is_uncorrected));
+        let expanded = self
+            .broker(node)
+            .and_then(|broker| broker.with_session_partitions(&incoming.request, is_uncorrected));
         let arrival = Arrival {
             header,
             version: incoming.api_version,
@@ -130,11 +132,12 @@ impl World {
         };
         let mut closes = response.is_none() && !selection.errors.is_empty();
         for (id, action) in selection.complete(&mut self.faults.requests, response.as_deref_mut()) {
-            let loses_response = action == RequestAction::CloseAfter;
-            let timing = if loses_response { "" } else { " after handling it" };
+            let is_late =
+                self.faults.requests.iter().any(|rule| rule.id == id && rule.options.errors_after_handling);
+            let timing = if is_late { " after handling it" } else { "" };
             self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)) + timing);
             self.warn_about_sender(id, api, to);
-            closes |= loses_response;
+            closes |= action == RequestAction::CloseAfter;
         }
         self.disarm_exhausted_rules();
         if let Some(slot) = self.slot(node)
@@ -160,9 +163,13 @@ impl World {
                 format!("from node {node}; limit the fault to clients, or name its sender")
             }
             ReplyTo::Client { connection, .. }
-                if self.connections.get(connection).is_some_and(|open| *open.source.host == *IN_PROCESS_HOST) =>
+                if self
+                    .connections
+                    .get(connection)
+                    .is_some_and(|open| *open.source.host == *IN_PROCESS_HOST) =>
             {
-                "that klamm sent for the test; inject the fault after that call, or name a client id".to_owned()
+                "that klamm sent for the test; inject the fault after that call, or name a client id"
+                    .to_owned()
             }
             _ => return,
         };

@@ -117,7 +117,8 @@ impl World {
             if self.faults.is_uncorrected {
                 return Some(first);
             }
-            let committed = self.broker(leader)?.committed_records(&at.topic, at.partition, first, records.len())?;
+            let committed =
+                self.broker(leader)?.committed_records(&at.topic, at.partition, first, records.len())?;
             match committed.iter().filter(|record| record.offset < end).nth_back(count as usize - 1) {
                 Some(record) => return Some(record.offset),
                 None if records.len() < stored as usize => return Some(first),

@@ -54,8 +54,10 @@ impl World {
                 self.check_broker(*broker, "limited to an API version")?;
                 self.check_version_limit(spec, *api, *version)
             }
-            FaultSpec::GroupRequest { group, fault } => self.check_request_options(spec, fault, &requests::for_group(group)),
-FaultSpec::Request { fault, options } => self.check_request_options(spec, fault, options),
+            FaultSpec::GroupRequest { group, fault } => {
+                self.check_request_options(spec, fault, &requests::for_group(group))
+            }
+            FaultSpec::Request { fault, options } => self.check_request_options(spec, fault, options),
             FaultSpec::SchemaRegistry(_) if !self.has_schema_registry() => Err(cannot(
                 spec,
                 "the cluster has no Schema Registry; start it with the schema-registry option",
@@ -105,8 +107,10 @@ FaultSpec::Request { fault, options } => self.check_request_options(spec, fault,
             &FaultSpec::LimitApiVersion { broker, api, version } => {
                 self.limit_version(VersionLimit { id, broker, api, version }, out);
             }
-            FaultSpec::GroupRequest { group, fault } => self.arm_with_options(id, fault, requests::for_group(group)),
-FaultSpec::Request { fault, options } => self.arm_with_options(id, fault, options.clone()),
+            FaultSpec::GroupRequest { group, fault } => {
+                self.arm_with_options(id, fault, requests::for_group(group))
+            }
+            FaultSpec::Request { fault, options } => self.arm_with_options(id, fault, options.clone()),
             FaultSpec::Basic(_)
             | FaultSpec::LoseUnreplicatedRecords { .. }
             | FaultSpec::RebalanceMidBatch { .. }

@@ -1,8 +1,6 @@
 //! Request faults for one group or transactional id, and errors that follow the handling.
 
 use klamm_wire::StrBytes;
-use klamm_wire::request_groups::GROUP_APIS;
-use klamm_wire::request_transactions::TRANSACTION_APIS;
 
 use super::cannot;
 use crate::fault::armed::RequestRule;
@@ -21,26 +19,19 @@ impl World {
         fault: &RequestFault,
         options: &RequestFaultOptions,
     ) -> Result<(), FaultError> {
-        for (id, id_name, noun, apis) in [
-            (&options.group, "group id", "group", &GROUP_APIS[..]),
-            (&options.transactional_id, "transactional id", "transactional id", &TRANSACTION_APIS[..]),
-        ] {
-            let Some(id) = id else { continue };
-            if id.is_empty() {
-                return Err(cannot(spec, &format!("the {id_name} is empty")));
-            }
-            if let Some(api) = fault.on.api.filter(|api| !apis.contains(api)) {
-                let reason = format!("{api:?} requests do not name a {noun}; match the client id instead");
-                return Err(cannot(spec, &reason));
-            }
-        }
+        options.validate(fault.on.api).map_err(|reason| cannot(spec, &reason))?;
         if options.errors_after_handling && !matches!(fault.action, RequestAction::Error(_)) {
             return Err(cannot(spec, "`errors_after_handling` requires an error as the action"));
         }
         self.check_match(&fault.on)
     }
 
-    pub(super) fn arm_with_options(&mut self, id: FaultId, fault: &RequestFault, options: RequestFaultOptions) {
+    pub(super) fn arm_with_options(
+        &mut self,
+        id: FaultId,
+        fault: &RequestFault,
+        options: RequestFaultOptions,
+    ) {
         let mut rule = RequestRule::new(self.settings.seed, id, fault.on.clone(), fault.action);
         rule.options = options;
         self.arm_rule(rule);

@@ -207,7 +207,7 @@ public final class On extends RequestQuery {
   }
 
   /**
-   * Respond with this error without processing the request.
+   * Return this error for the selected resources, without handling them.
    *
    * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
    * @return the fault
@@ -354,6 +354,27 @@ public final class On extends RequestQuery {
    */
   public On mayNotFire() {
     put("may-not-fire", true);
+    return this;
+  }
+
+  /**
+   * Handle the request, then return this error, as after a timeout.
+   *
+   * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
+   * @return the fault
+   */
+  public Fault errorAfter(String value) {
+    return inject("error-after", value);
+  }
+
+  /**
+   * Match requests that name this transactional id.
+   *
+   * @param value a name
+   * @return this builder
+   */
+  public On transactionalId(String value) {
+    put("transactional-id", value);
     return this;
   }
 }

@@ -1275,8 +1275,9 @@ public final class Steps {
 
   /**
    * Injects a fault into the requests that match every given filter. Specify exactly one action: {@code do}, {@code
-   * error}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
-   * throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match all APIs.
+   * error}, {@code error-after}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code
+   * corrupt-response} or {@code throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or
+   * omit it to match all APIs.
    *
    * @return the line
    */
@@ -1286,8 +1287,9 @@ public final class Steps {
 
   /**
    * Injects a fault into the requests that match every given filter. Specify exactly one action: {@code do}, {@code
-   * error}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code corrupt-response} or {@code
-   * throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or omit it to match all APIs.
+   * error}, {@code error-after}, {@code delay}, {@code delay-response}, {@code truncate-response}, {@code
+   * corrupt-response} or {@code throttle}. Name the API as Kafka does, such as Produce, Fetch or AlterPartition, or
+   * omit it to match all APIs.
    *
    * @param api a string
    * @return the line
@@ -5180,7 +5182,7 @@ public final class Steps {
     }
 
     /**
-     * Respond with this error without processing the request.
+     * Return this error for the selected resources, without handling them.
      *
      * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
      * @return this line
@@ -5352,6 +5354,28 @@ public final class Steps {
      */
     public Fault mayNotFire(boolean value) {
       put("may-not-fire", value);
+      return this;
+    }
+
+    /**
+     * Handle the request, then return this error, as after a timeout.
+     *
+     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
+     * @return this line
+     */
+    public Fault errorAfter(String value) {
+      put("error-after", value);
+      return this;
+    }
+
+    /**
+     * Match requests that name this transactional id.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public Fault transactionalId(String value) {
+      put("transactional-id", value);
       return this;
     }
   }

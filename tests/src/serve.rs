@@ -153,7 +153,12 @@ mod tests {
     fn example_is_not_taken_for_the_binary() {
         let example = r#"{"target": {"name": "demo"}, "executable": "/demo"}"#;
         let binary = r#"{"target": {"name": "klamm"}, "executable": "/klamm"}"#;
-        assert_eq!(super::klamm_executable(&[example, binary, example].join("
-")), Some("/klamm".into()));
+        assert_eq!(
+            super::klamm_executable(&[example, binary, example].join(
+                "
+"
+            )),
+            Some("/klamm".into())
+        );
     }
 }

@@ -289,15 +289,18 @@ impl FaultSpec {
         }
     }
 
-    /// Returns `true` if the fault had another effect up to release 0.3.0.
+    /// Returns `true` if the fault had another effect up to release 0.3.0, or is built on one
+    /// that had.
     pub(crate) const fn was_corrected(&self) -> bool {
         self.request_fault().is_some()
             || matches!(
                 self,
                 Self::NotEnoughReplicas { .. }
+                    | Self::ExpireCredentials
                     | Self::Redeliver { .. }
                     | Self::Basic(
-                        Fault::Disk { fault: DiskFault::Slow { .. }, .. }
+                        Fault::Breakpoint(_)
+                            | Fault::Disk { fault: DiskFault::Slow { .. }, .. }
                             | Fault::Network(
                                 NetworkFault::Cut { fate: CutMode::Lost, .. }
                                     | NetworkFault::Partition { fate: CutMode::Lost, .. }

@@ -445,6 +445,15 @@ fn recording_from_first_release_is_readable() {
     let known: Vec<Input> = inputs().into_iter().map(|(_, input)| without_id(input)).collect();
     let mut count = 0;
     while let Some((_, input)) = reader.next_input().unwrap() {
+        let input = match input {
+            DriverInput::InjectUncorrected { id, spec } => DriverInput::inject(id, *spec),
+            DriverInput::Basic(Input::Command(Command::Inject { fault, .. }))
+                if matches!(*fault, crate::Fault::Request(_)) =>
+            {
+                panic!("{fault} must keep its former effect")
+            }
+            input => input,
+        };
         let input = without_id(input.as_basic().unwrap().clone());
         assert!(known.contains(&input), "{input:?}");
         count += 1;

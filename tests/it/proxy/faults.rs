@@ -143,7 +143,7 @@ fn faults_match_topic_ids_and_fetch_session_partitions() {
     let ResponseKind::Fetch(rejected) = client.request(13, next).into_response() else {
         panic!("unexpected response type")
     };
-    assert_eq!(rejected.error_code, ErrorCode::KafkaStorageError.code());
+    assert_eq!(rejected.responses[0].partitions[0].error_code, ErrorCode::KafkaStorageError.code());
     assert_eq!([elsewhere, fetched].map(|fault| proxy.fault(fault).unwrap().fired), [0, 1]);
 }
 

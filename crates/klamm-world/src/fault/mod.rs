@@ -8,8 +8,7 @@
 //!
 //! This module defines faults, and `armed` holds the state of injected ones. Neither depends on the
 //! world, which applies faults in `world/fault/`. A proxy in front of another cluster can therefore
-//! use [`RequestMatch::fits`], [`Aim`] and [`NetworkRules`] to select messages exactly as a world
-//! does.
+//! use `selection` and [`NetworkRules`] to select messages exactly as a world does.
 
 pub(crate) mod armed;
 mod breakpoint;

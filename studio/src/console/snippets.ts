@@ -100,6 +100,19 @@ function go({ servers, hasTls, mechanism, user }: Connection): string {
   ].join("\n");
 }
 
+function rust(connection: Connection): string {
+  const properties: Properties = [["bootstrap.servers", connection.servers], ...librdkafkaProperties(connection)];
+  const needsOpenSsl = connection.hasTls || connection.mechanism?.startsWith("SCRAM-");
+  return [
+    `// cargo add rdkafka${needsOpenSsl ? " --features ssl" : ""}`,
+    "use rdkafka::{ClientConfig, producer::FutureProducer};",
+    "",
+    "let producer: FutureProducer = ClientConfig::new()",
+    ...properties.map(([name, value]) => `    .set(${quoted(name)}, ${quoted(value)})`),
+    "    .create()?;",
+  ].join("\n");
+}
+
 function kcat(connection: Connection): string {
   const options = librdkafkaProperties(connection).map((pair) => `-X ${shellWord(pair.join("="))}`);
   return [`kcat -L -b ${shellWord(connection.servers)}`, ...options].join(" \\\n  ");
@@ -113,6 +126,14 @@ export function snippets({ cluster, security_protocol, sasl_mechanism, users }: 
     mechanism: sasl_mechanism,
     user: /^(PLAIN|SCRAM-)/.test(sasl_mechanism ?? "") ? (users[0] ?? "USER") : null,
   };
-  const generators = { Java: java, "Spring Boot": spring, Python: python, JavaScript: javascript, Go: go, kcat };
+  const generators = {
+    Java: java,
+    "Spring Boot": spring,
+    Python: python,
+    JavaScript: javascript,
+    Go: go,
+    Rust: rust,
+    kcat,
+  };
   return Object.entries(generators).map(([label, generate]) => ({ id: label, label, code: generate(connection) }));
 }

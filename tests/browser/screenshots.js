@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import kafkajs from "kafkajs";
-import { browse, reaches_step, stage_settled } from "./actions.js";
+import { browse, open_details, reaches_step, stage_settled } from "./actions.js";
 import { open_tab, post, serve, serve_course } from "./console_actions.js";
 import { SCREENS, SMALL_LAPTOP } from "./quality.js";
 
@@ -20,7 +20,7 @@ const [chromium, binary, ...names] = process.argv.slice(2);
 const klamm = resolve(binary);
 const root = join(import.meta.dirname, "../..");
 const studio_url = await serve_course(klamm);
-const SHOTS = { course, studio, console: message_browser, report };
+const SHOTS = { course, studio, leaders, console: message_browser, report };
 
 await browse(chromium, /^(about:|file:|blob:|data:|http:\/\/127\.0\.0\.1:)/, async open => {
   for (const name of names.length ? names : Object.keys(SHOTS)) {
@@ -48,11 +48,27 @@ async function course(page, save) {
 async function studio(page, save) {
   await page.goto(`${studio_url}#play`);
   await page.getByRole("button", { name: "Pause time" }).click();
-  for (const name of ["Block fetches of broker 3", "Send a record", "+10 s"]) {
+  await page.getByLabel("acks", { exact: true }).selectOption("1");
+  await click(page, "Start traffic", "+10 s", "Crash broker 1", "+30 s", "Start broker 1", "+10 s");
+  await click(page, "Block fetches of broker 3", ...Array(5).fill("+1 s"));
+  await open_details(page, "Chart");
+  await save();
+}
+
+async function leaders(page, save) {
+  await page.setViewportSize(SMALL_LAPTOP);
+  await page.goto(`${studio_url}#play`);
+  await click(page, "Settings");
+  await page.getByRole("combobox", { name: "Partitions" }).selectOption("6");
+  await click(page, "Start a new cluster", "Pause time", "Leaders", "Crash broker 1", "+30 s", "Start broker 1", "+10 s");
+  await save();
+}
+
+async function click(page, ...names) {
+  for (const name of names) {
     await page.getByRole("button", { name, exact: true }).click();
     await stage_settled(page);
   }
-  await save();
 }
 
 async function message_browser(page, save) {

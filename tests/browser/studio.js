@@ -143,7 +143,7 @@ async function runs_actions(page) {
 
   // A stalled high watermark can be explained.
   await open_details(page, "Explain");
-  const reasons = page.locator(".why section", { hasText: "High watermark" });
+  const reasons = page.locator(".why section", { hasText: /^High watermark/ });
   await reasons.getByText("have not replicated offset 2 yet").waitFor();
   await reasons.getByText("was injected: cut 1 <-> 3").waitFor();
   await assertQuality(page, "explanation");

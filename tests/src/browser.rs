@@ -56,6 +56,16 @@ pub fn test_cluster_view(klamm: &Path) -> Result<String> {
     run("stage", &[klamm])
 }
 
+/// Runs `tests/browser/living_cluster.js`, which checks free play's traffic, chart, settings and
+/// leaders. Returns the script's `OK` line.
+///
+/// # Errors
+///
+/// Fails if a program is missing or a check fails. The error includes the output's tail.
+pub fn test_living_cluster(klamm: &Path) -> Result<String> {
+    run("living_cluster", &[klamm])
+}
+
 /// Runs `tests/browser/served.js`, which watches a live cluster of this `klamm` binary in the web
 /// UI. Returns the script's `OK` line.
 ///

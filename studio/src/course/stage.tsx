@@ -39,6 +39,11 @@ export interface Controls {
   /** Runs scenario steps. Null for a run that cannot be continued. */
   act: ((steps: string) => void) | null;
   onReplay: () => void;
+  /** The buttons that choose between the logs and the leaders. */
+  viewSelector: ComponentChildren;
+  /** Takes the place of the brokers' logs, if it is given. */
+  leaders: ComponentChildren;
+  settings: ComponentChildren;
 }
 
 interface Props {
@@ -103,6 +108,7 @@ export function Stage({ run, inspector, from, to, isAnimated, terms, hidesLosses
       />
       <div class="stage-cluster">
         <div class="stage-heading">
+          {controls?.viewSelector}
           {state.partitions.map((partition) => (
             <PartitionSummary
               key={partition.name}
@@ -117,53 +123,62 @@ export function Stage({ run, inspector, from, to, isAnimated, terms, hidesLosses
             Time <b>{time(run.steps[frame.at]?.at_ms ?? 0)}</b>
           </p>
         </div>
-        <ul class="stage-brokers" aria-label="Brokers">
-          {state.brokers.map((broker) => (
-            <StageBroker
-              key={broker.id}
-              broker={broker}
-              state={state}
-              before={before}
-              faults={activeFaults}
-              fetch={requests.find(({ follower }) => follower === broker.id)}
-              lag={lagging.includes(broker.id) ? lagOf(broker.id, lags.value?.[0] ?? []) : null}
-              terms={terms}
-              width={width}
-              controls={controls}
-            />
-          ))}
-          {requests.map((fetch) => (
-            <FetchArrow key={`from ${fetch.follower}`} fetch={fetch} rows={state.brokers.map(({ id }) => id)} />
-          ))}
-        </ul>
-        {terms.has("controller") && (controls || state.brokers.length > 1) && (
-          <ul class="row stage-controllers" aria-label="Controllers">
-            {state.controllers.map((controller) => (
-              <li key={controller.id} class={controller.up ? "" : "down"}>
-                <b>Controller{state.controllers.length > 1 && ` ${controller.id}`}</b>
-                <Badge tone={!controller.up ? "bad" : controller.active ? "good" : "neutral"}>
-                  {controllerStatus(controller)}
-                </Badge>
-                {controls?.act && <NodeButtons kind="controller" node={controller} act={controls.act} />}
-              </li>
+        {controls?.leaders || (
+          <ul class="stage-brokers" aria-label="Brokers">
+            {state.brokers.map((broker) => (
+              <StageBroker
+                key={broker.id}
+                broker={broker}
+                state={state}
+                before={before}
+                faults={activeFaults}
+                fetch={requests.find(({ follower }) => follower === broker.id)}
+                lag={lagging.includes(broker.id) ? lagOf(broker.id, lags.value?.[0] ?? []) : null}
+                terms={terms}
+                width={width}
+                controls={controls}
+              />
+            ))}
+            {requests.map((fetch) => (
+              <FetchArrow key={`from ${fetch.follower}`} fetch={fetch} rows={state.brokers.map(({ id }) => id)} />
             ))}
           </ul>
         )}
+        <div class="stage-bottom">
+          {terms.has("controller") && (controls || state.brokers.length > 1) && (
+            <ul class="row stage-controllers" aria-label="Controllers">
+              {state.controllers.map((controller) => (
+                <li key={controller.id} class={controller.up ? "" : "down"}>
+                  <b>Controller{state.controllers.length > 1 && ` ${controller.id}`}</b>
+                  <Badge tone={!controller.up ? "bad" : controller.active ? "good" : "neutral"}>
+                    {controllerStatus(controller)}
+                  </Badge>
+                  {controls?.act && <NodeButtons kind="controller" node={controller} act={controls.act} />}
+                </li>
+              ))}
+            </ul>
+          )}
+          {controls?.settings}
+        </div>
       </div>
       <div class="stage-footer" ref={footer}>
-        <Legend entries={legend(terms)} label="Legend" />
-        <button
-          type="button"
-          class="small"
-          disabled={from === to}
-          onClick={() => {
-            controls?.onReplay();
-            setReplay({ run, to });
-          }}
-        >
-          <Icon name="replay" />
-          Replay
-        </button>
+        {!controls?.leaders && (
+          <>
+            <Legend entries={legend(terms)} label="Legend" />
+            <button
+              type="button"
+              class="small"
+              disabled={from === to}
+              onClick={() => {
+                controls?.onReplay();
+                setReplay({ run, to });
+              }}
+            >
+              <Icon name="replay" />
+              Replay
+            </button>
+          </>
+        )}
       </div>
     </section>
   );

@@ -1,18 +1,11 @@
 /** Truncates a scenario at a step so that it can be continued. */
 
+import { clusterScenario, DEFAULT_SETTINGS } from "../play/cluster_settings";
 import { openBlocks } from "./kdl";
 import type { Run } from "./report";
 
-/** The scenario for a new cluster. It has records, so that there is something to lose. */
-export const NEW_CLUSTER = `scenario "PLAY" title="Your own cluster"
-
-topic orders replicas="1,2,3" min.insync.replicas=2
-producer shop
-consumer billing
-produce shop a b
-advance 1s
-consume billing
-`;
+/** The scenario that free play starts with. */
+export const NEW_CLUSTER = clusterScenario(DEFAULT_SETTINGS);
 
 /** Returns the scenario up to the end of the given step. */
 export function upTo(text: string, run: Run, at: number): string {

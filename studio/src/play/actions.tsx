@@ -6,7 +6,9 @@ import { faults } from "../model/faults";
 import type { State } from "../model/report";
 import type { Store } from "../studio";
 import { Advance, Cut, StepInput } from "../view/play";
+import { topicOf } from "./cluster_settings";
 import { type Place, readSteps, sendSteps } from "./steps";
+import { startTrafficSteps, stopTrafficSteps } from "./traffic";
 
 type Act = Store["act"];
 
@@ -28,6 +30,8 @@ export function Actions({ engine, act, partition, ...place }: Props) {
   const state = run.steps[at]?.state;
   if (!state) return null;
   const active = faults(run, at);
+  const stopTraffic = stopTrafficSteps(place);
+  const toggleTraffic = stopTraffic ?? (partition && startTrafficSteps(place, partition, acks));
   return (
     <section class="play-actions" aria-label="Actions">
       <div class="play-main-actions">
@@ -54,15 +58,26 @@ export function Actions({ engine, act, partition, ...place }: Props) {
           <Advance store={{ act }} />
         </div>
       </div>
-      <details>
-        <summary>More actions</summary>
-        <div class="actions">
-          <Cut store={{ act }} nodes={[...state.brokers, ...state.controllers]} text={text} />
-          <Interrupt act={act} state={state} />
-          <Topic act={act} state={state} />
-          <StepInput store={{ act }} grammar={keywords} />
-        </div>
-      </details>
+      <div class="play-more">
+        <button
+          type="button"
+          class={stopTraffic ? "small play-running" : "small"}
+          title="One record per second while time runs"
+          disabled={!toggleTraffic}
+          onClick={() => toggleTraffic && act(toggleTraffic)}
+        >
+          {stopTraffic ? "Stop traffic" : "Start traffic"}
+        </button>
+        <details>
+          <summary>More actions</summary>
+          <div class="actions">
+            <Cut store={{ act }} nodes={[...state.brokers, ...state.controllers]} text={text} />
+            <Interrupt act={act} state={state} />
+            <Topic act={act} state={state} />
+            <StepInput store={{ act }} grammar={keywords} />
+          </div>
+        </details>
+      </div>
       {active.length > 0 && (
         <div class="play-faults">
           <details>
@@ -117,7 +132,7 @@ function Topic({ act, state }: { act: Act; state: State }) {
   const [size, setSize] = useState("3");
   const brokers = state.brokers.filter(({ up }) => up).length;
   const create = () => {
-    const topics = new Set(state.partitions.map(({ name }) => name.replace(/-\d+$/, "")));
+    const topics = new Set(state.partitions.map(({ name }) => topicOf(name)));
     let number = 1;
     while (topics.has(`topic${number}`)) number += 1;
     return act(`create-topic topic${number} partitions=${size} replication-factor=${Math.min(3, brokers)}`);

@@ -11,7 +11,6 @@ import { compareBranches } from "../model/compare";
 import { nextMarked } from "../model/marks";
 import { explanation, visibleText } from "../model/prose";
 import { type Run, runName, runTitle } from "../model/report";
-import { NEW_CLUSTER } from "../model/text";
 import type { Store } from "../studio";
 import { Card, EmptyState, Icon } from "../ui";
 import { ErrorBanner } from "../view/errors";
@@ -24,9 +23,21 @@ import { useRunningClock } from "../view/running_clock";
 import { Subject } from "../view/subject";
 import { TextDialog } from "../view/text";
 import { Actions } from "./actions";
+import { Chart } from "./chart";
+import {
+  type ClusterSettings,
+  clusterScenario,
+  DEFAULT_SETTINGS,
+  settingsOf,
+  topicOf,
+  topicPartitions,
+} from "./cluster_settings";
 import { Details } from "./details";
+import { Leaders } from "./leaders";
 import { usePrediction } from "./prediction";
+import { PendingUncleanElection, SettingsDialog, SettingsSummary } from "./settings";
 import { stepText } from "./steps";
+import { stopTrafficSteps } from "./traffic";
 
 /** The time for which a step stays on the screen after its animation, in milliseconds. */
 const REST_MS = 800;
@@ -34,12 +45,15 @@ const REST_MS = 800;
 /** The maximum number of steps that are animated together. */
 const MAX_ANIMATED = 3;
 
+/** The speeds of the clock, in simulated seconds per real second. */
+const SPEEDS = [0.5, 1, 2, 5, 10];
+
 /** Free play has no order in which it introduces terms. */
 const ALL_TERMS = { has: () => true };
 
 interface Props {
   store: Store;
-  /** Whether the clock runs in real time while the last step is selected. */
+  /** Whether the clock runs while the last step is selected. */
   isRunning: boolean;
   onRun: (isRunning: boolean) => void;
 }
@@ -79,10 +93,15 @@ function Player({
 }: Props & { studio: Studio; branch: Branch; run: Run }) {
   const { at } = studio;
   const last = run.steps.length - 1;
+  const isAtEnd = at === last && !studio.moment;
   const prediction = usePrediction(studio, branch, run);
   const { pending, answer } = prediction;
   const [isPlaying, setPlaying] = useState(false);
   const [isExporting, setExporting] = useState(false);
+  const [isEditingSettings, setEditingSettings] = useState(false);
+  const [newSettings, setNewSettings] = useState(DEFAULT_SETTINGS);
+  const [speed, setSpeed] = useState(1);
+  const [showsLeaders, setShowsLeaders] = useState(false);
   const [chosen, setChosen] = useState<string | null>(null);
   const [clockError, setClockError] = useState<string | null>(null);
 
@@ -92,7 +111,9 @@ function Player({
   };
   const next = () => {
     if (pending) return;
-    if (prediction.ask()) setPlaying(false);
+    // The rest of a wait comes before the next step.
+    if (studio.moment) go(at);
+    else if (prediction.ask()) setPlaying(false);
     else go(at + 1);
   };
   const submit = (guesses: Guesses | null) => {
@@ -108,30 +129,40 @@ function Player({
   }, [run]);
   useEffect(() => setChosen(null), [run.id]);
 
+  /** Whether the chart has requested the next state, which is then shown without an animation. */
+  const isSeeking = useRef(false);
   const shown = useRef({ studio, from: Math.max(0, at - 1), isAnimated: false });
   const displayMs = () => {
     const { from, isAnimated } = shown.current;
     return REST_MS + FRAME_MS * (isAnimated ? frames(run, from, at).length : 1);
   };
-  const ticked = useRunningClock(store, isRunning && !isExporting, displayMs, (error) => {
+  const stopClock = (error: Error) => {
     setClockError(error.message);
     onRun(false);
-  });
+  };
+  const ticked = useRunningClock(store, isRunning && !isExporting && !isEditingSettings, displayMs, stopClock, speed);
   if (shown.current.studio !== studio) {
     const before = shown.current.studio;
-    const isForward = before.run === studio.run && at > before.at && at <= before.at + MAX_ANIMATED;
+    const isForward =
+      !isSeeking.current && before.run === studio.run && at > before.at && at <= before.at + MAX_ANIMATED;
+    isSeeking.current = false;
     // While time runs, the stage keeps showing what the last action has changed.
     if (ticked) shown.current = { studio, from: shown.current.from, isAnimated: false };
     else shown.current = { studio, from: isForward ? before.at : Math.max(0, at - 1), isAnimated: isForward };
   }
   useEffect(() => {
     if (!isPlaying) return;
-    if (at === last) return setPlaying(false);
+    if (isAtEnd) return setPlaying(false);
     const timer = setTimeout(next, displayMs());
     return () => clearTimeout(timer);
   }, [isPlaying, studio]);
 
   const active = useMemo(() => activePartition(run, at), [run, at]);
+  // Traffic changes another partition every second, which the stage must not follow.
+  const hasTraffic = stopTrafficSteps({ run, at, text: branch.text }) !== null;
+  useEffect(() => {
+    if (hasTraffic && chosen === null) setChosen(active);
+  }, [hasTraffic, chosen]);
   const entry = run.steps[at];
   if (!entry) return null;
   const { state } = entry;
@@ -143,7 +174,24 @@ function Player({
     setChosen(partition);
     return store.act(steps);
   };
-  const loadDetails = async () => ticked ?? store.stepDetails(at);
+  const stageAct = studio.source.canAct ? act : null;
+  const showMoment = (atMs: number) => {
+    setChosen(partition);
+    setPlaying(false);
+    isSeeking.current = true;
+    return store.showMoment(atMs);
+  };
+  const startCluster = (settings: ClusterSettings) => {
+    setNewSettings(settings);
+    setChosen(null);
+    onRun(true);
+    store.openText(clusterScenario(settings));
+  };
+  const partitions = partition ? topicPartitions(state, partition) : [];
+  const selected = partitions.find(({ name }) => name === partition);
+  const settings = selected && settingsOf(state, selected);
+  const completeRun = branch.reports.runs[studio.run] ?? run;
+  const loadDetails = () => store.stepDetails(at);
   // The author of a scenario with expectations needs its lines.
   const describe = prediction.isPossible ? undefined : (text: string) => stepText(text, state);
   const announced = prediction.isOn && entry.kind === "note" ? visibleText(run, at, at) : entry.text;
@@ -154,10 +202,26 @@ function Player({
         <div class="row">
           <Selectors store={store} studio={studio} branch={branch} />
           {canAdvance(studio) && (
-            <button type="button" class={isRunning ? "small play-running" : "small"} onClick={() => onRun(!isRunning)}>
-              <Icon name={isRunning ? "pause" : "play"} />
-              {isRunning ? "Pause time" : "Resume time"}
-            </button>
+            <span class="button-group">
+              <button
+                type="button"
+                class={isRunning ? "small play-running" : "small"}
+                onClick={() => onRun(!isRunning)}
+              >
+                <Icon name={isRunning ? "pause" : "play"} />
+                {isRunning ? "Pause time" : "Resume time"}
+              </button>
+              <select
+                class="small"
+                aria-label="Speed of time"
+                value={speed}
+                onChange={(event) => setSpeed(Number(event.currentTarget.value))}
+              >
+                {SPEEDS.map((speed) => (
+                  <option key={speed} value={speed}>{`${speed}×`}</option>
+                ))}
+              </select>
+            </span>
           )}
           {prediction.isPossible && (
             <button type="button" class="small" aria-pressed={prediction.isOn} onClick={prediction.toggle}>
@@ -166,14 +230,7 @@ function Player({
           )}
           {studio.source.isText && (
             <>
-              <button
-                type="button"
-                class="small"
-                onClick={() => {
-                  onRun(true);
-                  store.openText(NEW_CLUSTER);
-                }}
-              >
+              <button type="button" class="small" onClick={() => startCluster(newSettings)}>
                 New cluster
               </button>
               <button type="button" class="small" onClick={() => setExporting(true)}>
@@ -212,6 +269,18 @@ function Player({
             isHiding={prediction.isOn}
             describe={describe}
             loadDetails={loadDetails}
+            chart={
+              selected &&
+              !prediction.isOn && (
+                <Chart
+                  run={completeRun}
+                  partition={selected}
+                  atMs={entry.at_ms}
+                  isScenario={studio.source.isText}
+                  onSelect={showMoment}
+                />
+              )
+            }
             onGo={go}
           />
           <div class="course-controls">
@@ -228,7 +297,7 @@ function Player({
               type="button"
               aria-label={isPlaying ? "Pause the steps" : "Play the steps"}
               title="Play or pause the steps (space)"
-              disabled={at === last}
+              disabled={isAtEnd}
               onClick={() => setPlaying(!isPlaying)}
             >
               <Icon name={isPlaying ? "pause" : "play"} />
@@ -243,7 +312,7 @@ function Player({
               <Icon name="skip" />
             </button>
             <small class="play-position">{`${at + 1} of ${last + 1}`}</small>
-            <button type="button" class="primary" title="Next step (→)" disabled={at === last} onClick={next}>
+            <button type="button" class="primary" title="Next step (→)" disabled={isAtEnd} onClick={next}>
               Next
               <Icon name="next" />
             </button>
@@ -260,7 +329,19 @@ function Player({
             controls={{
               partition,
               onPartition: setChosen,
-              act: studio.source.canAct ? act : null,
+              act: stageAct,
+              viewSelector: partitions.length > 1 && (
+                <ViewSelector showsLeaders={showsLeaders} onChange={setShowsLeaders} />
+              ),
+              leaders: partitions.length > 1 && showsLeaders && (
+                <Leaders brokers={state.brokers} partitions={partitions} act={stageAct} />
+              ),
+              settings: settings && (
+                <>
+                  {stageAct && <PendingUncleanElection state={state} partition={selected} act={stageAct} />}
+                  <SettingsSummary settings={settings} onEdit={stageAct && (() => setEditingSettings(true))} />
+                </>
+              ),
               onReplay: () => onRun(false),
             }}
           />
@@ -275,8 +356,36 @@ function Player({
         {!ticked && `Step ${at + 1} of ${last + 1}: ${describe?.(announced) ?? announced} `}
         {changed.join(" ")}
       </p>
+      {isEditingSettings && settings && (
+        <SettingsDialog
+          topic={topicOf(selected.name)}
+          current={settings}
+          act={act}
+          onNewCluster={startCluster}
+          onClose={() => setEditingSettings(false)}
+        />
+      )}
       {isExporting && <TextDialog store={store} text={branch.text} onClose={() => setExporting(false)} />}
     </main>
+  );
+}
+
+function ViewSelector({
+  showsLeaders,
+  onChange,
+}: {
+  showsLeaders: boolean;
+  onChange: (showsLeaders: boolean) => void;
+}) {
+  return (
+    <span class="button-group">
+      <button type="button" class="small" aria-pressed={!showsLeaders} onClick={() => onChange(false)}>
+        Logs
+      </button>
+      <button type="button" class="small" aria-pressed={showsLeaders} onClick={() => onChange(true)}>
+        Leaders
+      </button>
+    </span>
   );
 }
 

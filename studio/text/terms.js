@@ -9,7 +9,7 @@ function passages({ name, scenes, task }) {
       ...(question ? [question.text, ...question.choices.flatMap((one) => [one.text, one.explanation])] : []).map(used),
       { name, text: caption, terms },
     ]),
-    ...[task.text, ...task.actions.map(({ label }) => label), ...task.goals.map(({ feedback }) => feedback)].map(used),
+    ...[task.text, ...task.actions.map(({ label }) => label), ...task.hints.map(({ text }) => text)].map(used),
   ];
 }
 

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use klamm_tests::{browser, serve, toolchain};
+use klamm_tests::{browser, serve, studio, toolchain};
 
 use crate::control::Api;
 
@@ -17,6 +17,20 @@ fn binary_serves_the_course_and_free_play() {
 fn every_chapter_can_be_completed() {
     if !toolchain::skip("course", &browser::PROGRAMS) {
         assert_eq!(browser::test_course(&serve::binary().unwrap()).unwrap(), "OK");
+    }
+}
+
+#[test]
+fn task_feedback_is_true_for_examples() {
+    if !toolchain::skip("course", &studio::PROGRAMS) {
+        studio::test_tasks(&serve::binary().unwrap(), &[]).unwrap();
+    }
+}
+
+#[test]
+fn task_feedback_is_true_for_generated_sequences() {
+    if !toolchain::skip("course", &studio::PROGRAMS) {
+        studio::test_tasks(&serve::binary().unwrap(), &["--full"]).unwrap();
     }
 }
 
@@ -44,6 +58,14 @@ fn studio_shows_cluster_activity() {
         return;
     }
     assert_eq!(browser::test_cluster_view(&serve::binary().unwrap()).unwrap(), "OK");
+}
+
+#[test]
+fn studio_shows_traffic_and_leaders_over_time() {
+    if toolchain::skip("studio", &browser::PROGRAMS) {
+        return;
+    }
+    assert_eq!(browser::test_living_cluster(&serve::binary().unwrap()).unwrap(), "OK");
 }
 
 #[test]

@@ -74,6 +74,23 @@ pub fn test() -> Result<()> {
     run("test", "node", &["test.js"])
 }
 
+/// The timeout for trying thousands of sequences of actions.
+const TASKS_DEADLINE: Duration = Duration::from_secs(1150);
+
+/// Runs `studio/tests/tasks/run.js` with these options. It compares the feedback of the course's
+/// tasks with an oracle, and uses this `klamm` binary as the engine.
+///
+/// # Errors
+///
+/// Fails if a verdict or a hint is false.
+pub fn test_tasks(klamm: &Path, options: &[&str]) -> Result<()> {
+    install()?;
+    let mut command = Command::new("node");
+    command.arg("tests/tasks/run.js").arg(klamm).args(options).current_dir(directory());
+    let name = format!("studio-tasks{}", options.concat());
+    process::run(&name, command, &workspace::cache().join("logs"), TASKS_DEADLINE).map(drop)
+}
+
 /// The committed files: the web UI without an engine, and the course with the scenarios.
 const BUNDLE: [&str; 2] = ["crates/klamm-report/web-ui.html", "crates/klamm-http/course.html"];
 

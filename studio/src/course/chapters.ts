@@ -33,12 +33,28 @@ export interface Action {
   steps: string;
 }
 
+/** An expectation that passes, or the label of an action that the learner has taken. */
+export interface Condition {
+  kind: "expectation" | "action";
+  text: string;
+  isNegated: boolean;
+}
+
+export interface Hint {
+  text: string;
+  conditions: Condition[];
+  /** Whether no further actions can reach the goal. */
+  isDeadEnd: boolean;
+}
+
 export interface Task {
   text: string;
   /** The scenario that the learner continues. */
   setup: string;
-  /** One-line expectations, each with the sentence that is shown if it is the first to fail. */
-  goals: { check: string; feedback: string }[];
+  /** The expectations that complete the task. */
+  goal: string;
+  /** The first hint whose conditions are satisfied is shown. */
+  hints: Hint[];
   actions: Action[];
   /** The labels of actions that complete the task. */
   solution: string[];

@@ -101,6 +101,8 @@ const SLOW_TESTS: &[&str] = &[
     "course::interactive_session",
     "course::recording_can_be",
     "course::studio_shows",
+    // This tries thousands of sequences of actions. The default run has a few for each task.
+    "course::task_feedback_is_true_for_generated_sequences",
     // This waits for a real timeout in each case. `klamm-findings` tests them in virtual time.
     "diagnoses::everyday",
     // These wait for the silence of a service in real time. `klamm-explore` tests the comparison

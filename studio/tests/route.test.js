@@ -20,11 +20,33 @@ test("a chapter's link has a one-based part, and opens that part", () => {
   assert.equal(chapterLink("acks"), "#chapter=acks");
   assert.equal(chapterLink("acks", 2), "#chapter=acks&part=3");
   for (const part of [0, 1, 2])
-    assert.deepEqual(parseRoute(chapterLink("acks", part)), { page: "chapter", chapter: "acks", part });
+    assert.deepEqual(parseRoute(chapterLink("acks", part)), {
+      page: "chapter",
+      chapter: "acks",
+      part,
+      position: { step: 0, actions: [] },
+    });
 });
 
 test("an invalid part opens the start of the chapter", () => {
   for (const part of ["0", "-3", "2.5", "x", ""]) assert.equal(parseRoute(`#chapter=acks&part=${part}`).part, 0);
+});
+
+test("a link keeps the step of a scene and the actions of a task", () => {
+  assert.equal(chapterLink("acks", 0, { step: 3 }), "#chapter=acks&step=4");
+  assert.equal(chapterLink("acks", 2, { actions: [1, 0, 0] }), "#chapter=acks&part=3&actions=2-1-1");
+  assert.deepEqual(parseRoute("#chapter=acks&step=4&actions=2-1-1").position, { step: 3, actions: [1, 0, 0] });
+});
+
+test("an invalid step opens the first one, and an invalid action is marked", () => {
+  for (const number of ["0", "2.5", "1e1", "length", "", "9".repeat(30)]) {
+    const { position } = parseRoute(`#chapter=acks&step=${number}&actions=1-${number}`);
+    assert.deepEqual(position, { step: 0, actions: [0, -1] });
+  }
+});
+
+test("the step in a link of an earlier release is not a step of the scene", () => {
+  assert.equal(parseRoute("#chapter=isr&scene=3&lesson=a.kdl&step=10").position.step, 0);
 });
 
 test("links of earlier releases count the text before each scene", () => {

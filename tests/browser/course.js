@@ -17,6 +17,7 @@ const SYNTAX = /\bexpect\b|\bsettle\b|hold-fetches|release-fetches|#true|#false|
 const story = page => page.locator(".course-story");
 const stage = page => page.getByRole("region", { name: "Cluster" });
 const button = (page, name) => page.getByRole("button", { name, exact: true });
+const go = (page, link) => page.evaluate(link => location.assign(link), link);
 
 await browse(chromium, SERVED, async open => {
   const page = await open(`${await serve_course(klamm)}#chapter=high-watermark`, { viewport: SMALL_LAPTOP });
@@ -26,6 +27,8 @@ await browse(chromium, SERVED, async open => {
   await gives_feedback_on_a_task(page);
   await takes_the_course(page);
   await opens_earlier_links(page);
+  await link_returns_to_the_step(page);
+  await link_returns_to_the_actions(page);
   await phone_shows_every_question_and_action(page);
 });
 
@@ -204,14 +207,57 @@ async function phone_shows_every_question_and_action(page) {
   }
 }
 
+async function link_returns_to_the_step(page) {
+  await go(page, "#chapter=isr");
+  await reaches_step(page, 1);
+  await page.keyboard.press("ArrowRight");
+  await reaches_step(page, 2);
+  await page.reload();
+  await reaches_step(page, 2);
+  await go(page, "#chapter=isr&step=999");
+  await story(page).getByRole("link", { name: "Next scene" }).waitFor();
+  await page.goBack();
+  await reaches_step(page, 2);
+}
+
+async function link_returns_to_the_actions(page) {
+  const feedback = text => page.getByRole("status").filter({ hasText: text }).waitFor();
+  const press = async (...labels) => {
+    for (const label of labels) {
+      const before = page.url();
+      await story(page).getByRole("button", { name: label }).press("Enter");
+      await page.waitForURL(url => url.href !== before);
+    }
+  };
+  await go(page, "#chapter=acks");
+  await page.getByRole("heading", { name: "5. Acknowledgements" }).waitFor();
+  await page.getByRole("link", { name: /Task/ }).click();
+  await feedback("Not yet.");
+  const task = page.url();
+  await press("Send", "fetches of 2", "Send", "Crash", "Wait", "Start broker");
+  await feedback("Task complete.");
+  await page.reload();
+  await feedback("Task complete.");
+  await press("Undo", "Undo");
+  await feedback("the controller still lists it as the leader");
+  await press("Restart", "fetches of 2", "Send", "Wait", "Wait", "Wait");
+  await feedback("has only one copy");
+  await assert_readable(page, "a long hint");
+
+  await go(page, `${task}&actions=4-4`);
+  await feedback("Its action 2 is not possible at that point.");
+  assert.equal(page.url(), `${task}&actions=4`);
+  await go(page, `${task}&actions=crash+2`);
+  await feedback("Its action 1 does not exist in this task.");
+}
+
 async function opens_earlier_links(page) {
-  const go = fragment => page.evaluate(fragment => location.assign(fragment), fragment);
-  await go("#chapter=isr&scene=3&lesson=scenarios/network/NET-02-leader-cut-off-from-its-followers.kdl");
+  await go(page, "#chapter=isr&scene=3&lesson=scenarios/network/NET-02-leader-cut-off-from-its-followers.kdl");
   await story(page).getByRole("heading", { name: "How small can the ISR get?" }).waitFor();
   await page.getByRole("button", { name: "Reference notes" }).click();
   await assertQuality(page, "reference notes");
-  await go("#chapter=<b>unknown</b>");
+  await go(page, "#chapter=<b>unknown</b>");
   await page.getByText("The course has no chapter named “<b>unknown</b>”.").waitFor();
-  await go("#lesson=scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl&step=10");
+  await go(page, "#lesson=scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl&step=10");
   await page.locator(".steps [aria-current]", { hasText: "hold-fetches 2 3" }).waitFor();
 }

@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Engine } from "../engine/engine";
-import { chapterLink } from "../model/route";
+import { chapterLink, type Position, parseRoute } from "../model/route";
 import { Dialog, EmptyState, Icon } from "../ui";
 import { chapters, termsBefore } from "./chapters";
 import { complete, progress } from "./progress";
@@ -10,7 +10,16 @@ import { Prose } from "./prose";
 import { ScenePlayer } from "./scene";
 import { TaskPlayer } from "./task";
 
-export function ChapterPage({ engine, name, part: linked }: { engine: Engine; name: string; part: number }) {
+interface Props {
+  engine: Engine;
+  name: string;
+  part: number;
+  position: Position;
+  /** The number of links that were followed. Each one restarts the player, even within the same part. */
+  navigations: number;
+}
+
+export function ChapterPage({ engine, name, part: linked, position, navigations }: Props) {
   const all = useMemo(chapters, []);
   const [, setCompletions] = useState(0);
   const [showsNotes, setShowsNotes] = useState(false);
@@ -42,6 +51,13 @@ export function ChapterPage({ engine, name, part: linked }: { engine: Engine; na
     next: scene
       ? { href: chapterLink(name, part + 1), label: chapter.scenes[part + 1] ? "Next scene" : "Go to the task" }
       : afterTask,
+    start: position,
+    onMove: (to: Partial<Position>) => {
+      // The URL changes before the event that replaces this page.
+      const route = parseRoute(location.hash);
+      const isCurrent = route?.page === "chapter" && route.chapter === name && route.part === linked;
+      if (isCurrent) history.replaceState(null, "", chapterLink(name, linked, to));
+    },
     onComplete: () => {
       complete(chapter, part);
       setCompletions((count) => count + 1);
@@ -70,9 +86,9 @@ export function ChapterPage({ engine, name, part: linked }: { engine: Engine; na
         </button>
       </div>
       {scene ? (
-        <ScenePlayer key={`${name}/${part}`} scene={scene} {...shared} />
+        <ScenePlayer key={navigations} scene={scene} {...shared} />
       ) : (
-        <TaskPlayer key={name} task={chapter.task} {...shared} />
+        <TaskPlayer key={navigations} task={chapter.task} {...shared} />
       )}
       {showsNotes && (
         <Dialog title={`${chapter.title}: reference notes`} class="course-notes" onClose={() => setShowsNotes(false)}>

@@ -3,6 +3,7 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { Engine } from "../engine/engine";
 import { write } from "../model/link";
+import type { Position } from "../model/route";
 import { Callout, CopyButton, Dialog, Icon } from "../ui";
 import type { Inspector } from "./stage";
 
@@ -12,6 +13,10 @@ export interface PlayerProps {
   terms: string[];
   /** The link to the next part of the course. */
   next: { href: string; label: string };
+  /** The position that the link names, which may be out of range. */
+  start: Position;
+  /** Stores a new position in the URL. */
+  onMove: (to: Partial<Position>) => void;
   onComplete: () => void;
 }
 

@@ -10,10 +10,10 @@ import { inspector, type PlayerProps, ScenarioButton, StagePlaceholder, useScrol
 import { InlineProse, Prose } from "./prose";
 import { Stage } from "./stage";
 
-export function ScenePlayer({ scene, engine, terms, next, onComplete }: PlayerProps & { scene: Scene }) {
+export function ScenePlayer({ scene, engine, terms, next, start, onMove, onComplete }: PlayerProps & { scene: Scene }) {
   const { beats } = scene;
   const { run, error } = useRun(engine, beats);
-  const [{ at, isForward }, setPosition] = useState({ at: 0, isForward: false });
+  const [{ at, isForward }, setPosition] = useState({ at: Math.min(start.step, beats.length - 1), isForward: false });
   /** The learner's choice for each question, by the index of its beat. */
   const [guesses, setGuesses] = useState<Record<number, Choice>>({});
   const story = useRef<HTMLElement>(null);
@@ -24,6 +24,7 @@ export function ScenePlayer({ scene, engine, terms, next, onComplete }: PlayerPr
   const go = (to: number) => {
     if (!run || !beats[to]) return;
     setPosition({ at: to, isForward: to > at });
+    onMove({ step: to });
     if (to === beats.length - 1) onComplete();
   };
   const answer = (choice: Choice) => {

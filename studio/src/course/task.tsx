@@ -3,7 +3,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ScenarioSource } from "../engine/scenario_source";
 import { Callout, Icon } from "../ui";
-import { type Attempt, attempt, isPossible, rejection } from "./attempt";
+import { type Attempt, attempt, isPossible, rejection, replay } from "./attempt";
 import type { Action, Task } from "./chapters";
 import { inspector, type PlayerProps, ScenarioButton, StagePlaceholder, useScrollToStage } from "./player";
 import { Prose } from "./prose";
@@ -13,28 +13,49 @@ const lastEntry = ({ run }: Attempt): number => run.steps.length - 1;
 
 const initial = (current: Attempt): Attempt => (current.previous ? initial(current.previous) : current);
 
-export function TaskPlayer({ task, engine, terms, next, onComplete }: PlayerProps & { task: Task }) {
+interface Shown {
+  current: Attempt;
+  isForward: boolean;
+  /** The reason that a link's actions were not all replayed. */
+  linkProblem?: string | null;
+}
+
+export function TaskPlayer({ task, engine, terms, next, start, onMove, onComplete }: PlayerProps & { task: Task }) {
   const source = useMemo(() => new ScenarioSource(engine), [engine]);
-  const [shown, setShown] = useState<{ current: Attempt; isForward: boolean }>();
+  const [shown, setShown] = useState<Shown>();
   const [isBusy, setBusy] = useState(true);
   const [error, setError] = useState<string | null>(null);
   const feedback = useRef<HTMLDivElement>(null);
   const current = shown?.current;
 
-  const load = async (after?: { previous: Attempt; action: Action }) => {
+  const load = async (work: () => Promise<Shown>) => {
     setBusy(true);
     setError(null);
     try {
-      const current = await attempt(source, task, after);
-      setShown({ current, isForward: true });
-      if (current.feedback === null) onComplete();
+      setShown(await work());
     } catch (error) {
       setError(rejection(error as Error));
     } finally {
       setBusy(false);
     }
   };
-  useEffect(() => void load(), [task]);
+  const act = (previous: Attempt, action: Action) =>
+    load(async () => {
+      const current = await attempt(source, task, { previous, action });
+      if (current.feedback === null) onComplete();
+      return { current, isForward: true };
+    });
+  useEffect(() => {
+    const controller = new AbortController();
+    load(async () => {
+      const { current, problem } = await replay(source, task, start.actions, controller.signal);
+      return { current, isForward: false, linkProblem: problem };
+    });
+    return () => controller.abort();
+  }, [task]);
+  useLayoutEffect(() => {
+    if (current) onMove({ actions: current.actions.map((action) => task.actions.indexOf(action)) });
+  }, [current]);
   useScrollToStage([Boolean(current)]);
   // On a phone, the actions and their feedback are more important than the clients.
   useLayoutEffect(() => feedback.current?.scrollIntoView({ block: "nearest" }), [Boolean(current)]);
@@ -62,7 +83,7 @@ export function TaskPlayer({ task, engine, terms, next, onComplete }: PlayerProp
                     key={action.label}
                     type="button"
                     aria-disabled={!previous}
-                    onClick={() => previous && !isBusy && load({ previous, action })}
+                    onClick={() => previous && !isBusy && act(previous, action)}
                   >
                     {action.label}
                   </button>
@@ -70,7 +91,7 @@ export function TaskPlayer({ task, engine, terms, next, onComplete }: PlayerProp
               })}
             </fieldset>
             <div class="course-feedback" role="status" ref={feedback}>
-              {current && <Feedback current={current} error={error} />}
+              {shown && <Feedback shown={shown} error={error} />}
             </div>
             <div class="row">
               <button
@@ -124,7 +145,7 @@ export function TaskPlayer({ task, engine, terms, next, onComplete }: PlayerProp
   );
 }
 
-function Feedback({ current, error }: { current: Attempt; error: string | null }) {
+function Feedback({ shown: { current, linkProblem }, error }: { shown: Shown; error: string | null }) {
   if (error !== null) {
     return (
       <Callout tone="warn" title="That is not possible right now.">
@@ -132,6 +153,19 @@ function Feedback({ current, error }: { current: Attempt; error: string | null }
       </Callout>
     );
   }
-  if (current.feedback === null) return <Callout tone="good" title="Task complete." />;
+  if (linkProblem) {
+    return (
+      <Callout tone="warn" title="The link could not be opened completely.">
+        {linkProblem}
+      </Callout>
+    );
+  }
+  if (current.feedback === null) {
+    return (
+      <Callout tone="good" title="Task complete.">
+        {!current.meetsGoal && "You reached the goal with an earlier action."}
+      </Callout>
+    );
+  }
   return <Callout title="Not yet.">{current.feedback}</Callout>;
 }

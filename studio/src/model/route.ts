@@ -1,9 +1,17 @@
 /** The pages of the studio, and their URL fragments. */
 
+/** A position within a part of a chapter. */
+export interface Position {
+  /** The zero-based step of a scene. */
+  step: number;
+  /** The actions taken in a task, as indexes into its table. An invalid number in a link becomes -1. */
+  actions: number[];
+}
+
 export type Route =
   | { page: "contents" }
   /** `part` is the zero-based index of a scene. The task follows the last scene. */
-  | { page: "chapter"; chapter: string; part: number }
+  | { page: "chapter"; chapter: string; part: number; position: Position }
   | { page: "gallery"; query: string }
   | { page: "cluster"; isFreePlay: boolean };
 
@@ -14,7 +22,12 @@ export function parseRoute(fragment: string): Route | null {
   if (chapter) {
     // In links from earlier releases, `scene` also counts the text before each scene.
     const part = parts.has("part") ? Number(parts.get("part")) - 1 : Math.floor(Number(parts.get("scene")) / 2);
-    return { page: "chapter", chapter, part: Number.isSafeInteger(part) && part > 0 ? part : 0 };
+    return {
+      page: "chapter",
+      chapter,
+      part: Number.isSafeInteger(part) && part > 0 ? part : 0,
+      position: parsePosition(parts),
+    };
   }
   if (parts.has("course") || chapter === "") return { page: "contents" };
   if (parts.has("scenarios")) return { page: "gallery", query: parts.get("scenarios") ?? "" };
@@ -22,5 +35,21 @@ export function parseRoute(fragment: string): Route | null {
   return ["lesson", "text", "cluster"].some((key) => parts.has(key)) ? { page: "cluster", isFreePlay: false } : null;
 }
 
-export const chapterLink = (chapter: string, part = 0): string =>
-  `#chapter=${chapter}${part ? `&part=${part + 1}` : ""}`;
+function parsePosition(parts: URLSearchParams): Position {
+  const index = (number: string) => (/^\d{1,9}$/.test(number) ? Number(number) - 1 : -1);
+  // In links from earlier releases, `step` counts the steps of a scenario.
+  const isEarlierLink = ["scene", "lesson", "text"].some((key) => parts.has(key));
+  const actions = parts.get("actions");
+  return {
+    step: isEarlierLink ? 0 : Math.max(0, index(parts.get("step") ?? "")),
+    actions: actions ? actions.split("-").map(index) : [],
+  };
+}
+
+export function chapterLink(chapter: string, part = 0, { step, actions }: Partial<Position> = {}): string {
+  const parts = new URLSearchParams({ chapter });
+  if (part) parts.set("part", String(part + 1));
+  if (step) parts.set("step", String(step + 1));
+  if (actions?.length) parts.set("actions", actions.map((index) => index + 1).join("-"));
+  return `#${parts}`;
+}

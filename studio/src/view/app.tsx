@@ -23,11 +23,13 @@ const isFreePlay = (route: Route): boolean => route.page === "cluster" && route.
 export function App() {
   const store = useStore();
   const [route, setRoute] = useState(() => currentRoute());
+  const [navigations, setNavigations] = useState(0);
   const [isRunning, setRunning] = useState(isFreePlay(route));
   useLayoutEffect(() => {
     const follow = (change: HashChangeEvent) => {
       const next = currentRoute(change);
       setRoute(next);
+      setNavigations((count) => count + 1);
       setRunning(isFreePlay(next));
       scrollTo(0, 0);
     };
@@ -56,7 +58,15 @@ export function App() {
       <Header current={route.page === "gallery" ? "gallery" : "course"} openFile={openFile} />
       {route.page === "gallery" && <Gallery key={route.query} lessons={store.lessons} query={route.query} />}
       {route.page === "contents" && <Contents engine={store.engine} />}
-      {route.page === "chapter" && <ChapterPage engine={store.engine} name={route.chapter} part={route.part} />}
+      {route.page === "chapter" && (
+        <ChapterPage
+          engine={store.engine}
+          name={route.chapter}
+          part={route.part}
+          position={route.position}
+          navigations={navigations}
+        />
+      )}
     </>
   );
 }

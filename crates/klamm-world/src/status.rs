@@ -291,7 +291,26 @@ impl World {
     /// Returns a partition's status, or `None` if the controller does not know the partition or no
     /// controller is running.
     pub fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {
-        let registration = self.metadata()?.topics.partition_by_name(topic, partition)?;
+        self.partition_in(self.metadata()?, topic, partition)
+    }
+
+    /// Like [`World::metadata`], but uses the brokers' latest metadata if no controller is running.
+    #[doc(hidden)]
+    pub fn last_known_metadata(&self) -> Option<&MetadataImage> {
+        self.metadata().or_else(|| {
+            let images = self.slots.iter().filter_map(|slot| self.broker(slot.id)).map(Broker::image);
+            images.max_by_key(|image| image.provenance.last_contained_offset)
+        })
+    }
+
+    /// Returns a partition's status according to [`World::last_known_metadata`].
+    #[doc(hidden)]
+    pub fn last_known_partition(&self, at: &TopicPartition) -> Option<PartitionStatus> {
+        self.partition_in(self.last_known_metadata()?, &at.topic, at.partition)
+    }
+
+    fn partition_in(&self, image: &MetadataImage, topic: &str, partition: i32) -> Option<PartitionStatus> {
+        let registration = image.topics.partition_by_name(topic, partition)?;
         let logs = self
             .slots
             .iter()

@@ -8,7 +8,7 @@ use klamm_wire::ApiKey;
 
 use super::Explainer;
 use super::routes::Route;
-use crate::fault::{FaultId, FaultSpec};
+use crate::fault::{Fault, FaultId, FaultSpec, MessageFilter, NetworkFault};
 use crate::status::NodeState;
 
 /// The round-trip time from which a link is mentioned as slow.
@@ -27,6 +27,23 @@ impl<'a> Explainer<'a> {
     /// Returns `true` if a broker's process is running and not paused.
     pub(super) fn is_alive(&self, broker: NodeId) -> bool {
         !matches!(self.state(broker), NodeState::Down | NodeState::Paused)
+    }
+
+    /// Returns `true` if a broker's current incarnation is registered.
+    pub(super) fn is_registered(&self, id: NodeId) -> bool {
+        let epoch = self.world.last_known_metadata().and_then(|image| image.cluster.epoch(id));
+        self.world.broker(id).is_some_and(|broker| Some(broker.epoch()) == epoch)
+    }
+
+    /// Returns `true` if a cut link keeps a broker's requests from the active controller.
+    fn is_cut_from_controller(&self, broker: NodeId) -> bool {
+        let Some(active) = self.world.active_controller() else { return false };
+        self.world.faults.registry.infos().any(|fault| match fault.spec.as_basic() {
+            Some(Fault::Network(NetworkFault::Cut { link, messages, .. })) => {
+                fault.armed && link.carries(broker, active) && *messages != MessageFilter::Responses
+            }
+            _ => false,
+        })
     }
 
     /// Explains why a broker is unavailable. Adds nothing if it is healthy.
@@ -63,18 +80,23 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    /// Returns `true` if the controller has fenced a broker or has no registration for it. Returns
-    /// `false` if no controller is running.
+    /// Returns `true` if the controller has fenced a broker or has no registration for it.
     fn is_fenced(&self, broker: NodeId) -> bool {
-        let registered = self.world.metadata().map(|image| image.cluster.broker(broker));
+        let registered = self.world.last_known_metadata().map(|image| image.cluster.broker(broker));
         registered.is_some_and(|registered| registered.is_none_or(|registered| registered.fenced))
     }
 
-    /// Explains when the controller will fence a broker that is down or paused. Returns the time
-    /// remaining, or `None` if it will not be fenced.
+    /// Explains when the controller will fence a broker whose heartbeats it misses. Returns the
+    /// time remaining, or `None` if it will not be fenced.
     pub(super) fn explain_fencing(&mut self, broker: NodeId) -> Option<Duration> {
-        if self.is_alive(broker) || self.is_fenced(broker) {
+        let sends_heartbeats = self.is_alive(broker) && self.is_registered(broker);
+        if self.is_fenced(broker) || (sends_heartbeats && !self.is_cut_from_controller(broker)) {
             return None;
+        }
+        if sends_heartbeats {
+            self.add(format!(
+                "Broker {broker} is cut off from the controller, so its heartbeats do not arrive."
+            ));
         }
         let Some(active) = self.world.active_controller().filter(|active| self.is_alive(*active)) else {
             self.add("There is no active controller to fence the broker.");
@@ -83,9 +105,16 @@ impl<'a> Explainer<'a> {
         let controller = self.world.controller(active)?;
         let left = self.until(active, controller.fences_at(broker)?);
         let timeout = seconds(controller.session_timeout());
+        let condition = if sends_heartbeats {
+            "unless a heartbeat arrives first"
+        } else if self.is_alive(broker) {
+            "when the session from before its restart expires"
+        } else {
+            "unless it sends a heartbeat first"
+        };
         self.add(format!(
-            "The controller will fence broker {broker} and remove it from every ISR in {}, unless it \
-             sends a heartbeat first (broker.session.timeout.ms is {timeout}).",
+            "The controller will fence broker {broker} and remove it from every ISR in {}, {condition} \
+             (broker.session.timeout.ms is {timeout}).",
             seconds(left)
         ));
         Some(left)

@@ -14,7 +14,7 @@ impl<'a> Explainer<'a> {
             return;
         }
         self.explain_route(Route { api: ApiKey::Fetch, from: follower, to: leader, partition: Some(at) });
-        let Some(status) = self.world.partition(&at.topic, at.partition) else { return };
+        let Some(status) = self.world.last_known_partition(at) else { return };
         for broker in [follower, leader] {
             if status.logs.get(&broker).is_none_or(|log| log.leader_epoch < status.leader_epoch) {
                 self.add(format!("Broker {broker} has not applied the latest metadata of {at}."));

@@ -1,7 +1,7 @@
-//! Explains why a replica is not in the ISR, and what it needs to rejoin.
+//! Explains why a replica is still in the ISR, or why it is not and what it needs to rejoin.
 
 use klamm_broker::LeaderReasons;
-use klamm_common::trace::phrases::replicas;
+use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
 
@@ -9,7 +9,7 @@ use super::Explainer;
 
 impl<'a> Explainer<'a> {
     pub(super) fn isr(&mut self, at: &TopicPartition, replica: Option<NodeId>) -> Option<()> {
-        let status = self.world.partition(&at.topic, at.partition)?;
+        let status = self.world.last_known_partition(at)?;
         if let Some(id) = replica.filter(|id| !status.replicas.contains(id)) {
             self.add(format!(
                 "Broker {id} has no replica of {at}. The partition has {}.",
@@ -36,29 +36,51 @@ impl<'a> Explainer<'a> {
         if let Some((leader, facts)) = self.leader_state(at, "No replica can join the ISR")? {
             missing.into_iter().for_each(|id| self.explain_rejoin(at, leader, &facts, id));
         }
+        if replica.is_none() {
+            self.explain_unhealthy_members(at, None);
+        }
         self.explain_reassignment(at, &status);
         Some(())
     }
 
     /// Explains why replicas that cannot replicate are still in the ISR.
     fn explain_unhealthy_members(&mut self, at: &TopicPartition, replica: Option<NodeId>) {
-        let Some(status) = self.world.partition(&at.topic, at.partition) else { return };
+        let Some(status) = self.world.last_known_partition(at) else { return };
         let Some(leader) = status.leader else { return };
+        let is_requested =
+            |id: NodeId| status.isr.contains(&id) && replica.is_none_or(|replica| replica == id);
         let Some(facts) = self.leader_reasons(at, leader).filter(|_| self.is_alive(leader)) else {
-            self.explain_replica(at, leader);
-            self.explain_fencing(leader);
+            let prefix = "No follower can be removed from the ISR for lagging";
+            if status.isr.len() > 1 {
+                self.leader_state(at, prefix);
+            }
+            for id in status.isr.iter().filter(|id| **id == leader || is_requested(**id)) {
+                self.explain_replica(at, *id);
+                self.explain_fencing(*id);
+            }
             return;
         };
-        for follower in facts.followers.iter().filter(|follower| replica.is_none_or(|id| id == follower.id)) {
+        for follower in facts.followers.iter().filter(|follower| is_requested(follower.id)) {
+            let id = follower.id;
+            let is_leaving = facts.proposed.as_ref().is_some_and(|proposed| !proposed.contains(&id));
+            if follower.log_end != facts.log_end || is_leaving {
+                self.explain_lagging_follower(at, leader, &facts, follower);
+                continue;
+            }
             let before = self.reasons.len();
-            self.explain_lagging_follower(at, leader, &facts, follower);
-            if self.reasons.len() > before && follower.log_end == facts.log_end {
+            self.explain_fetch_failure(at, id, leader);
+            if self.reasons.len() > before {
                 self.add(format!(
-                    "Replica {} does not count as lagging, because its last fetch offset is the leader's log \
-                     end offset.",
-                    follower.id
+                    "Replica {id} is still in the ISR, because it has fetched every record of the leader. The \
+                     leader removes a follower only if it lacks a record and has not been caught up for \
+                     replica.lag.time.max.ms ({}).",
+                    seconds(facts.max_lag)
                 ));
             }
+            self.explain_fencing(id);
+        }
+        if is_requested(leader) {
+            self.explain_fencing(leader);
         }
     }
 

@@ -12,7 +12,7 @@ use crate::fault::FaultSpec;
 
 impl Explainer<'_> {
     pub(super) fn leader(&mut self, at: &TopicPartition) -> Option<()> {
-        let status = self.world.partition(&at.topic, at.partition)?;
+        let status = self.world.last_known_partition(at)?;
         let elected = self.last_of(EventKind::LeaderElected, at);
         match status.leader {
             Some(leader) => {
@@ -63,7 +63,7 @@ impl Explainer<'_> {
         at: &TopicPartition,
         prefix: &str,
     ) -> Option<Option<(NodeId, LeaderReasons)>> {
-        let Some(leader) = self.world.partition(&at.topic, at.partition)?.leader else {
+        let Some(leader) = self.world.last_known_partition(at)?.leader else {
             self.add_with_event(
                 format!("{prefix}, because the partition has no leader."),
                 self.last_of(EventKind::LeaderElected, at),
@@ -79,10 +79,11 @@ impl Explainer<'_> {
             self.explain_fencing(leader);
             return Some(None);
         }
-        if !self.world.is_registered(leader) || self.world.is_replica_offline(leader, at) {
+        if !self.is_registered(leader) || self.world.is_replica_offline(leader, at) {
             self.add(format!("{prefix}, because the partition's leader (broker {leader}) cannot serve it."));
             self.explain_replica(at, leader);
             self.explain_controller_route(leader, ApiKey::BrokerHeartbeat, None);
+            self.explain_fencing(leader);
             return Some(None);
         }
         let facts = self.leader_reasons(at, leader);
@@ -126,7 +127,7 @@ impl Explainer<'_> {
         let ids = |matches: &dyn Fn(&klamm_controller::Candidate) -> bool| -> Vec<NodeId> {
             candidates.iter().filter(|one| matches(one)).map(|one| one.id).collect()
         };
-        let Some(status) = self.world.partition(&at.topic, at.partition) else { return };
+        let Some(status) = self.world.last_known_partition(at) else { return };
         let complete = ids(&|one| one.has_all_committed_records);
         let eligible = if complete.is_empty() { &status.last_known_elr } else { &complete };
         if let [electable, ..] = ids(&|one| one.is_acceptable_leader && eligible.contains(&one.id))[..] {

@@ -38,7 +38,7 @@ pub enum Question {
     HighWatermark(TopicPartition),
     /// Why does a partition have its current leader, or no leader?
     Leader(TopicPartition),
-    /// Why is a replica in or out of the ISR? `None` covers every replica that is out of it.
+    /// Why is a replica in or out of the ISR? `None` covers every replica.
     Isr(TopicPartition, Option<NodeId>),
     /// Why is a Produce request with `acks=all` waiting or being rejected?
     Produce(TopicPartition),
@@ -88,7 +88,10 @@ impl World {
             Question::HighWatermark(at) => explainer.high_watermark(at)?,
             Question::Leader(at) => explainer.leader(at)?,
             Question::Isr(at, replica) => explainer.isr(at, *replica)?,
-            Question::Produce(at) => explainer.produce(at)?,
+            Question::Produce(at) => {
+                explainer.produce(at)?;
+                explainer.explain_stale_leaders(at, &self.last_known_partition(at)?);
+            }
             Question::Consume { partition, offset, read_committed } => {
                 explainer.injected_errors(klamm_wire::ApiKey::Fetch, partition);
                 explainer.consume(partition, *offset, *read_committed)?;

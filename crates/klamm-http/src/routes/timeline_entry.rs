@@ -45,6 +45,40 @@ pub(super) struct TimelineEntry {
     changes: Vec<ExplainedChange>,
     /// An explanation for each partition that the step has newly found blocked.
     blocked: Vec<String>,
+    /// The records that the steps' producers have queued, or whose status has changed, in the step.
+    record_results: Vec<RecordResult>,
+}
+
+/// Consecutive records of one producer and partition that have the same new status after a step.
+#[derive(JsonSchema)]
+struct RecordResult {
+    status: SendStatus,
+    /// The producer's name.
+    producer: String,
+    /// The partition, such as `orders-0`.
+    partition: String,
+    /// The number of records that the producer had queued before the first of these.
+    index: usize,
+    /// The records' names.
+    names: Vec<String>,
+    /// The offset of the first record, if the records are acknowledged.
+    offset: Option<i64>,
+    /// The error of a failed send, or of the latest failed attempt of a waiting one.
+    error: Option<String>,
+    /// Whether the records of a failed send can be in the log anyway.
+    may_be_written: Option<bool>,
+    /// A human-readable description of what a waiting send waits for.
+    reason: Option<String>,
+}
+
+/// The status of a send. `unacknowledged` means that the records were sent with `acks=0`.
+#[derive(JsonSchema)]
+#[schemars(rename_all = "kebab-case")]
+enum SendStatus {
+    Waiting,
+    Acknowledged,
+    Unacknowledged,
+    Failed,
 }
 
 /// A change in the cluster and its reason.

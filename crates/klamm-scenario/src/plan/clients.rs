@@ -23,11 +23,17 @@ impl Planner<'_> {
                 "Kafka's producer also rejects this",
             );
         }
+        let java_defaults = line.prop_flag("java-defaults").unwrap_or(false);
+        let default_retries = if java_defaults { u32::MAX } else { 0 };
         ProducerSpec {
             name,
             acks,
             idempotent,
-            retries: line.prop_int("retries").and_then(|retries| u32::try_from(retries).ok()).unwrap_or(0),
+            retries: line
+                .prop_int("retries")
+                .and_then(|retries| u32::try_from(retries).ok())
+                .unwrap_or(default_retries),
+            java_defaults,
             retry_backoff: line.prop_time("retry-backoff").unwrap_or(Duration::from_millis(100)),
             request_timeout: line.prop_time("request-timeout").unwrap_or(Duration::from_secs(30)),
             delivery_timeout: line.prop_time("delivery-timeout").unwrap_or(Duration::from_secs(120)),

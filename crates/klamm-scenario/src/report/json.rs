@@ -2,16 +2,25 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, Timestamp, TraceEvent};
+use klamm_common::{NodeId, Timestamp, TraceEvent, TraceKind};
 use serde_json::{Value, json};
 
-use super::{LogState, PartitionState, RecordChange, Report, State, TimelineEntry};
+use super::{
+    Durability, LogState, PartitionState, RecordChange, RecordResult, Report, SendStatus, State,
+    TimelineEntry,
+};
 use crate::error::ScenarioErrors;
 
 /// Renders the runs as one JSON value.
 pub fn render(reports: &[Report]) -> Value {
     let passed = reports.iter().all(Report::passed);
-    json!({ "held": passed, "passed": passed, "runs": reports.iter().map(run).collect::<Vec<_>>() })
+    with_field(json!({ "held": passed, "passed": passed }), "runs", reports.iter().map(run).collect())
+}
+
+/// Moves a large value into an object. `json!` would copy it, once for each level of nesting.
+fn with_field(mut object: Value, name: &str, value: Value) -> Value {
+    object[name] = value;
+    object
 }
 
 /// Renders validation errors, in place of runs. Lines and columns are 1-based.
@@ -49,7 +58,7 @@ pub fn entries(entries: &[TimelineEntry]) -> Vec<Value> {
 }
 
 fn run(report: &Report) -> Value {
-    json!({
+    let fields = json!({
         "file": report.file,
         "id": report.id,
         "title": report.title,
@@ -59,8 +68,8 @@ fn run(report: &Report) -> Value {
         "held": report.passed(),
         "passed": report.passed(),
         "unseen": report.skipped,
-        "steps": report.entries.iter().map(entry).collect::<Vec<_>>(),
-    })
+    });
+    with_field(fields, "steps", report.entries.iter().map(entry).collect())
 }
 
 fn entry(entry: &TimelineEntry) -> Value {
@@ -77,7 +86,7 @@ fn entry(entry: &TimelineEntry) -> Value {
         let at_ms = millis(change.at.since(entry.started_at));
         json!({ "event": change.event.0, "at_ms": at_ms, "text": change.text })
     });
-    json!({
+    let fields = json!({
         "kind": kind,
         "at_ms": millis(entry.at),
         "line": entry.line,
@@ -88,12 +97,13 @@ fn entry(entry: &TimelineEntry) -> Value {
         "told": entry.client_results.iter().map(|result| &result.legacy_text).collect::<Vec<_>>(),
         "client_results": entry.client_results.iter().map(|result| &result.text).collect::<Vec<_>>(),
         "record_changes": entry.record_changes.iter().map(record_change).collect::<Vec<_>>(),
+        "record_results": entry.record_results.iter().map(record_result).collect::<Vec<_>>(),
         "changes": changes.collect::<Vec<_>>(),
         "blocked": entry.blocked,
         "failures": failures.collect::<Vec<_>>(),
-        "trace": entry.trace.iter().map(|event| trace(event, entry.started_at)).collect::<Vec<_>>(),
-        "state": state(&entry.state),
-    })
+    });
+    let events = entry.trace.iter().map(|event| trace(event, entry.started_at)).collect();
+    with_field(with_field(fields, "trace", events), "state", state(&entry.state))
 }
 
 fn record_change(change: &RecordChange) -> Value {
@@ -111,8 +121,26 @@ fn record_change(change: &RecordChange) -> Value {
     })
 }
 
+fn record_result(result: &RecordResult) -> Value {
+    let mut value = match &result.status {
+        SendStatus::Waiting { reason, error } => {
+            json!({ "status": "waiting", "reason": reason, "error": error })
+        }
+        SendStatus::Acknowledged { offset } => json!({ "status": "acknowledged", "offset": offset }),
+        SendStatus::Unacknowledged => json!({ "status": "unacknowledged" }),
+        SendStatus::Failed { error, may_be_written } => {
+            json!({ "status": "failed", "error": error, "may_be_written": may_be_written })
+        }
+    };
+    value["producer"] = json!(result.producer);
+    value["partition"] = json!(result.partition.to_string());
+    value["index"] = json!(result.index);
+    value["names"] = json!(result.names);
+    value
+}
+
 fn trace(event: &TraceEvent, started_at: Timestamp) -> Value {
-    json!({
+    let mut rendered = json!({
         "id": event.id.0,
         "cause": event.cause.map(|cause| cause.0),
         "at_ms": millis(event.at.since(started_at)),
@@ -120,6 +148,29 @@ fn trace(event: &TraceEvent, started_at: Timestamp) -> Value {
         "kind": event.kind.name(),
         "text": event.kind.to_string(),
         "sentence": event.sentence(),
+    });
+    if let Some(change) = replication_change(&event.kind) {
+        rendered["replication"] = change;
+    }
+    rendered
+}
+
+/// Renders the new value of the offset, leader or ISR that an event changes.
+fn replication_change(kind: &TraceKind) -> Option<Value> {
+    Some(match kind {
+        TraceKind::Appended { partition, to, .. } | TraceKind::LogTruncated { partition, to, .. } => {
+            json!({ "partition": partition.to_string(), "log_end": to })
+        }
+        TraceKind::HighWatermarkMoved { partition, to, .. } => {
+            json!({ "partition": partition.to_string(), "high_watermark": to })
+        }
+        TraceKind::LeaderElected { partition, leader, .. } => {
+            json!({ "partition": partition.to_string(), "leader": (leader.0 >= 0).then_some(leader.0) })
+        }
+        TraceKind::IsrChanged { partition, to, .. } => {
+            json!({ "partition": partition.to_string(), "isr": ids(to) })
+        }
+        _ => return None,
     })
 }
 
@@ -138,21 +189,22 @@ pub fn state(state: &State) -> Value {
     let controllers = state.controllers.iter().map(|(id, controller)| {
         json!({ "id": id.0, "up": controller.up, "paused": controller.paused, "active": controller.active })
     });
-    let partitions =
-        state.partitions.iter().map(|(name, partition)| self::partition(&name.to_string(), partition));
-    json!({
+    let partitions = state.partitions.iter().map(|(name, partition)| {
+        let durability = state.durability.get(name).copied().unwrap_or_default();
+        self::partition(&name.to_string(), partition, durability)
+    });
+    let fields = json!({
         "brokers": brokers.collect::<Vec<_>>(),
         "controllers": controllers.collect::<Vec<_>>(),
-        "partitions": partitions.collect::<Vec<_>>(),
-    })
+    });
+    with_field(fields, "partitions", partitions.collect())
 }
 
-fn partition(name: &str, partition: &PartitionState) -> Value {
-    let replicas = partition
-        .replicas
-        .iter()
-        .map(|(broker, log)| json!({ "broker": broker.0, "log": log.as_ref().map(self::log) }));
-    json!({
+fn partition(name: &str, partition: &PartitionState, durability: Durability) -> Value {
+    let replicas = partition.replicas.iter().map(|(broker, log)| {
+        with_field(json!({ "broker": broker.0 }), "log", log.as_ref().map(self::log).into())
+    });
+    let fields = json!({
         "name": name,
         "leader": partition.leader.map(|leader| leader.0),
         "leader_epoch": partition.leader_epoch,
@@ -162,8 +214,10 @@ fn partition(name: &str, partition: &PartitionState) -> Value {
         "adding": ids(&partition.adding),
         "removing": ids(&partition.removing),
         "offline": ids(&partition.offline),
-        "replicas": replicas.collect::<Vec<_>>(),
-    })
+        "min_insync_replicas": durability.min_insync_replicas,
+        "unclean_election": durability.unclean_election,
+    });
+    with_field(fields, "replicas", replicas.collect())
 }
 
 fn log(log: &LogState) -> Value {
@@ -171,13 +225,13 @@ fn log(log: &LogState) -> Value {
         .records
         .iter()
         .map(|(offset, epoch, value)| json!({ "offset": offset, "epoch": epoch, "value": value }));
-    json!({
+    let fields = json!({
         "start": log.start,
         "end": log.end,
         "high_watermark": log.high_watermark,
         "last_stable_offset": log.last_stable_offset,
-        "records": records.collect::<Vec<_>>(),
-    })
+    });
+    with_field(fields, "records", records.collect())
 }
 
 fn ids(ids: &[NodeId]) -> Vec<i32> {

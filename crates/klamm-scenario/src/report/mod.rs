@@ -2,6 +2,7 @@
 
 pub mod json;
 mod record_change;
+mod record_result;
 mod selection;
 pub(crate) mod state;
 pub mod text;
@@ -13,6 +14,7 @@ use klamm_sorted::SortedMap;
 use klamm_world::ExplainedChange;
 
 pub use self::record_change::{ChangedRecord, RecordChange, RecordStatus};
+pub use self::record_result::{RecordResult, SendStatus};
 pub use self::selection::PartitionSelection;
 
 /// The result of one run of a scenario.
@@ -60,6 +62,8 @@ pub struct TimelineEntry {
     pub client_results: Vec<ClientResult>,
     /// The acknowledged records of the steps' producers that were lost, duplicated or restored.
     pub record_changes: Vec<RecordChange>,
+    /// The records that the steps' producers have queued, or whose status has changed, in the step.
+    pub record_results: Vec<RecordResult>,
     /// The step's elections, ISR changes and truncations, each with its reason.
     pub changes: Vec<ExplainedChange>,
     /// An explanation for each partition that the step has newly found blocked.
@@ -86,6 +90,7 @@ impl TimelineEntry {
             is_expectation: false,
             client_results: Vec::new(),
             record_changes: Vec::new(),
+            record_results: Vec::new(),
             changes: Vec::new(),
             blocked: Vec::new(),
             failures: vec![failure],
@@ -132,6 +137,18 @@ pub struct State {
     pub controllers: SortedMap<NodeId, ControllerState>,
     /// The partitions of all non-internal topics.
     pub partitions: SortedMap<TopicPartition, PartitionState>,
+    /// The durability settings of each partition.
+    pub durability: SortedMap<TopicPartition, Durability>,
+}
+
+/// The topic configs that decide whether acknowledged records can be lost. A default value is
+/// unknown while no replica is running.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Durability {
+    /// `min.insync.replicas`
+    pub min_insync_replicas: Option<i32>,
+    /// `unclean.leader.election.enable`
+    pub unclean_election: Option<bool>,
 }
 
 /// A snapshot of a broker.

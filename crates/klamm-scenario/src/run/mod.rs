@@ -5,6 +5,7 @@ mod admin;
 pub(crate) mod analyzed;
 mod blocked;
 mod check;
+mod checkpoints;
 mod consumer;
 mod coordinators;
 mod dispatch;
@@ -56,7 +57,7 @@ use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
 use crate::report::{ClientResult, Failure, Report, TimelineEntry};
 use crate::step::{AdminOp, Step, When};
 
-pub use self::incremental::IncrementalRunner;
+pub use self::incremental::{IncrementalRunner, PartialReports};
 pub use self::open::{OpenError, OpenOptions};
 pub use self::session::Session;
 pub use self::simulated::SimulatedBackend;
@@ -400,6 +401,10 @@ impl<T: Backend> Runner<T> {
         let changes = (!is_note)
             .then(|| self.backend.with_world(|world| self.acknowledged.take_changes(world)))
             .flatten();
+        let mut record_results = Vec::new();
+        for producer in self.producers.values_mut() {
+            record_results.extend(producer.take_record_results(&*self.backend));
+        }
         TimelineEntry {
             at: self.backend.now().since(self.started_at),
             started_at: self.started_at,
@@ -415,6 +420,7 @@ impl<T: Backend> Runner<T> {
             is_expectation: planned.is_some_and(|planned| matches!(planned.step, Step::Expect { .. })),
             client_results: self.take_client_results(),
             record_changes: changes.unwrap_or_default(),
+            record_results,
             changes: explained.unwrap_or_default(),
             blocked: self.blocked.take(),
             failures,

@@ -1,8 +1,10 @@
 //! A producer that sends records when a step requests it.
 
 mod discovery;
+mod java_defaults;
 mod load;
 mod record_events;
+mod record_results;
 
 use std::time::Duration;
 
@@ -13,13 +15,15 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, Uuid};
 
 use self::discovery::DiscoveryPoll;
+use self::java_defaults::LeaderCache;
 use self::load::Load;
+use self::record_results::Progress;
 use super::acknowledged::RecordEvent;
 use super::requests;
 use super::result_lines::ResultLines;
 use super::txn;
 use crate::backend::{RequestOutcome, Ticket, Transport};
-use crate::report::ClientResult;
+use crate::report::{ClientResult, RecordResult};
 use crate::step::{ProducerSpec, Send, TransactionalSpec};
 
 /// The result of a batch.
@@ -33,7 +37,7 @@ pub(crate) struct Outcome {
     pub(crate) throttle_ms: i32,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Producer {
     spec: ProducerSpec,
     client: u32,
@@ -59,10 +63,17 @@ pub(crate) struct Producer {
     record_events: Vec<RecordEvent>,
     /// The acknowledgements in the open transaction, which count once it has committed.
     uncommitted: Vec<RecordEvent>,
+    leaders: LeaderCache,
+    /// The time of the latest poll.
+    polled_at: Timestamp,
+    /// The number of records that have been queued.
+    record_count: usize,
+    /// The final results that have not been reported yet.
+    record_results: Vec<RecordResult>,
 }
 
 /// A producer's transaction state.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct TransactionState {
     /// The transaction coordinator, if known.
     pub(super) coordinator: Option<NodeId>,
@@ -88,7 +99,7 @@ impl TransactionState {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Batch {
     to: TopicPartition,
     /// The topic's id when the batch was queued, if it is known.
@@ -117,9 +128,10 @@ struct Batch {
     last_broker: Option<NodeId>,
     request_deadline: Timestamp,
     state: State,
+    progress: Progress,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum State {
     /// Waiting until this time.
     Waiting(Timestamp),
@@ -154,6 +166,10 @@ impl Producer {
             txn: TransactionState::default(),
             record_events: Vec::new(),
             uncommitted: Vec::new(),
+            leaders: LeaderCache::default(),
+            polled_at: Timestamp::ZERO,
+            record_count: 0,
+            record_results: Vec::new(),
         }
     }
 
@@ -169,7 +185,7 @@ impl Producer {
         };
         self.txn.used |= self.txn.open;
         for records in batches {
-            self.batches.push(Batch {
+            self.enqueue(Batch {
                 topic_id,
                 acks: send.acks.unwrap_or(self.spec.acks),
                 broker: send.broker,
@@ -206,6 +222,7 @@ impl Producer {
             last_broker: None,
             request_deadline: now,
             state: State::Waiting(now),
+            progress: Progress::default(),
         }
     }
 
@@ -226,7 +243,7 @@ impl Producer {
         self.txn.used |= self.txn.open;
         for record in records {
             let Some(earlier) = self.batch_with(record) else { continue };
-            self.batches.push(Batch {
+            self.enqueue(Batch {
                 topic_id: earlier.topic_id,
                 acks: earlier.acks,
                 key: earlier.key.clone(),
@@ -274,6 +291,7 @@ impl Producer {
 
     /// Makes as much progress as is possible now.
     pub(crate) fn poll(&mut self, transport: &mut impl Transport) {
+        self.polled_at = transport.now();
         self.send_load(transport.now());
         for at in 0..self.batches.len() {
             while self.advance_batch(at, transport) {}
@@ -282,6 +300,7 @@ impl Producer {
         self.expired_requests.retain(|(ticket, until)| {
             let is_complete = transport.poll_response(*ticket).is_some();
             if !is_complete && *until <= transport.now() {
+                self.leaders.expire();
                 transport.cancel(*ticket);
             }
             !is_complete && *until > transport.now()
@@ -291,6 +310,7 @@ impl Producer {
             Some(reply) => {
                 if matches!(reply, RequestOutcome::Disconnected) {
                     self.disconnects += 1;
+                    self.leaders.expire();
                     self.results.line(&self.spec.name, "is disconnected by the broker".to_owned());
                 }
                 false
@@ -301,6 +321,10 @@ impl Producer {
     /// Returns the time of the next timer.
     pub(crate) fn next_deadline(&self) -> Option<Timestamp> {
         let deadlines = self.batches.iter().filter_map(|batch| match &batch.state {
+            // The batch waits for earlier ones. Its past backoff would hide their timers.
+            State::Waiting(at) if self.spec.java_defaults && *at <= self.polled_at => {
+                Some(batch.delivery_deadline)
+            }
             State::Waiting(at) => Some((*at).min(batch.delivery_deadline)),
             State::AwaitingProduce(_, until) => Some((*until).min(batch.delivery_deadline)),
             State::AwaitingProducerId(..)
@@ -329,10 +353,7 @@ impl Producer {
                 false
             }
             State::Waiting(until) => {
-                let is_blocked = self.batches[..at]
-                    .iter()
-                    .any(|earlier| earlier.to == batch.to && self.blocks(earlier, batch));
-                *until <= now && !is_blocked && self.send_next_request(at, transport)
+                *until <= now && !self.is_blocked(at) && self.send_next_request(at, transport)
             }
             State::AwaitingProducerId(ticket, broker_index) => {
                 let (ticket, broker_index) = (*ticket, *broker_index);
@@ -402,7 +423,7 @@ impl Producer {
                 None => self.send_find_coordinator(at, 0, transport),
             };
         }
-        match self.batches[at].broker {
+        match batch.broker.or_else(|| self.leaders.get(&batch.to, transport.now())) {
             Some(broker) => self.produce(at, broker, transport),
             None => self.send_metadata(at, 0, transport),
         }
@@ -492,6 +513,7 @@ impl Producer {
         };
         let (code, offset, throttle_ms) = requests::produced(response);
         self.throttle_ms = throttle_ms;
+        self.batches[at].progress.on_response(code);
         match ErrorCode::from_code(code) {
             Some(ErrorCode::None) => {
                 self.on_acknowledged(at, offset);
@@ -504,7 +526,7 @@ impl Producer {
                 let batch = &self.batches[at];
                 // If the sequence was cleared while the batch was in flight, another batch has
                 // already revealed the gap.
-                if batch.sequence.is_some() && batch.retries < self.spec.retries {
+                if batch.sequence.is_some() && batch.retries < self.spec.retries && !self.may_fill_gap(at) {
                     self.bump_epoch(at);
                 }
                 self.retry_or_fail(at, requests::error_name(code), true, now)
@@ -521,6 +543,13 @@ impl Producer {
     /// Returns `true` if the producer assigned the batch's sequence and is not transactional.
     const fn owns_sequence(&self, batch: &Batch) -> bool {
         self.spec.idempotent && self.spec.transactional.is_none() && batch.overrides.0.is_none()
+    }
+
+    /// Returns `true` if a batch has to wait for earlier ones.
+    fn is_blocked(&self, at: usize) -> bool {
+        let batch = &self.batches[at];
+        self.batches[..at].iter().any(|earlier| earlier.to == batch.to && self.blocks(earlier, batch))
+            || self.exceeds_in_flight_limit(at)
     }
 
     /// Returns `true` if a batch blocks a later one for the same partition. Batches are sent in
@@ -552,13 +581,16 @@ impl Producer {
 
     /// Retries the batch if allowed, or else completes it with the error.
     fn retry_or_fail(&mut self, at: usize, error: String, retriable: bool, now: Timestamp) -> bool {
+        self.leaders.on_error(&error);
+        let backoff = self.backoff(at);
         let batch = &mut self.batches[at];
         if retriable && batch.retries < self.spec.retries {
             batch.retries += 1;
             if !batch.is_load {
                 self.results.retry(&self.spec.name, &batch.records, &error);
             }
-            batch.state = State::Waiting(now + self.spec.retry_backoff);
+            batch.state = State::Waiting(now + backoff);
+            batch.progress.last_error = Some(error);
             return false;
         }
         self.txn.failed |= batch.transactional;
@@ -570,6 +602,7 @@ impl Producer {
     }
 
     fn complete(&mut self, at: usize, error: String, offset: i64) {
+        self.on_complete(at, &error, offset);
         let batch = &mut self.batches[at];
         if batch.is_load {
             self.load.record_result(&batch.to, &batch.records, &error, offset);

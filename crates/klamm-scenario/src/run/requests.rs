@@ -68,6 +68,17 @@ pub(crate) fn leader(response: &Response, partition: i32) -> Result<NodeId, Stri
     }
 }
 
+/// Returns the topic id and a partition's leader epoch from a Metadata response.
+pub(crate) fn topic_id_and_leader_epoch(
+    response: &Response,
+    partition: i32,
+) -> Option<(klamm_wire::Uuid, i32)> {
+    let Some(ResponseKind::Metadata(response)) = response_kind(response) else { return None };
+    let topic = response.topics.first()?;
+    let found = topic.partitions.iter().find(|found| found.partition_index == partition)?;
+    Some((topic.topic_id, found.leader_epoch))
+}
+
 /// Returns the authentication error, if the request failed before it was sent because SASL
 /// authentication failed.
 pub(crate) fn authentication_error(response: &Response) -> Option<ErrorCode> {

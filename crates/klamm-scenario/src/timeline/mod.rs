@@ -215,6 +215,7 @@ impl Timeline {
             is_expectation: false,
             client_results: client_lines.into_iter().map(Into::into).collect(),
             record_changes: Vec::new(),
+            record_results: Vec::new(),
             changes: Vec::new(),
             blocked: Vec::new(),
             failures: Vec::new(),

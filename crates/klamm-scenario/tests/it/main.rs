@@ -6,6 +6,7 @@ mod diagnostics;
 mod docs;
 mod fates;
 mod files;
+mod free_play;
 mod incidents;
 mod lost_records;
 mod properties;

@@ -71,6 +71,7 @@ impl Producer {
     /// also moves on to another broker (`NetworkClient.leastLoadedNode`).
     fn broker_at(&self, broker_index: usize, transport: &impl Transport) -> Option<NodeId> {
         let mut brokers = transport.brokers();
+        self.leaders.rotate(&mut brokers);
         brokers.dyn_sort_by_key(|broker| self.unresponsive.contains(broker));
         brokers.get(broker_index).copied()
     }
@@ -237,7 +238,13 @@ impl Producer {
         let RequestOutcome::Response(response) = reply else {
             return self.send_metadata(at, broker_index + 1, transport);
         };
-        match requests::leader(response, self.batches[at].to.partition) {
+        let to = &self.batches[at].to;
+        let leader = if self.spec.java_defaults {
+            self.leaders.update(to, response, transport.now())
+        } else {
+            requests::leader(response, to.partition)
+        };
+        match leader {
             Ok(leader) => self.produce(at, leader, transport),
             Err(error) => self.retry_or_fail(at, error, true, transport.now()),
         }

@@ -146,6 +146,13 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             PASSWORD,
             MECHANISM,
             RENEWS,
+            prop(
+                "java-defaults",
+                Kind::Flag,
+                "behave like the Java producer: retry until the delivery timeout, double the backoff up to 1s, \
+                 cache leaders for 5m or until a request fails, and keep at most 5 requests per partition in \
+                 flight (default: #false)",
+            ),
         ],
         doc: "Declares a producer, which sends records only when a step requests it. By default it \
              does not retry, so that every error is visible.",

@@ -8,18 +8,8 @@ const withResult = (text, result) => step(text, { told: [result], client_results
 const after = (name, ...entries) => activity(run(entries), name, -1, entries.length - 1);
 const values = ({ received }) => received.map(({ record }) => record.value).join("");
 
-test("generated records continue their numbers, and ranges are expanded", () => {
-  const { sent } = after("p", "produce p count=2", "produce p a count=1", "send p count=1 prefix=s", "send p t8..t10");
-  assert.deepEqual(sent, ["r0", "r1", "a", "r2", "s0", "t8", "t9", "t10"]);
-});
-
 test("a note is not a step", () => {
-  assert.deepEqual(after("p", note("send p something")).sent, []);
-});
-
-test("a result for a range of records ends the wait for all of them", () => {
-  const result = withResult("send p a b c d", 'p: "a" … "c" acknowledged at offsets 0 to 2');
-  assert.deepEqual(after("p", result).pending, ["d"]);
+  assert.equal(after("c", note("kill-consumer c")).isCrashed, false);
 });
 
 test("a consumer has a position in each partition", () => {
@@ -43,10 +33,10 @@ test("an error name marks a result as an error, unless it is the value of a reco
   assert.deepEqual(results.map(outcome), ["bad", "good", "good", "neutral"]);
 });
 
-test("a load and a background poll have records that are not reported", () => {
-  const steps = ["load c every=1s", "poll c wait=#false", "poll c"];
+test("a background poll has records that are not reported", () => {
+  const steps = ["poll c wait=#false", "poll c"];
   assert.deepEqual(
     steps.map((text) => after("c", text).hasUnreported),
-    [true, true, false],
+    [true, false],
   );
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { explainLoss, losses, quoted, recordNames } from "../src/model/losses.ts";
+import { explainLoss, losses, quoted } from "../src/model/losses.ts";
 import { marks } from "../src/model/marks.ts";
 import { run, step, traceEvent } from "./builders.js";
 
@@ -22,9 +22,11 @@ test("a record stays lost until a leader restores it", () => {
     changing("restored", [1]),
     changing("lost", [1]),
   ]);
-  const lostAt = (at) => recordNames(losses(history, at), "p", "lost").join(" ");
+  const lostAt = (at) =>
+    losses(history, at)
+      .flatMap(({ records }) => records.map(({ name }) => name))
+      .join(" ");
   assert.deepEqual([5, 4, 3, 2, 1, 0].map(lostAt), ["r1", "", "r1", "r0 r1", "r0 r1", ""]);
-  assert.deepEqual(recordNames(losses(history, 1), "other", "lost"), []);
   assert.deepEqual(history.steps.slice(1, 3).map(marks), [["loss"], []]);
 });
 
@@ -42,7 +44,7 @@ test("a loss is explained by the last election of its partition", () => {
 
 test("a duplicate is explained with its offsets, and is not lost", () => {
   const history = run([changing("duplicated", [3])]);
-  assert.deepEqual(recordNames(losses(history, 0), "p", "lost"), []);
+  assert.equal(losses(history, 0)[0].status, "duplicated");
   assert.deepEqual(explainLoss(history, losses(history, 0)[0]), [
     '"r3" was acknowledged to p after a retry. The log of t-1 has it at offsets 3, 4.',
   ]);

@@ -15,7 +15,7 @@ test("a record is sent by a producer that has the selected acks and no transacti
 
 test("a missing client is declared with a name that no other client has", () => {
   const place = end(["producer sender", "consumer c group=g"], { clients: ["sender2"] });
-  assert.equal(sendSteps(place, "t-0", "1"), "producer sender3 acks=1\nsend sender3 a to=t-0");
+  assert.equal(sendSteps(place, "t-0", "1"), "producer sender3 acks=1 java-defaults=#true\nsend sender3 a to=t-0");
   assert.equal(readSteps(place, "t-0"), "consumer reader\nconsume reader t-0");
 });
 
@@ -25,6 +25,14 @@ test("a step is described only if the description omits nothing", () => {
     "hold-fetches 3 2 may-not-fire=#true": "Block the fetches of brokers 2, 3",
     "crash 100": "Crash controller 100",
     "advance 10s": "Wait 10 s",
+    "producer p acks=1 java-defaults=#true": "Add the producer p with acks=1",
+    "load p to=t-0 every=1s prefix=t": "p sends a record to t-0 every second",
+    "end-load p wait=#false": "p stops sending",
+    "alter-config t min.insync.replicas=1 a.b=#true": "Configure t: min.insync.replicas=1, a.b=true",
+    "elect preferred t-0": "Elect the preferred leader of t-0",
+    "elect unclean t-0": "Elect an unclean leader of t-0",
+    "alter-config broker=1 a.b=1": null,
+    "load p during=5s": null,
     "send shop count=5": null,
     "cut 1 2 3": null,
     "heal left": null,

@@ -73,7 +73,11 @@ await browse(chromium, /^(http:\/\/127\.0\.0\.1:|blob:)/, async (open, errors) =
   await post(http, "/v1/clock/resume");
   await post(http, "/v1/steps", "crash 100");
   await page.getByText("Topics are unknown").waitFor();
+  // The timeline shows the partitions for as long as a running broker knows them.
   await open_tab(page, "Timeline");
+  await row("Node 100 crashed.").waitFor();
+  assert.match((await replica(page, 2)).log, /^epoch 0: a, b/);
+  await post(http, "/v1/steps", "crash 2 3");
   await page.getByText("Topics are unknown").waitFor();
 
   // A new cluster replaces the stopped one.

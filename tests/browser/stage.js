@@ -20,6 +20,10 @@ await browse(executablePath, SERVED, async (open, errors) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await branches_are_compared(page);
   await running_clock_marks_a_lost_record(page);
+  await a_send_survives_the_crash_of_the_leader(page);
+  await a_blocked_follower_with_every_record_is_explained(page);
+  await a_missing_controller_is_explained(page);
+  await fates_outlast_their_chips(page);
   await the_latest_partition_is_shown(page);
   await creates_a_topic(page);
   await values_are_escaped(page);
@@ -115,9 +119,7 @@ async function branches_are_compared(page) {
 }
 
 async function running_clock_marks_a_lost_record(page) {
-  await page.getByRole("button", { name: "New cluster" }).click();
-  await page.locator(".steps li", { hasText: "Crash broker 1" }).waitFor({ state: "detached" });
-  await page.getByRole("button", { name: "Pause time" }).click();
+  await new_paused_cluster(page);
   for (const id of [2, 3]) await click(page, `Block fetches of broker ${id}`, "Wait 1 s");
   await page.getByLabel("acks", { exact: true }).selectOption("1");
   await click(page, "Send a record", "sender sends c");
@@ -132,6 +134,81 @@ async function running_clock_marks_a_lost_record(page) {
   await open_details(page, "Explain");
   await assertQuality(page, "a lost record");
   await open_details(page, "Steps");
+}
+
+async function new_paused_cluster(page) {
+  await page.getByRole("button", { name: "New cluster" }).click();
+  await page.locator(".steps li", { hasText: "Crash broker 1" }).waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Pause time" }).click();
+}
+
+// Returns the records in a producer's box with their fates, as a screen reader sees them.
+function chips(page, name) {
+  return page.getByRole("listitem", { name, exact: true }).getByRole("img").evaluateAll(all => all.map(chip => chip.ariaLabel));
+}
+
+async function a_send_survives_the_crash_of_the_leader(page) {
+  await new_paused_cluster(page);
+  await page.getByLabel("acks", { exact: true }).selectOption("all");
+  await click(page, "Crash broker 1");
+  await click(page, "Send a record", "shop sends c");
+  assert.deepEqual(await chips(page, "shop"), ["a: acknowledged", "b: acknowledged", "c: waiting"]);
+  await page.getByText('retrying "c" after DISCONNECTED').waitFor();
+  await open_details(page, "Explain");
+  await page.getByText('"c" of shop: The last attempt failed with DISCONNECTED').waitFor();
+  await page.getByText("Producers cannot write to orders-0, because the partition's leader (broker 1) is not responding.").waitFor();
+  await open_details(page, "Steps");
+  await click(page, "+10 s", "Wait 10 s");
+  await click(page, "Send a record", "shop sends d");
+  await click(page, "Read", "billing reads");
+  const received = await page.getByRole("listitem", { name: "billing" }).locator(".stage-chip").allInnerTexts();
+  assert.deepEqual(await chips(page, "shop"), [..."abcd"].map(name => `${name}: ${received.includes(name) ? "acknowledged" : "waiting"}`));
+  // Depending on broker 1's last heartbeat, the election and the backoff take up to 11.2 s.
+  await click(page, "+10 s", "Wait 10 s");
+  await click(page, "Read", "billing reads");
+  assert.deepEqual(await chips(page, "shop"), [..."abcd"].map(name => `${name}: acknowledged`));
+  assert.match(await page.getByRole("listitem", { name: "billing" }).innerText(), /Received\s+a\s+b\s+c\s+d\s/);
+}
+
+async function a_blocked_follower_with_every_record_is_explained(page) {
+  await new_paused_cluster(page);
+  await click(page, "Block fetches of broker 3", "Wait 1 s");
+  for (const seconds of [30, 1, 30]) await click(page, `+${seconds} s`, `Wait ${seconds} s`);
+  assert.equal((await broker(page, 3)).who, "Follower, In ISR");
+  await open_details(page, "Explain");
+  await page.getByText("Replica 3 is still in the ISR, because it has fetched every record of the leader.").waitFor();
+  await open_details(page, "Steps");
+}
+
+// Continues with the blocked follower.
+async function a_missing_controller_is_explained(page) {
+  await click(page, "Crash controller 100");
+  await click(page, "Send a record", "shop sends c");
+  await click(page, "+30 s", "Wait 30 s");
+  assert.equal((await broker(page, 1)).end, "3");
+  await open_details(page, "Explain");
+  const isr = page.locator(".why section", { has: page.getByRole("heading", { name: "ISR" }) });
+  await isr.getByText("There is no active controller.").waitFor();
+  await open_details(page, "Steps");
+}
+
+async function fates_outlast_their_chips(page) {
+  await play(page, `topic orders replicas="1,2,3"
+producer p idempotence=#false request-timeout=1s retries=1
+hold-fetches 3
+advance 1s
+send p late
+advance 3s
+send p twice
+advance 1500ms
+release-fetches 3
+load p every=1s during=9s prefix=t
+advance 10s
+`);
+  await page.getByText('"late" failed with REQUEST_TIMED_OUT, but may have been written').waitFor();
+  await page.getByText('"twice" duplicated by a retry').waitFor();
+  assert.deepEqual(await chips(page, "p"), [..."12345678"].map(number => `t${number}: acknowledged`));
+  await assertQuality(page, "failed and duplicated records");
 }
 
 async function the_latest_partition_is_shown(page) {

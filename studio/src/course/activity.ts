@@ -1,6 +1,6 @@
 /** What the clients of a run have done, in a form that the stage can show. */
 
-import { type Line, line } from "../model/kdl";
+import { line } from "../model/kdl";
 import { MARKER } from "../model/record_label";
 import type { LogRecord, Run, State, TimelineEntry } from "../model/report";
 
@@ -14,11 +14,7 @@ export interface Activity {
   received: Received[];
   /** The number of all records that a consumer has received. */
   receivedCount: number;
-  /** The records that a producer has sent. */
-  sent: string[];
-  /** The records that a producer has sent and has no final result for. */
-  pending: string[];
-  /** Whether the client has sent or polled in the background, for which no records are reported. */
+  /** Whether the client has polled in the background, for which no records are reported. */
   hasUnreported: boolean;
   /** The client's results after step `from`, without its name. */
   results: string[];
@@ -30,8 +26,6 @@ export function activity(run: Run, name: string, from: number, to: number): Acti
   const found: Activity = {
     received: [],
     receivedCount: 0,
-    sent: [],
-    pending: [],
     hasUnreported: false,
     results: [],
     isCrashed: false,
@@ -41,45 +35,19 @@ export function activity(run: Run, name: string, from: number, to: number): Acti
   for (const [at, entry] of run.steps.slice(0, to + 1).entries()) {
     const step = line(entry.kind === "step" ? entry.text : "");
     if (step.args[0] === name) {
-      const records = step.keyword === "send" || step.keyword === "produce" ? recordsOf(step, found.sent) : [];
-      found.sent = found.sent.concat(records);
-      if (step.keyword === "send") found.pending = found.pending.concat(records);
       if (step.keyword === "consume") start = step.props.get("from");
       const isBackgroundPoll = step.keyword === "poll" && step.props.get("wait") === "#false";
-      if (step.keyword === "load" || isBackgroundPoll) found.hasUnreported = true;
+      if (isBackgroundPoll) found.hasUnreported = true;
       if (step.keyword === "kill-consumer") found.isCrashed = true;
     }
     for (const result of resultsOf(entry, name)) {
       if (at > from) found.results.push(result);
-      if (!result.endsWith("retrying")) found.pending = withoutResult(found.pending, result);
       const { count, records } = readBy(result, entry.state, positions, start);
       found.receivedCount += count;
       found.received = found.received.concat(records);
     }
   }
   return found;
-}
-
-/** Returns the records of a step. Generated ones continue the numbers of those that were sent earlier. */
-function recordsOf({ args, props }: Line, earlier: string[]): string[] {
-  const numbered = (prefix: string, first: number, length: number) =>
-    Array.from({ length }, (_, index) => `${prefix}${first + index}`);
-  const named = args.slice(1).flatMap((value) => {
-    const [range, prefix = "", first, last] = value.match(/^(.*?)(\d+)\.\.\1(\d+)$/) ?? [];
-    return range ? numbered(prefix, Number(first), Number(last) - Number(first) + 1) : [value];
-  });
-  const [prefix, taken] = [props.get("prefix") ?? "r", new Set(earlier)];
-  let first = 0;
-  while (taken.has(`${prefix}${first}`)) first += 1;
-  return [...named, ...numbered(prefix, first, Number(props.get("count") ?? 0))];
-}
-
-/** Removes the records that a result names, either one by one or as in `"a" … "d"`. */
-function withoutResult(pending: string[], result: string): string[] {
-  const named = pending.map((value) => result.includes(`"${value}"`));
-  const [first, last] = [named.indexOf(true), named.lastIndexOf(true)];
-  const isInRange = (index: number) => result.includes('" … "') && index >= first && index <= last;
-  return pending.filter((_, index) => !named[index] && !isInRange(index));
 }
 
 /**

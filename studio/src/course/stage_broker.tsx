@@ -47,6 +47,7 @@ export function StageBroker({ broker, state, before, faults, fetch, lag, terms, 
     state.partitions.find((one) => one.name === name)?.replicas.find((replica) => replica.broker === id)?.log;
   const isLeader = hosted.some(({ leader }) => leader === id);
   const [partition] = hosted;
+  const isUnknown = fenced === null && state.partitions.length === 0;
   return (
     <li class={`stage-broker ${isLeader ? "leader" : ""} ${up ? "" : "down stale"}`} aria-label={`Broker ${id}`}>
       <div class="stage-broker-name">
@@ -72,7 +73,8 @@ export function StageBroker({ broker, state, before, faults, fetch, lag, terms, 
         )}
       </div>
       <div class="stage-logs">
-        {!partition && (
+        {!partition && isUnknown && <p class="quiet">This broker's logs are unknown while no controller is running.</p>}
+        {!partition && !isUnknown && (
           <p class="quiet">
             This broker {controls?.partition ? `has no replica of ${controls.partition}` : "stores nothing yet"}.
           </p>

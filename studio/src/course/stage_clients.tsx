@@ -2,8 +2,9 @@
 
 import type { Group } from "../engine/step_details";
 import { type Client, clientName, clients, externalIds } from "../model/clients";
+import { type Fate, fateText, problems, type SentRecord, sentRecords } from "../model/fates";
 import { line } from "../model/kdl";
-import { type Loss, quoted, recordNames } from "../model/losses";
+import type { Loss } from "../model/losses";
 import { recordLabel } from "../model/record_label";
 import { recordKey } from "../model/replication";
 import type { Run } from "../model/report";
@@ -14,6 +15,16 @@ import type { Terms } from "./stage";
 
 /** The maximum number of records in a client's box, and of boxes for the clients of a recording. */
 const [MAX_RECORDS, MAX_RECORDED] = [8, 3];
+
+/** Each fate has its own icon, which the lines under the chips repeat. */
+const FATES = {
+  waiting: { icon: "pause", tone: "warn" },
+  acknowledged: { icon: "check", tone: "good" },
+  unacknowledged: { icon: "arrow-right", tone: "neutral" },
+  failed: { icon: "cross", tone: "bad" },
+  lost: { icon: "warning", tone: "bad" },
+  duplicated: { icon: "copy", tone: "warn" },
+} as const satisfies Record<Fate, object>;
 
 interface Props {
   run: Run;
@@ -34,6 +45,7 @@ export function StageClients({ run, from, frame, groups, terms, losses }: Props)
     <ul class="stage-clients" aria-label="Clients">
       {[...all.filter(isProducer), ...all.filter((client) => !isProducer(client))].map((client) => {
         const done = activity(run, client.name, from, frame.finished);
+        const sent = sentRecords(run, client.name, frame.finished, losses);
         const member = groups.flatMap(({ members }) => members).find(({ client_id }) => client_id === client.name);
         return (
           <li key={client.name} class={`stage-client ${done.isCrashed ? "down" : ""}`} aria-label={client.name}>
@@ -50,15 +62,11 @@ export function StageClients({ run, from, frame, groups, terms, losses }: Props)
               <p>Assigned {member.assigned.map(({ topic, partition }) => `${topic}-${partition}`).join(", ")}</p>
             )}
             {isProducer(client) ? (
-              <Sent
-                {...activity(run, client.name, from, frame.at)}
-                lost={recordNames(losses, client.name, "lost")}
-                duplicated={recordNames(losses, client.name, "duplicated")}
-              />
+              <Sent queued={sentRecords(run, client.name, frame.at)} finished={sent} />
             ) : (
               <Received {...done} hasUnreported={done.hasUnreported && terms.has("background poll")} />
             )}
-            <Results done={done} terms={terms} />
+            <Results done={done} sent={sent} terms={terms} />
           </li>
         );
       })}
@@ -104,32 +112,30 @@ function labels({ role, settings }: Client, terms: Terms): string[] {
   return found.filter((label) => typeof label === "string");
 }
 
-function Sent({ sent, hasUnreported, lost, duplicated }: Activity & { lost: string[]; duplicated: string[] }) {
-  const status = (value: string) => (lost.includes(value) ? "lost" : duplicated.includes(value) ? "duplicated" : "");
+/** Shows the latest records. Those of the step in progress wait until its animation has delivered their results. */
+function Sent({ queued, finished }: { queued: SentRecord[]; finished: SentRecord[] }) {
+  const first = Math.max(0, queued.length - MAX_RECORDS);
   return (
-    <>
-      <p class="stage-records">
-        <span class="quiet">Sent</span> <Omitted count={sent.length - MAX_RECORDS} isAll={false} />
-        {sent.slice(-MAX_RECORDS).map((value) => (
-          <span key={value} class={`stage-chip ${status(value)}`}>
-            {value}{" "}
+    <p class="stage-records">
+      <span class="quiet">Sent</span> <Omitted count={first} isAll={false} />
+      {queued.slice(first).map(({ name }, position) => {
+        const fate = finished[first + position]?.fate ?? "waiting";
+        const label = `${name}: ${fate}`;
+        return (
+          <span
+            key={first + position}
+            class={`stage-chip ${fate} tone-${FATES[fate].tone}`}
+            role="img"
+            aria-label={label}
+            title={label}
+          >
+            <Icon name={FATES[fate].icon} />
+            {name}{" "}
           </span>
-        ))}
-        {hasUnreported && <span class="quiet">a stream of records</span>}
-        {sent.length === 0 && !hasUnreported && <span class="quiet">nothing yet</span>}
-      </p>
-      {/* Unlike a result, these lines stay in later steps. */}
-      {lost.length > 0 && (
-        <p class="stage-result tone-bad">
-          <Icon name="warning" /> {quoted(lost)} acknowledged, then lost
-        </p>
-      )}
-      {duplicated.length > 0 && (
-        <p class="stage-result tone-warn">
-          <Icon name="warning" /> {quoted(duplicated)} duplicated by a retry
-        </p>
-      )}
-    </>
+        );
+      })}
+      {queued.length === 0 && <span class="quiet">nothing yet</span>}
+    </p>
   );
 }
 
@@ -157,19 +163,20 @@ function Omitted({ count, isAll }: { count: number; isAll: boolean }) {
   ) : null;
 }
 
-function Results({ done: { results, pending }, terms }: { done: Activity; terms: Terms }) {
+function Results({ done: { results }, sent, terms }: { done: Activity; sent: SentRecord[]; terms: Terms }) {
   // The first chapter has not introduced fetches.
   const latest = results.at(-1)?.replace(/^fetch from/, "read from");
   const text = terms.has("producer epoch") ? latest : latest?.replace(/ \(producer \d+, epoch \d+\)/, "");
-  const awaited = pending.length > 3 ? `${pending.length} records` : pending.map((value) => `"${value}"`).join(", ");
+  // The errors of records have their own lines, which stay in later steps.
+  const isRecordError = text?.startsWith('"') && outcome(text) === "bad";
   return (
     <>
-      {text && <Result text={text} />}
-      {awaited && (
-        <p class="stage-result tone-warn">
-          <Icon name="pause" /> waiting for a response to {awaited}
+      {text && !isRecordError && <Result text={text} />}
+      {problems(sent).map((group, index) => (
+        <p key={index} class={`stage-result stage-fate tone-${FATES[group.fate].tone}`}>
+          <Icon name={FATES[group.fate].icon} /> {fateText(group)}
         </p>
-      )}
+      ))}
     </>
   );
 }

@@ -48,7 +48,9 @@ export interface StepDetails {
 }
 
 /** A request to explain the state of a partition or group, in the control API's format. */
-export type ExplainQuery = { partition: string; about: "leader" | "isr" | "high-watermark" } | { group: string };
+export type ExplainQuery =
+  | { partition: string; about: "leader" | "isr" | "high-watermark" | "produce" }
+  | { group: string };
 
 /** The sentences of an explanation, conclusion first. */
 export type Explanation = string[];

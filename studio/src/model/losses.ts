@@ -27,13 +27,6 @@ export function losses(run: Run, to: number): Loss[] {
   return found.filter(({ records }) => records.length > 0);
 }
 
-/** Returns the names of a producer's records that have a status. */
-export function recordNames(all: Loss[], producer: string, status: Loss["status"]): string[] {
-  return all
-    .filter((loss) => loss.producer === producer && loss.status === status)
-    .flatMap(({ records }) => records.map(({ name }) => name));
-}
-
 /** Lists records by name, or counts them if there are many. */
 export function quoted(names: string[]): string {
   const all = names.map((name) => `"${name}"`);

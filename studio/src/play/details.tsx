@@ -1,5 +1,6 @@
 /** The tabs next to the stage: the steps, the selected step's events, explanations, and another branch. */
 
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { StepDetails } from "../engine/step_details";
 import type { Studio } from "../model/branches";
@@ -9,13 +10,14 @@ import { withLastKnownLogs } from "../model/last_known";
 import { losses } from "../model/losses";
 import type { Run } from "../model/report";
 import type { Store } from "../studio";
-import { type Tab, TabPanel, Tabs } from "../ui";
+import { Callout, type Tab, TabPanel, Tabs } from "../ui";
 import { Comparison } from "../view/compare";
 import { Events, Failures } from "../view/events";
 import { Groups } from "../view/groups";
 import { useLoaded } from "../view/loaded";
 import { Losses } from "../view/losses";
 import { RecordTable } from "../view/records";
+import { Sends, unsuccessfulSends } from "../view/sends";
 import { Steps } from "../view/steps";
 import { about, Reasons } from "../view/why";
 
@@ -29,10 +31,12 @@ interface Props {
   isHiding: boolean;
   describe: ((text: string) => string | null) | undefined;
   loadDetails: () => Promise<StepDetails>;
+  /** The content of the Chart tab, if there is one. */
+  chart: ComponentChildren;
   onGo: (to: number) => void;
 }
 
-export function Details({ store, studio, run, partition: name, isHiding, describe, loadDetails, onGo }: Props) {
+export function Details({ store, studio, run, partition: name, isHiding, describe, loadDetails, chart, onGo }: Props) {
   const [chosen, setChosen] = useState("steps");
   const [compared, setCompared] = useState<number | null>(null);
   const { at } = studio;
@@ -41,10 +45,15 @@ export function Details({ store, studio, run, partition: name, isHiding, describ
   const other = compareBranches(studio, compared);
   const lost = losses(run, at);
   const { canAct } = studio.source;
+  const sends = unsuccessfulSends(run, at);
+  // Without an engine, the report has the only explanations.
+  const blocked = canAct ? [] : (entry?.blocked ?? []);
+  const hasExplanations = (hasCluster && canAct) || lost.length + sends.length + blocked.length > 0;
   const tabs: Tab[] = [
     { id: "steps", label: "Steps" },
+    ...(chart ? [{ id: "chart", label: "Chart" }] : []),
     ...(hasCluster ? [{ id: "events", label: "Events" }] : []),
-    ...((hasCluster && canAct) || lost.length ? [{ id: "explain", label: "Explain" }] : []),
+    ...(hasExplanations ? [{ id: "explain", label: "Explain" }] : []),
     ...(name ? [{ id: "records", label: "Records" }] : []),
     ...(studio.branches.length > 1 ? [{ id: "compare", label: "Compare" }] : []),
   ];
@@ -64,16 +73,28 @@ export function Details({ store, studio, run, partition: name, isHiding, describ
         ) : (
           // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll the panel
           <div key={selected} class="play-details" tabIndex={0}>
+            {selected === "chart" && chart}
             {selected === "events" && (
               <Events run={run} entry={entry} changed={changes(run.steps[at - 1]?.state, entry.state)} />
             )}
             {selected === "explain" && (
               <>
                 <Losses run={run} losses={lost} />
+                <Sends sends={sends} />
+                {blocked.map((explanation) => (
+                  <Callout key={explanation} tone="warn" title="Blocked">
+                    <p>{explanation}</p>
+                  </Callout>
+                ))}
                 {name && canAct && (
                   <div class="why">
                     <h3>{name}</h3>
-                    <Reasons key={name} queries={about(name)} state={entry} explain={store.why} />
+                    <Reasons
+                      key={name}
+                      queries={{ ...about(name), Writes: { partition: name, about: "produce" } }}
+                      state={entry}
+                      explain={store.why}
+                    />
                   </div>
                 )}
                 {details && <Groups details={details} why={store.why} />}

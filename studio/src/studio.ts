@@ -5,12 +5,13 @@ import { Engine } from "./engine/engine";
 import { RejectedError } from "./engine/error";
 import { readOpenedFile } from "./engine/files";
 import { openFinishedRuns } from "./engine/finished_run";
+import { atMoment } from "./engine/moment";
 import { partText } from "./engine/parts";
 import { Recorded } from "./engine/recorded";
 import { ScenarioSource } from "./engine/scenario_source";
 import { start } from "./engine/start";
 import { type ExplainQuery, type Explanation, NO_DETAILS, type StepDetails } from "./engine/step_details";
-import { type Branch, clampSelection, createStudio, type Studio } from "./model/branches";
+import { type Branch, clampSelection, createStudio, type Studio, select } from "./model/branches";
 import { type Lesson, lessons } from "./model/lessons";
 import { hash, type LinkState, read, write } from "./model/link";
 import type { Diagnostic, Run, TimelineEntry } from "./model/report";
@@ -39,6 +40,8 @@ export interface Store {
   /** Opens a recording or a scenario. */
   openFile: (file: File) => Promise<boolean>;
   show: (to: Partial<Pick<Studio, "branch" | "run" | "at">>) => void;
+  /** Selects a time in the current run. */
+  showMoment: (atMs: number) => Promise<boolean>;
   /** Replaces the state, unless it has changed since `from`. */
   replace: (from: Studio, to: Studio) => void;
   /** Runs a line of the scenario language at the selected step. */
@@ -176,7 +179,7 @@ export function useStore(): Store {
   }, [studio]);
 
   const branch = studio?.branches[studio.branch] ?? null;
-  const shown = (studio && branch?.reports.runs[studio.run]) ?? null;
+  const shown = studio?.moment?.run ?? (studio && branch?.reports.runs[studio.run]) ?? null;
 
   useEffect(() => {
     if (!studio?.source.isText) return;
@@ -200,10 +203,10 @@ export function useStore(): Store {
       return createStudio({ source: texts }, { text: found.text, reports: await texts.run(found.text) }, 0, END);
     });
 
-  const act = (line: string): Promise<boolean> =>
+  const workOnCluster = (task: (studio: Studio) => Promise<Studio>): Promise<boolean> =>
     work(async (studio) => {
       if (!studio) throw new Error("No cluster is open yet.");
-      return studio.source.act(studio, line);
+      return task(studio);
     });
 
   const stepDetails = useCallback(
@@ -231,9 +234,10 @@ export function useStore(): Store {
     openLesson,
     openText: (text) => open(text, null, { at: END }),
     openFile,
-    show: (to) => change((studio) => studio && clampSelection({ ...studio, ...to })),
+    show: (to) => change((studio) => studio && select(studio, to)),
+    showMoment: (atMs) => workOnCluster((studio) => atMoment(studio, atMs)),
     replace: (from, to) => change((studio) => (studio === from ? to : studio)),
-    act,
+    act: (line) => workOnCluster((studio) => studio.source.act(studio, line)),
     stepDetails,
     why: async (queries) => studio?.source.why(studio, queries) ?? [],
     home:

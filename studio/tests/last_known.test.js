@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withLastKnownLogs } from "../src/model/last_known.ts";
-import { log, partition, run, state, step } from "./builders.js";
+import { broker, controller, log, partition, run, state, step } from "./builders.js";
 
 const history = (...states) => run(states.map((partitions) => step("", { state: state(partitions) })));
 const logs = (run, at) =>
@@ -20,4 +20,18 @@ test("a log that was never seen is not taken from another broker or partition", 
 
 test("there is no state before the first step", () => {
   assert.equal(withLastKnownLogs(history([partition()]), -1), undefined);
+});
+
+test("a cluster in which no node is running shows its last known partitions and settings", () => {
+  const known = partition([log("a")], { min_insync_replicas: 2, unclean_election: false });
+  const unknown = partition([null], { min_insync_replicas: null, unclean_election: null });
+  const steps = run([
+    step("", { state: state([known], { brokers: [broker(1)] }) }),
+    step("", { state: state([unknown], { brokers: [broker(1, "down")], controllers: [controller(100)] }) }),
+    step("", { state: state([], { brokers: [broker(1, "down")] }) }),
+    step("", { state: state([], { brokers: [broker(1)], controllers: [controller(100, { active: true })] }) }),
+  ]);
+  assert.deepEqual(withLastKnownLogs(steps, 1).partitions, [known]);
+  assert.deepEqual(withLastKnownLogs(steps, 2).partitions, [known]);
+  assert.deepEqual(withLastKnownLogs(steps, 3).partitions, []);
 });

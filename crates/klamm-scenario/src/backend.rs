@@ -21,7 +21,7 @@ use klamm_world::{
 pub struct Ticket(pub u64);
 
 /// The outcome of a request.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub enum RequestOutcome {
     /// The broker responded.
     Response(Box<Response>),

@@ -22,7 +22,8 @@ pub use plan::ClusterSpec;
 pub use report::Report;
 pub use run::analyzed::{AnalyzedRun, FailedStep, run_analyzed};
 pub use run::{
-    IncrementalRunner, OpenError, OpenOptions, Options, Requirement, RunSetup, Session, SimulatedBackend,
+    IncrementalRunner, OpenError, OpenOptions, Options, PartialReports, Requirement, RunSetup, Session,
+    SimulatedBackend,
 };
 pub use syntax::parse;
 pub use timeline::{Timeline, records_per_log};

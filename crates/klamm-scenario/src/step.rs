@@ -46,9 +46,10 @@ pub(crate) enum Step {
         client: String,
         load: LoadSpec,
     },
-    /// Stops a background load and waits for its results.
+    /// Stops a background load and, with `wait`, waits for its results.
     EndLoad {
         client: String,
+        wait: bool,
         within: Option<Duration>,
     },
     /// Runs an operation on a simulated consumer.
@@ -160,6 +161,8 @@ pub(crate) struct ProducerSpec {
     pub(crate) acks: i16,
     pub(crate) idempotent: bool,
     pub(crate) retries: u32,
+    /// Whether the producer backs off, caches leaders and limits its requests as Java's does.
+    pub(crate) java_defaults: bool,
     pub(crate) retry_backoff: Duration,
     pub(crate) request_timeout: Duration,
     pub(crate) delivery_timeout: Duration,
@@ -327,7 +330,10 @@ pub(crate) struct Consume {
 /// The parameters of a background load.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LoadSpec {
+    /// The first partition.
     pub(crate) to: TopicPartition,
+    /// The number of consecutive partitions that receive the records in turn.
+    pub(crate) partitions: i32,
     /// The interval between records.
     pub(crate) every: Duration,
     /// The duration of the load. If `None`, it runs until it is stopped.

@@ -8,16 +8,15 @@ use klamm_common::Timestamp;
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::report::json;
 use klamm_scenario::syntax::grammar::keywords_json;
-use klamm_scenario::{OpenError, OpenOptions, ScenarioErrors};
+use klamm_scenario::{IncrementalRunner, OpenError, OpenOptions, ScenarioErrors};
 use klamm_views::{About, Why, partition};
 use klamm_world::Question;
 use serde_json::{Value, json};
 
 use crate::recorded::{RecordedRun, ReplayResult};
 use crate::request::{Open, Request, options};
-use crate::scripts::Scripts;
 use crate::session::InteractiveSession;
-use crate::snapshot;
+use crate::{scripts, snapshot, step_details};
 
 /// The engine behind the web UI. It handles JSON requests and owns the open sessions.
 #[derive(Default)]
@@ -25,7 +24,7 @@ pub struct Engine {
     sessions: BTreeMap<u32, InteractiveSession>,
     last_session_id: u32,
     recorded: Option<RecordedRun>,
-    scripts: Scripts,
+    runner: IncrementalRunner,
 }
 
 /// An error response.
@@ -84,7 +83,9 @@ impl Engine {
 
     fn dispatch(&mut self, request: Request) -> Result<Value, ErrorResponse> {
         Ok(match request {
-            Request::Run { name, text, seed } => self.scripts.run(&name, &text, options(seed)),
+            Request::Run { name, text, seed, base } => {
+                scripts::run(&mut self.runner, &name, &text, base.as_deref(), options(seed))
+            }
             Request::Check { name, text } => {
                 let errors = error_list(klamm_scenario::check(&name, &text).err().as_ref());
                 json!({ "mistakes": errors, "errors": errors })
@@ -118,8 +119,10 @@ impl Engine {
             }
             Request::Moment { name, text, seed, run, step } => {
                 let steps = step.saturating_add(1);
-                let opening = OpenOptions { options: options(seed), run, steps, last_messages: true };
-                self.scripts.step_details(&name, &text, opening)?
+                let opening = OpenOptions { options: options(seed), run, steps, skip: step };
+                let (mut session, _) = self.runner.open(&name, &text, opening)?;
+                let elapsed = session.elapsed();
+                step_details::details(session.backend(), elapsed)
             }
             Request::Replay { name, recording, ends } => {
                 let file = decode_recording(&recording)?;
@@ -168,7 +171,7 @@ impl Engine {
 
     fn open(&mut self, open: Open) -> Result<Value, ErrorResponse> {
         let messages = open.messages;
-        let (mut interactive, entries) = InteractiveSession::open(open)?;
+        let (mut interactive, entries) = InteractiveSession::open(&mut self.runner, open)?;
         let outcome = interactive.outcome(&entries, messages);
         Ok(self.insert_session(interactive, outcome))
     }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 #[serde(tag = "op", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
     /// Runs a scenario.
-    Run { name: String, text: String, seed: Option<u64> },
+    Run { name: String, text: String, seed: Option<u64>, base: Option<String> },
     /// Validates a scenario.
     Check { name: String, text: String },
     /// Opens an interactive session.
@@ -81,6 +81,8 @@ pub(crate) struct Open {
     #[serde(default)]
     steps: usize,
     #[serde(default)]
+    skip: usize,
+    #[serde(default)]
     pub(crate) messages: bool,
 }
 
@@ -99,6 +101,6 @@ pub(crate) const fn options(seed: Option<u64>) -> Options {
 
 impl Open {
     pub(crate) const fn open_options(&self) -> OpenOptions {
-        OpenOptions { options: options(self.seed), run: self.run, steps: self.steps, last_messages: false }
+        OpenOptions { options: options(self.seed), run: self.run, steps: self.steps, skip: self.skip }
     }
 }

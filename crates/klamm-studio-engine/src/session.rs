@@ -4,7 +4,9 @@ use std::rc::Rc;
 
 use klamm_common::Timestamp;
 use klamm_scenario::report::{TimelineEntry, json};
-use klamm_scenario::{OpenError, ScenarioErrors, Session, SimulatedBackend, records_per_log};
+use klamm_scenario::{
+    IncrementalRunner, OpenError, ScenarioErrors, Session, SimulatedBackend, records_per_log,
+};
 use klamm_world::World;
 use serde_json::{Value, json};
 
@@ -30,18 +32,24 @@ enum Origin {
 }
 
 impl InteractiveSession {
-    pub(crate) fn open(open: Open) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
-        Self::start(Origin::Script(open))
+    pub(crate) fn open(
+        runner: &mut IncrementalRunner,
+        open: Open,
+    ) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
+        Self::start(runner, Origin::Script(open))
     }
 
     /// Starts a session from a past state of a cluster.
     pub(crate) fn fork(world: World) -> Result<Self, OpenError> {
-        Ok(Self::start(Origin::World(Rc::new(world)))?.0)
+        Ok(Self::start(&mut IncrementalRunner::default(), Origin::World(Rc::new(world)))?.0)
     }
 
-    fn start(origin: Origin) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
+    fn start(
+        runner: &mut IncrementalRunner,
+        origin: Origin,
+    ) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
         let (session, entries) = match &origin {
-            Origin::Script(open) => Session::open(&open.name, &open.text, open.open_options())?,
+            Origin::Script(open) => runner.open(&open.name, &open.text, open.open_options())?,
             Origin::World(world) => {
                 let mut backend = SimulatedBackend::from_world(
                     world.fork().map_err(|error| OpenError::SetupFailed(error.to_string()))?,
@@ -66,7 +74,7 @@ impl InteractiveSession {
     pub(crate) fn rewind(&self, to: usize) -> Option<Result<Self, OpenError>> {
         let scripts = self.script_count.get(..to)?;
         let replay = || {
-            let (mut interactive, _) = Self::start(self.origin.clone())?;
+            let (mut interactive, _) = Self::start(&mut IncrementalRunner::default(), self.origin.clone())?;
             for text in scripts {
                 interactive.run_script(text.clone())?;
             }

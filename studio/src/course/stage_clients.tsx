@@ -114,7 +114,8 @@ function labels({ role, settings }: Client, terms: Terms): string[] {
 
 /** Shows the latest records. Those of the step in progress wait until its animation has delivered their results. */
 function Sent({ queued, finished }: { queued: SentRecord[]; finished: SentRecord[] }) {
-  const first = Math.max(0, queued.length - MAX_RECORDS);
+  // Steady traffic would fill several lines, and push the brokers down.
+  const first = Math.max(0, queued.length - (queued.length > 2 * MAX_RECORDS ? MAX_RECORDS / 2 : MAX_RECORDS));
   return (
     <p class="stage-records">
       <span class="quiet">Sent</span> <Omitted count={first} isAll={false} />

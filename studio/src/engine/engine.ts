@@ -81,8 +81,9 @@ export class Engine {
     this.#connect = open;
   }
 
-  run(text: string): Promise<Reports> {
-    return this.#request<Reports>({ op: "run", name: "studio.kdl", text });
+  /** Runs a scenario. `omitted` counts the first entries of each run that are those of the scenario `base`. */
+  run(text: string, base?: string): Promise<Reports & { omitted?: number[] }> {
+    return this.#request({ op: "run", name: "studio.kdl", text, base });
   }
 
   /**
@@ -121,7 +122,7 @@ export class Engine {
 
   /** Opens a cluster like `opened`, for a caller that closes it and handles a `StoppedError`. */
   open(place: Place): Promise<Session> {
-    return this.#open({ op: "open", ...place }, TIMEOUT_MS);
+    return this.#open({ op: "open", ...place, skip: place.steps }, TIMEOUT_MS);
   }
 
   async #open(request: object, timeoutMs: number): Promise<Session> {

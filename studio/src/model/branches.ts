@@ -32,9 +32,18 @@ export interface Studio extends Subject {
   branch: number;
   run: number;
   at: number;
+  /** Set if the selected step is a wait that is shown before its end. */
+  moment?: Moment;
 }
 
-type BranchRun = Omit<Branch, "from">;
+export interface Moment {
+  /** The scenario that ends at the moment. */
+  text: string;
+  /** The branch's run, in which the selected step is shortened. */
+  run: Run;
+}
+
+export type BranchRun = Omit<Branch, "from">;
 
 export function createStudio(subject: Subject, branch: BranchRun, run = 0, at = 0): Studio {
   const shown = Math.min(run, branch.reports.runs.length - 1);
@@ -48,17 +57,23 @@ export function shown({ branches, branch, run }: Studio): { branch: Branch; run:
   return { branch: found.branch, run: found.run };
 }
 
+/** Returns the state with another branch, run or step selected, at the end of that step. */
+export function select({ moment: _, ...studio }: Studio, to: Partial<Pick<Studio, "branch" | "run" | "at">>): Studio {
+  return clampSelection({ ...studio, ...to });
+}
+
 /**
  * Returns the state after an action at the selected step, extending the branch or starting a new
  * one.
  */
 export function applyAction(studio: Studio, result: BranchRun): Studio {
-  const { branches, branch, at } = studio;
+  const { branches, branch, moment } = studio;
+  const at = moment ? Math.max(0, studio.at - 1) : studio.at;
   const steps = (result.reports.runs[studio.run] ?? result.reports.runs[0])?.steps.length ?? 1;
-  const next = { ...studio, at: steps - 1 };
+  const next = { ...select(studio, {}), at: steps - 1 };
   // Lessons and recordings are never modified.
   const isReadOnly = branch === 0 && (Boolean(studio.file) || !studio.source.isText);
-  if (isEnd(studio) && !isReadOnly) {
+  if (isEnd(studio) && !moment && !isReadOnly) {
     const from = branches[branch]?.from ?? null;
     return clampSelection({ ...next, branches: branches.with(branch, { ...result, from }) });
   }

@@ -40,6 +40,9 @@ export interface TimelineEntry {
   client_results: string[];
   /** Absent in the entries of a trace. */
   record_changes?: RecordChange[];
+  record_results?: RecordResult[];
+  /** An explanation for each partition that the step has newly found blocked, with one sentence per line. */
+  blocked?: string[];
   failures: Failure[];
   trace: TraceEvent[];
   state: State;
@@ -55,6 +58,24 @@ export interface RecordChange {
   /** `copies` has the offsets of a duplicated record. */
   records: { name: string; offset: number; copies: number[] }[];
   text: string;
+}
+
+/** Consecutive records of one producer and partition that have the same new status after a step. */
+export interface RecordResult {
+  /** `unacknowledged` means that the records were sent with `acks=0`. */
+  status: "waiting" | "acknowledged" | "unacknowledged" | "failed";
+  producer: string;
+  partition: string;
+  /** The number of records that the producer had queued before the first of these. */
+  index: number;
+  names: string[];
+  /** The offset of the first acknowledged record. */
+  offset?: number;
+  /** The error of a failed send, or of the latest failed attempt of a waiting one. */
+  error?: string | null;
+  may_be_written?: boolean;
+  /** What a waiting send waits for. */
+  reason?: string;
 }
 
 export interface Failure {
@@ -74,6 +95,14 @@ export interface TraceEvent {
   text: string;
   /** The event as a human-readable sentence. */
   sentence: string;
+  /** The new value of the offset, leader or ISR that the event changes. Offsets are those of `node`. */
+  replication?: {
+    partition: string;
+    log_end?: number;
+    high_watermark?: number;
+    leader?: number | null;
+    isr?: number[];
+  };
 }
 
 export interface State {
@@ -107,6 +136,9 @@ export interface Partition {
   partition_epoch: number;
   isr: number[];
   elr: number[];
+  /** The topic's settings. Null if unknown, and absent in the reports of older releases. */
+  min_insync_replicas?: number | null;
+  unclean_election?: boolean | null;
   replicas: Replica[];
 }
 

@@ -8,6 +8,7 @@ import { canAdvance } from "../engine/running_clock";
 import type { Branch, Studio } from "../model/branches";
 import { activePartition, changes } from "../model/changes";
 import { compareBranches } from "../model/compare";
+import { withLastKnownLogs } from "../model/last_known";
 import { nextMarked } from "../model/marks";
 import { explanation, visibleText } from "../model/prose";
 import { type Run, runName, runTitle } from "../model/report";
@@ -165,11 +166,13 @@ function Player({
   }, [hasTraffic, chosen]);
   const entry = run.steps[at];
   if (!entry) return null;
-  const { state } = entry;
-  const partition = state.partitions.some(({ name }) => name === chosen) ? chosen : active;
+  const state = withLastKnownLogs(run, at) ?? entry.state;
+  const partition = state.partitions.some(({ name }) => name === chosen)
+    ? chosen
+    : (active ?? state.partitions[0]?.name ?? null);
   // A trace has events but no cluster state.
   const hasCluster = state.brokers.length > 0;
-  const changed = changes(run.steps[at - 1]?.state, state);
+  const changed = changes(run.steps[at - 1]?.state, entry.state);
   const act = (steps: string) => {
     setChosen(partition);
     return store.act(steps);

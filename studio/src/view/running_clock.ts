@@ -1,49 +1,45 @@
-/** Runs the cluster's clock in real time. */
+/** Runs the cluster's clock in real time, or at a multiple of it. */
 
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { canAdvance, RunningClock } from "../engine/running_clock";
-import type { StepDetails } from "../engine/step_details";
+import { useEffect, useState } from "preact/hooks";
+import { canAdvance, tick } from "../engine/running_clock";
 import type { Studio } from "../model/branches";
 import type { Store } from "../studio";
 
-const TICK_MS = 1000;
+/** The maximum number of ticks per second. A faster clock has longer ticks. */
+const MAX_TICK_RATE = 2;
 
 /**
- * Advances time while `isRunning` and the last step is selected. Returns the details of the selected
- * step if the clock has produced it, and otherwise null. After an action, time stands still for
- * `pauseMs`, in which the action is animated.
+ * Advances time while `isRunning` and the last step is selected, by `speed` simulated seconds per
+ * second. Returns whether the clock has produced the selected step. After an action, time stands still
+ * for `pauseMs`, in which the action is animated.
  */
 export function useRunningClock(
   store: Store,
   isRunning: boolean,
   pauseMs: () => number,
   onError: (error: Error) => void,
-): StepDetails | null {
-  const { engine, studio, busy } = store;
-  const clock = useMemo(() => new RunningClock(engine), [engine]);
-  const [latest, setLatest] = useState<{ studio: Studio; details: StepDetails; startedAt: number } | null>(null);
-  /** Serializes the use of the clock's session. */
-  const queue = useRef<Promise<void>>(Promise.resolve());
+  speed: number,
+): boolean {
+  const { studio, busy } = store;
+  const [latest, setLatest] = useState<{ studio: Studio; startedAt: number } | null>(null);
   const isOwn = latest !== null && latest.studio === studio;
-  useEffect(() => () => void queue.current.then(() => clock.close()), [clock]);
   useEffect(() => {
     if (!isRunning || busy || !studio || !canAdvance(studio)) return;
+    const seconds = Math.ceil(speed / MAX_TICK_RATE);
     let isStale = false;
-    const tick = async () => {
+    const advance = async () => {
       const startedAt = performance.now();
-      const next = await clock.tick(studio);
+      const next = await tick(studio, seconds);
       if (isStale) return;
-      setLatest({ ...next, startedAt });
-      store.replace(studio, next.studio);
+      setLatest({ studio: next, startedAt });
+      store.replace(studio, next);
     };
-    const delay = isOwn ? latest.startedAt + TICK_MS - performance.now() : pauseMs();
-    const timer = setTimeout(() => {
-      queue.current = queue.current.then(tick).catch(onError);
-    }, delay);
+    const delay = isOwn ? latest.startedAt + (1000 * seconds) / speed - performance.now() : pauseMs();
+    const timer = setTimeout(() => advance().catch(onError), delay);
     return () => {
       isStale = true;
       clearTimeout(timer);
     };
-  }, [clock, isRunning, busy, studio]);
-  return isRunning && isOwn ? latest.details : null;
+  }, [isRunning, busy, studio, speed]);
+  return isRunning && isOwn;
 }

@@ -30,16 +30,30 @@ impl Planner<'_> {
         }
         let during = line.prop_time("during");
         self.names.loads.insert(client.clone(), during.is_none());
-        let to = self.partition_prop(line, "to")?;
+        let mut partitions = 1;
+        let to = if let Some(topic) = line.prop_text("topic") {
+            if let Some(to) = line.get("to") {
+                self.report_error("a load has either `to` or `topic`", to.span, "remove one of them");
+            }
+            let first = self.resolve_partition(&format!("{topic}-0"), line.get("topic")?.span)?;
+            partitions = self.names.topics.get(&topic).map_or(1, |count| (*count).max(1));
+            first
+        } else {
+            self.partition_prop(line, "to")?
+        };
         let prefix = line.prop_text("prefix").unwrap_or_else(|| "load".to_owned());
         let size = self.record_size(line, 1)?;
-        Some(Step::Load { client, load: LoadSpec { to, every, during, prefix, size } })
+        Some(Step::Load { client, load: LoadSpec { to, partitions, every, during, prefix, size } })
     }
 
     pub(super) fn end_load(&mut self, line: &Line) -> Option<Step> {
         let client = self.resolve_load_producer(line)?;
         self.names.loads.insert(client.clone(), false);
-        Some(Step::EndLoad { client, within: line.prop_time("within") })
+        let wait = line.prop_flag("wait").unwrap_or(true);
+        if let Some(within) = line.get("within").filter(|_| !wait) {
+            self.report_error("`within` has no effect with `wait=#false`", within.span, "remove one of them");
+        }
+        Some(Step::EndLoad { client, wait, within: line.prop_time("within") })
     }
 
     pub(super) fn load_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {

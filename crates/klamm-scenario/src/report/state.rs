@@ -3,11 +3,12 @@
 use std::fmt::Write as _;
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_metadata::ConfigResource;
 use klamm_sorted::SortedMap;
 use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, StoredRecord, World};
 
 use super::PartitionSelection;
-use super::{BrokerState, ControllerState, LogState, PartitionState, Record, State};
+use super::{BrokerState, ControllerState, Durability, LogState, PartitionState, Record, State};
 
 /// Maximum number of characters shown of a value, unless the whole log is shown.
 const MAX_VALUE_CHARS: usize = 200;
@@ -39,7 +40,7 @@ impl State {
             (node.node, ControllerState { up: node.up, paused, active: active == Some(node.node) })
         };
         let partition = |name: TopicPartition| {
-            let status = world.partition(&name.topic, name.partition)?;
+            let status = world.last_known_partition(&name)?;
             let mut state =
                 PartitionState::new(&status, |broker, log| records(world, (broker, &name), log, max_records));
             state.offline.extend(status.replicas.iter().filter(|id| world.is_replica_offline(**id, &name)));
@@ -48,8 +49,26 @@ impl State {
         Self {
             brokers: of(NodeRole::Broker).map(broker).collect(),
             controllers: of(NodeRole::Controller).map(controller).collect(),
+            durability: names.iter().map(|name| (name.clone(), durability(world, name))).collect(),
             partitions: names.into_iter().filter_map(partition).collect::<SortedMap<_, _>>(),
         }
+    }
+}
+
+fn durability(world: &World, partition: &TopicPartition) -> Durability {
+    // The controller's value has priority, because a paused or isolated broker has a stale one.
+    let topic = ConfigResource::topic(partition.topic.clone());
+    let configured = |name: &str| world.last_known_metadata()?.configs.get(&topic)?.get(name.as_bytes());
+    let log = world.log_config(partition);
+    Durability {
+        min_insync_replicas: match configured("min.insync.replicas") {
+            Some(value) => value.trim().parse().ok(),
+            None => log.map(|config| config.min_insync_replicas),
+        },
+        unclean_election: match configured("unclean.leader.election.enable") {
+            Some(value) => Some(value.trim().eq_ignore_ascii_case("true")),
+            None => log.map(|config| config.unclean_leader_election_enable),
+        },
     }
 }
 

@@ -44,12 +44,12 @@ pub(super) enum RecordEvent {
 }
 
 /// The acknowledged records of a run, by partition.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct AcknowledgedRecords {
     partitions: SortedMap<TopicPartition, TrackedPartition>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct TrackedPartition {
     records: Vec<TrackedRecord>,
     /// The number of records that were sent with each content.
@@ -58,7 +58,7 @@ struct TrackedPartition {
     compared: Option<LogVersion>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct TrackedRecord {
     sent: SentRecord,
     offset: i64,

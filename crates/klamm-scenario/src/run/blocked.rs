@@ -17,7 +17,7 @@ const MIN_WAIT: Duration = Duration::from_secs(5);
 const MAX_EXPLAINED: usize = 3;
 
 /// The explanations of blocked partitions.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct BlockedPartitions {
     /// The partition epoch at which each partition was last explained.
     explained: SortedMap<TopicPartition, i32>,

@@ -14,7 +14,7 @@ use crate::backend::{RequestOutcome, Ticket, Transport};
 use crate::report::ClientResult;
 use crate::step::{Consume, ConsumerSpec};
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct Consumer {
     spec: ConsumerSpec,
     client: u32,
@@ -24,7 +24,7 @@ pub(crate) struct Consumer {
 }
 
 /// The consumer's progress in one partition.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Position {
     pub(crate) next: i64,
     /// The offsets and values read, in order.
@@ -33,7 +33,7 @@ pub(crate) struct Position {
     pub(crate) error: Option<String>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Reading {
     step_spec: Consume,
     until: Timestamp,
@@ -41,7 +41,7 @@ struct Reading {
     state: State,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum State {
     Start,
     Locating(Ticket, usize),

@@ -93,8 +93,8 @@ impl<T: Backend> Runner<T> {
                     producer.start_load(load, topic_id, now);
                 }
             }
-            Step::EndLoad { client, within } => {
-                let failures = self.end_load(client, *within);
+            Step::EndLoad { client, wait, within } => {
+                let failures = self.end_load(client, *wait, *within);
                 if !failures.is_empty() {
                     return failures;
                 }

@@ -12,7 +12,7 @@ use crate::step::Inject;
 use crate::syntax::nearest;
 
 /// A fault that a scenario injected.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct InjectedFault {
     pub(super) id: FaultId,
     name: Option<String>,

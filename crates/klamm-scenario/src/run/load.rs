@@ -11,9 +11,12 @@ use crate::backend::Backend;
 use crate::report::Failure;
 
 impl<T: Backend> Runner<T> {
-    pub(super) fn end_load(&mut self, client: &str, within: Option<Duration>) -> Vec<Failure> {
+    pub(super) fn end_load(&mut self, client: &str, wait: bool, within: Option<Duration>) -> Vec<Failure> {
         let Some(producer) = self.producers.get_mut(client) else { return Vec::new() };
         producer.end_load();
+        if !wait {
+            return Vec::new();
+        }
         let within = within.unwrap_or_else(|| producer.spec().delivery_timeout + Duration::from_secs(1));
         let pending = |runner: &Self| {
             runner.producers.get(client).map_or(0, |producer| producer.pending_load_records())

@@ -16,7 +16,7 @@ use crate::report::{ClientResult, Failure};
 use crate::step::ConsumerSpec;
 
 /// The declared consumers, and the simulated client of each one that has needed it.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Members {
     specs: SortedMap<String, ConsumerSpec>,
     clients: SortedMap<String, ClientId>,

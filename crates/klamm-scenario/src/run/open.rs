@@ -1,7 +1,9 @@
 //! Creates a simulated cluster from a scenario, for a session that then runs further steps
 //! interactively.
 
-use super::{Options, Runner, Session, SimulatedBackend};
+use super::checkpoints::ScriptRun;
+use super::incremental::Progress;
+use super::{IncrementalRunner, Options, Session, SimulatedBackend};
 use crate::error::ScenarioErrors;
 use crate::line::Line;
 use crate::plan;
@@ -17,8 +19,8 @@ pub struct OpenOptions {
     pub run: usize,
     /// The number of steps to run first.
     pub steps: usize,
-    /// Whether to keep only the captured messages of the last of those steps.
-    pub last_messages: bool,
+    /// The number of first steps whose entries and messages the caller does not need.
+    pub skip: usize,
 }
 
 /// An error from opening a session.
@@ -40,7 +42,7 @@ pub enum OpenError {
     SetupFailed(String),
 }
 
-impl Session<SimulatedBackend> {
+impl IncrementalRunner {
     /// Creates the cluster defined in a scenario's header and runs its first steps. Returns a
     /// timeline entry for each step, ending with the failed one if any fails. The `scenario` line
     /// is optional.
@@ -50,10 +52,11 @@ impl Session<SimulatedBackend> {
     /// Returns an error if the scenario is invalid, the run does not exist or the cluster does not
     /// start.
     pub fn open(
+        &mut self,
         name: &str,
         text: &str,
         opening: OpenOptions,
-    ) -> Result<(Self, Vec<TimelineEntry>), OpenError> {
+    ) -> Result<(Session<SimulatedBackend>, Vec<TimelineEntry>), OpenError> {
         let mut scenario = parse(name, text)?;
         if scenario
             .lines
@@ -65,26 +68,16 @@ impl Session<SimulatedBackend> {
         }
         let plan = plan::plan(name, text, &scenario)?;
         let available = plan.runs.len();
-        let run =
-            plan.runs.get(opening.run).ok_or(OpenError::NoSuchRun { requested: opening.run, available })?;
-        let (seed, link_delay) = opening.options.seed_and_link_delay(run);
-        let mut backend = SimulatedBackend::new(&run.cluster, seed, link_delay);
-        backend.capture_messages();
-        let mut runner = Runner::new(backend);
-        runner.set_up(run).map_err(OpenError::SetupFailed)?;
-        runner.backend.take_captured_messages();
-        let mut entries = Vec::new();
-        for at in 0..opening.steps {
-            if opening.last_messages {
-                runner.backend.take_captured_messages();
-            }
-            let Some(step) = run.steps.get(at) else { break };
-            if !runner.steps(text, std::slice::from_ref(step), &mut entries) {
-                break;
-            }
+        let run = plan.runs.into_iter().nth(opening.run);
+        let run = run.ok_or(OpenError::NoSuchRun { requested: opening.run, available })?;
+        let script = ScriptRun::new(text, run, opening.options);
+        let wanted = opening.skip.min(opening.steps)..opening.steps;
+        let Progress { paused, entries, setup_error } = self.resume(text, script, wanted);
+        if let Some(message) = setup_error {
+            return Err(OpenError::SetupFailed(message));
         }
         // Stop at a failed step: the names that later steps declare do not exist.
-        let (_, mut known) = plan::plan_until(name, text, &scenario, Some(entries.len()))?;
-        Ok((Self { runner, names: known.swap_remove(opening.run) }, entries))
+        let (_, mut known) = plan::plan_until(name, text, &scenario, Some(paused.steps))?;
+        Ok((Session { runner: paused.runner, names: known.swap_remove(opening.run) }, entries))
     }
 }

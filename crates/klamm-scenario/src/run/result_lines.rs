@@ -26,13 +26,13 @@ pub(super) fn admin_result(error: &str, message: Option<&str>) -> ClientResult {
 
 /// The lines of a producer. Consecutive records with the same result share one line, which stays
 /// open while the next result may extend it.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct ResultLines {
     lines: Vec<ClientResult>,
     range: Option<ResultRange>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct ResultRange {
     first: String,
     last: String,

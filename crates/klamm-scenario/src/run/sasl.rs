@@ -32,7 +32,7 @@ pub(super) struct SaslBackend<T> {
 }
 
 /// The SASL state of a client's connection to a broker.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct SaslSession {
     /// The number of the connection that was last authenticated.
     connection: Option<u64>,
@@ -43,11 +43,27 @@ struct SaslSession {
 }
 
 /// The state of a request from an authenticating client.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 enum RequestState {
     Queued((u32, NodeId)),
     InFlight(Ticket),
     Complete(RequestOutcome),
+}
+
+impl<T> SaslBackend<T> {
+    /// Returns a copy of the SASL state, on top of a copy of the inner backend.
+    pub(super) fn clone_onto(&self, inner_backend: T) -> Self {
+        Self {
+            inner_backend,
+            users: self.users.clone(),
+            admin_clients: self.admin_clients.clone(),
+            sessions: self.sessions.clone(),
+            requests: self.requests.clone(),
+            failed_connections: self.failed_connections.clone(),
+            next: self.next,
+            rng: self.rng.clone(),
+        }
+    }
 }
 
 impl<T> Deref for SaslBackend<T> {

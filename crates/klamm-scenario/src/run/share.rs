@@ -40,7 +40,7 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A member of a share group. Its name is its member id.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct ShareMember {
     group: String,
     client: u32,

@@ -95,13 +95,32 @@ impl SimulatedBackend {
         }
     }
 
+    /// Returns an independent copy without an observer, or `None` if the world's disks are files.
+    pub(super) fn fork(&self) -> Option<Self> {
+        Some(Self {
+            world: self.world.fork().ok()?,
+            names: self.names.clone(),
+            sasl_clients: self.sasl_clients.clone(),
+            admin_clients: self.admin_clients.clone(),
+            connections: self.connections.clone(),
+            next_connection: self.next_connection,
+            next_ticket: self.next_ticket,
+            open: self.open.clone(),
+            responses: self.responses.clone(),
+            problems: self.problems.clone(),
+            rejected_faults: self.rejected_faults.clone(),
+            next_idle_check_at: self.next_idle_check_at,
+            observer: None,
+        })
+    }
+
     /// Starts capturing network messages.
     pub fn capture_messages(&mut self) {
         self.world.watch_network();
     }
 
     /// Takes the messages captured since the last call, or since
-    /// [`Session::open`](crate::Session::open).
+    /// [`IncrementalRunner::open`](crate::IncrementalRunner::open).
     pub fn take_captured_messages(&mut self) -> Vec<CapturedMessage> {
         self.world.take_flights()
     }

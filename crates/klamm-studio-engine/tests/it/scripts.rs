@@ -34,6 +34,25 @@ fn run(engine: &mut Engine, text: &str) -> String {
     engine.handle(&json!({ "op": "run", "name": "studio.kdl", "text": text }).to_string())
 }
 
+/// Runs a script, and completes its report with the entries of `base`. Also returns their number.
+fn run_after(engine: &mut Engine, text: &str, base: &str, base_report: &Value) -> (Value, usize) {
+    let mut report =
+        send_ok(engine, json!({ "op": "run", "name": "studio.kdl", "text": text, "base": base }));
+    let omitted: Vec<usize> =
+        serde_json::from_value(report.as_object_mut().unwrap().remove("omitted").unwrap()).unwrap();
+    for (run, count) in omitted.iter().enumerate() {
+        let known = (0..*count).map(|step| base_report["runs"][run]["steps"][step].clone());
+        report["runs"][run]["steps"].as_array_mut().unwrap().splice(..0, known);
+    }
+    (report, omitted.iter().sum())
+}
+
+/// Returns the report of `klamm scenario run --json`, which uses no checkpoints.
+fn plain_report(text: &str) -> Value {
+    let reports = klamm_scenario::run("studio.kdl", text, klamm_scenario::Options::default()).unwrap();
+    serde_json::from_str(&klamm_scenario::report::json::render(&reports).to_string()).unwrap()
+}
+
 fn moment(engine: &mut Engine, text: &str, step: usize) -> Value {
     send_ok(engine, json!({ "op": "moment", "text": text, "step": step }))
 }
@@ -96,4 +115,48 @@ fn invalid_script_keeps_previous_run() {
     assert!(run(&mut engine, &format!("{text}crash 9\n")).contains("\"mistakes\""));
     let longer = format!("{text}advance 10s\n");
     assert_eq!(run(&mut engine, &longer), run(&mut Engine::default(), &longer));
+}
+
+#[test]
+fn edited_script_resumes_with_the_result_of_a_plain_run() {
+    let head = "scenario A\ntopic t partitions=2 replication-factor=3\nproducer p retries=100\n\
+                load p topic=t every=700ms\n";
+    let edits = [
+        "advance 1s\n",
+        "advance 2s\n",
+        "advance 2s\ncrash 1\nadvance 21s\nstart 1\nadvance 3s\nend-load p wait=#false\n",
+        "advance 2s\ncrash 1\nadvance 21s\ncrash 2\n",
+        "advance 2s;crash 1\nadvance 21s\ncrash 2\n",
+        "advance 2s\ncrash 1\nadvance 4s\n",
+        "advance 2s\nexpect { broker 1 up=#false; }\nadvance 1s\n",
+        "advance 2s\nexpect { broker 1 up=#false; }\nadvance 1s\ncrash 3\n",
+        "advance 2s\nfault DeleteTopics do=drop\n",
+        "advance 2s\nfault DeleteTopics do=drop\nadvance 1s\n",
+        "advance 2s\n",
+    ];
+    let mut engine = Engine::default();
+    let mut base = head.to_owned();
+    let mut base_report = plain_report(head);
+    let mut omitted = Vec::new();
+    for edit in edits {
+        let text = format!("{head}{edit}");
+        let (report, count) = run_after(&mut engine, &text, &base, &base_report);
+        assert!(report == plain_report(&text), "{text}");
+        omitted.push(count);
+        (base, base_report) = (text, report);
+    }
+    assert_eq!(omitted, [2, 2, 3, 5, 3, 3, 3, 3, 3, 4, 3]);
+}
+
+#[test]
+fn load_sends_to_each_partition_in_turn_and_can_end_without_waiting() {
+    let report = plain_report(
+        "scenario A\ncluster brokers=1\ntopic t partitions=2\nproducer p retries=100\n\
+         load p topic=t every=1s\nadvance 2500ms\n\
+         expect { partition t-0 log-end=2; partition t-1 log-end=1; }\n\
+         crash 1\nadvance 1s\nend-load p wait=#false\n",
+    );
+    assert_eq!(report["passed"], true, "{report}");
+    let last = report["runs"][0]["steps"].as_array().unwrap().last().unwrap();
+    assert!(last["at_ms"].as_f64().unwrap() < 4000.0, "{last}");
 }

@@ -15,7 +15,7 @@ const MAX_PENDING: usize = 100;
 const MAX_MIB: usize = 256;
 
 /// A producer's background load and its results.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Load {
     /// The running load, if any.
     running: Option<RunningLoad>,
@@ -34,11 +34,13 @@ pub(super) struct Load {
     is_unacknowledged: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct RunningLoad {
     spec: LoadSpec,
     next: Timestamp,
     until: Option<Timestamp>,
+    /// The index of the next record's partition among those of the load.
+    turn: i32,
 }
 
 impl Load {
@@ -58,7 +60,10 @@ impl Load {
         running.next += running.spec.every;
         let value = format!("{}{}", running.spec.prefix, self.sent);
         self.sent += 1;
-        Some((running.spec.to.clone(), value))
+        let mut to = running.spec.to.clone();
+        to.partition += running.turn;
+        running.turn = (running.turn + 1) % running.spec.partitions;
+        Some((to, value))
     }
 
     /// Records the result of a batch.
@@ -102,7 +107,7 @@ impl Producer {
     pub(crate) fn start_load(&mut self, spec: &LoadSpec, topic_id: Option<Uuid>, now: Timestamp) {
         self.load.topic_id = topic_id;
         let until = spec.during.map(|during| now + during);
-        self.load.running = Some(RunningLoad { spec: spec.clone(), next: now, until });
+        self.load.running = Some(RunningLoad { spec: spec.clone(), next: now, until, turn: 0 });
     }
 
     /// Stops the load.
@@ -141,7 +146,7 @@ impl Producer {
                 topic_id: self.load.topic_id,
                 ..self.default_batch(to, vec![value], now)
             };
-            self.batches.push(batch);
+            self.enqueue(batch);
             pending += 1;
             self.load.bytes += size;
             if self.load.bytes > MAX_MIB << 20 {

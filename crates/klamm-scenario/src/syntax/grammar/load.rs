@@ -9,6 +9,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         args: &[arg("producer", Kind::Name)],
         props: &[
             prop("to", Kind::Partition, "the partition; optional if the scenario has only one"),
+            prop("topic", Kind::Name, "send to each partition of this topic in turn, instead of `to`"),
             prop("every", Kind::Time, "the interval between records, at least 1ms (default: 100ms)"),
             prop(
                 "during",
@@ -32,11 +33,14 @@ pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {
         name: "end-load",
         args: &[arg("producer", Kind::Name)],
-        props: &[prop(
-            "within",
-            Kind::Time,
-            "the maximum time to wait for the results (default: the producer's delivery timeout)",
-        )],
+        props: &[
+            prop(
+                "within",
+                Kind::Time,
+                "the maximum time to wait for the results (default: the producer's delivery timeout)",
+            ),
+            prop("wait", Kind::Flag, "wait for the results before the next step (default: #true)"),
+        ],
         doc: "Stops a producer's background load, and waits until each of its records has succeeded or \
              failed.",
         example: "load p\nadvance 1s\nend-load p",

@@ -1,0 +1,137 @@
+//! Copies of runs in progress, from which any script with the same first steps can resume.
+
+use std::rc::Rc;
+
+use super::{Options, Runner, SimulatedBackend, line_of};
+use crate::backend::Backend as _;
+use crate::plan::Run;
+
+/// The maximum number of checkpoints.
+const MAX_CHECKPOINTS: usize = 64;
+/// The maximum number of trace events and records in all checkpoints, which bounds their memory.
+const MAX_SIZE: u64 = 400_000;
+/// The number of checkpoints that are kept whatever their size: before and after the latest step.
+const MIN_CHECKPOINTS: usize = 2;
+
+/// One run of a script, with everything that determines its timeline entries.
+pub(super) struct ScriptRun {
+    pub(super) run: Run,
+    pub(super) options: Options,
+    /// The line number of each step.
+    lines: Vec<usize>,
+}
+
+impl ScriptRun {
+    pub(super) fn new(text: &str, run: Run, options: Options) -> Self {
+        let lines = run.steps.iter().map(|step| line_of(text, step)).collect();
+        Self { run, options, lines }
+    }
+
+    /// Returns the number of steps with which both runs start, or `None` if their clusters differ.
+    pub(super) fn common_steps(&self, other: &Self) -> Option<usize> {
+        let Run { version, variant, cluster, topics, users, steps } = &self.run;
+        let is_same_cluster = self.options == other.options
+            && *version == other.run.version
+            && *variant == other.run.variant
+            && *cluster == other.run.cluster
+            && *topics == other.run.topics
+            && *users == other.run.users;
+        let is_same_step =
+            |at: &usize| other.run.steps.get(*at) == steps.get(*at) && other.lines[*at] == self.lines[*at];
+        is_same_cluster.then(|| (0..steps.len()).take_while(is_same_step).count())
+    }
+}
+
+/// A run whose first steps have passed.
+pub(super) struct PausedRun {
+    pub(super) runner: Runner<SimulatedBackend>,
+    /// The number of steps that have run.
+    pub(super) steps: usize,
+}
+
+struct Checkpoint {
+    script: Rc<ScriptRun>,
+    paused: PausedRun,
+    /// The number of trace events and records.
+    size: u64,
+}
+
+/// The checkpoints of recent runs, with the least recently used first.
+#[derive(Default)]
+pub(super) struct Checkpoints(Vec<Checkpoint>);
+
+impl Checkpoints {
+    /// Returns a copy of the script's latest checkpoint that has run at most `max_steps` steps. All
+    /// checkpoints of the script count as used, because the user can return to any of its steps.
+    pub(super) fn restore(&mut self, script: &Rc<ScriptRun>, max_steps: usize) -> Option<PausedRun> {
+        for checkpoint in &mut self.0 {
+            if checkpoint.script.common_steps(script) >= Some(checkpoint.paused.steps) {
+                checkpoint.script = Rc::clone(script);
+            }
+        }
+        self.0.sort_by_key(|checkpoint| checkpoint.steps_of(script));
+        let is_usable =
+            |checkpoint: &&Checkpoint| checkpoint.steps_of(script).is_some_and(|steps| steps <= max_steps);
+        self.0.iter().rfind(is_usable)?.paused.fork()
+    }
+
+    /// Saves a copy of a run that started with [`Checkpoints::restore`].
+    pub(super) fn save(&mut self, script: &Rc<ScriptRun>, paused: &PausedRun) {
+        if self.0.iter().any(|checkpoint| checkpoint.steps_of(script) == Some(paused.steps)) {
+            return;
+        }
+        let Some(paused) = paused.fork() else { return };
+        self.0.push(Checkpoint { script: Rc::clone(script), size: paused.size(), paused });
+        while self.is_full() {
+            self.0.remove(0);
+        }
+    }
+
+    fn is_full(&self) -> bool {
+        let size: u64 = self.0.iter().map(|checkpoint| checkpoint.size).sum();
+        self.0.len() > MAX_CHECKPOINTS || (self.0.len() > MIN_CHECKPOINTS && size > MAX_SIZE)
+    }
+}
+
+impl Checkpoint {
+    /// Returns the number of steps that have run, if this checkpoint belongs to the script.
+    fn steps_of(&self, script: &Rc<ScriptRun>) -> Option<usize> {
+        Rc::ptr_eq(&self.script, script).then_some(self.paused.steps)
+    }
+}
+
+impl PausedRun {
+    /// Returns an independent copy, or `None` if the world's disks are files.
+    fn fork(&self) -> Option<Self> {
+        let source = &self.runner;
+        let runner = Runner {
+            backend: source.backend.clone_onto(source.backend.fork()?),
+            started_at: source.started_at,
+            trace_before: source.trace_before,
+            traced: source.traced,
+            producers: source.producers.clone(),
+            consumers: source.consumers.clone(),
+            next_client: source.next_client,
+            client_results: source.client_results.clone(),
+            acknowledged: source.acknowledged.clone(),
+            blocked: source.blocked.clone(),
+            faults: source.faults.clone(),
+            line: source.line,
+            skipped: source.skipped,
+            members: source.members.clone(),
+            share: source.share.clone(),
+            is_live: source.is_live,
+            max_records: source.max_records,
+        };
+        Some(Self { runner, steps: self.steps })
+    }
+
+    fn size(&self) -> u64 {
+        let mut size = self.runner.recorded();
+        for at in self.runner.partitions() {
+            let Some(status) = self.runner.backend.partition(&at.topic, at.partition) else { continue };
+            size += status.logs.values().map(|log| log.log_end.unsigned_abs()).sum::<u64>();
+        }
+        size
+    }
+}

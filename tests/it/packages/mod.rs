@@ -1,5 +1,6 @@
 //! Runs the tests of the packages for other languages, with real clients.
 
+mod docs;
 mod examples;
 mod explore;
 mod go;

@@ -1,6 +1,7 @@
 //! Installs the release artifacts as a user would, in empty projects outside the repository, and
 //! runs a short test in each: a quickstart as written ([`Guide`]), or one from `tests/install`.
 
+mod examples;
 mod guide;
 mod image;
 mod javascript;
@@ -16,6 +17,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
+pub use examples::documented_examples;
 pub use guide::Guide;
 pub use image::image;
 pub use javascript::npm_git;

@@ -15,9 +15,18 @@ pub(super) struct Block {
     pub(super) language: String,
     pub(super) code: String,
     /// The paragraph before the block, on one line.
-    introduction: String,
+    pub(super) introduction: String,
     /// The line number of the opening fence.
     pub(super) line: usize,
+}
+
+impl Block {
+    /// Returns the name of the file that the reader saves this block as, if any.
+    pub(super) fn file(&self) -> Option<String> {
+        let (_, rest) = self.introduction.split_once(SAVE_AS)?;
+        let (file, _) = rest.split_once('`')?;
+        Some(file.to_owned())
+    }
 }
 
 /// An action that a page asks its reader to take.
@@ -73,10 +82,11 @@ pub(super) fn blocks(text: &str) -> Result<Vec<Block>> {
 /// must follow a paragraph that names its file, except a `text` block, which shows output.
 pub(super) fn instructions(text: &str) -> Result<Vec<Instruction>> {
     let mut instructions = Vec::new();
-    for Block { language, code, introduction, line } in blocks(text)? {
-        let file = introduction.split_once(SAVE_AS).and_then(|(_, rest)| rest.split_once('`'));
-        if let Some((file, _)) = file {
-            instructions.push(Instruction::Save { file: file.to_owned(), code });
+    for block in blocks(text)? {
+        let file = block.file();
+        let Block { language, code, introduction, line } = block;
+        if let Some(file) = file {
+            instructions.push(Instruction::Save { file, code });
         } else if introduction.trim() == OUTPUT {
             instructions.push(Instruction::Compare(code));
         } else if language == "sh" {

@@ -67,6 +67,10 @@ impl Recipes {
         let (before, after) = self.function_wrapper;
         let mut source = self.file_wrapper.0.to_owned();
         for block in page::blocks(&page::read(PAGE)?)? {
+            // The complete examples are run by `documented_examples`.
+            if block.file().is_some() || matches!(block.language.as_str(), "sh" | "text") {
+                continue;
+            }
             let is_known =
                 [RUST, PYTHON, JAVA, TYPESCRIPT, GO].iter().any(|it| it.language == block.language);
             ensure!(is_known, "{PAGE}:{}: cannot check a `{}` block", block.line, block.language);

@@ -101,7 +101,8 @@ fn healthy_cluster_has_no_findings() {
 
 #[test]
 fn documented_thresholds_match_defaults() {
-    let page = std::fs::read_to_string(klamm_tests::workspace::root().join("docs/guides/doctor.md")).unwrap();
+    let path = klamm_tests::workspace::root().join("docs/reference/doctor.md");
+    let page = std::fs::read_to_string(path).unwrap();
     let (_, rest) = page.split_once("```kdl\n").unwrap();
     let (file, _) = rest.split_once("```").unwrap();
     assert_eq!(Thresholds::parse(file).unwrap(), Thresholds::default());

@@ -7,7 +7,7 @@ use crate::findings::Finding;
 use crate::observed::Observed;
 use crate::score::Score;
 
-/// Returns the report as one JSON object. docs/guides/doctor.md describes its fields.
+/// Returns the report as one JSON object. docs/reference/doctor.md describes its fields.
 pub fn report(observed: &Observed, findings: &[Finding], score: &Score) -> Value {
     let lost: SortedMap<_, _> = score.deducted.iter().map(|(area, lost)| (area.to_string(), lost)).collect();
     let gaps: Vec<_> = observed

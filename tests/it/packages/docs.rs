@@ -4,7 +4,7 @@ use klamm_tests::{install, serve, toolchain};
 
 #[test]
 fn examples_print_what_their_pages_show() {
-    if !toolchain::skip("packages/docs", &["bash", "curl", "java", "python3"]) {
+    if !toolchain::skip("packages/docs", &["bash", "curl", "openssl", "python3"]) {
         install::documented_examples(&serve::binary().unwrap()).unwrap();
     }
 }

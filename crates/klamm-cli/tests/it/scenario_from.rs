@@ -38,7 +38,7 @@ fn lost_record_is_reduced() {
 #[test]
 fn duplicate_is_reduced_as_the_guide_shows() {
     let text = assert_reduces("java-lost_ack", "fault Produce", "duplicated a");
-    assert!(include_str!("../../../../docs/guides/reduce.md").contains(&text), "{text}");
+    assert!(include_str!("../../../../docs/guides/replay.md").contains(&text), "{text}");
 }
 
 #[test]

@@ -285,7 +285,7 @@ impl Cluster {
     }
 
     /// Starts configuring a breakpoint, which holds a node at a named point.
-    /// `docs/guides/faults.md` lists the names.
+    /// `docs/reference/faults.md` lists the names.
     ///
     /// ```
     /// # fn main() -> Result<(), klamm::Error> {

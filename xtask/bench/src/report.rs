@@ -91,11 +91,16 @@ impl Cell {
         let median = median(&self.values);
         if self.values.len() == 1 {
             number(median)
+        } else if high > low * MAX_SPREAD {
+            "too noisy".to_owned()
         } else {
             format!("{} ({}–{})", number(median), number(low), number(high))
         }
     }
 }
+
+/// The factor by which the rounds may differ before their median is meaningless.
+const MAX_SPREAD: f64 = 4.0;
 
 /// Returns the median of a non-empty slice.
 pub(crate) fn median(values: &[f64]) -> f64 {

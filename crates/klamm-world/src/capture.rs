@@ -63,6 +63,11 @@ pub(crate) struct MessageCapture {
 }
 
 impl MessageCapture {
+    /// Returns an empty capture that also gets the responses to this one's pending requests.
+    pub(crate) fn continuation(&self) -> Self {
+        Self { messages: VecDeque::new(), pending: self.pending.clone() }
+    }
+
     /// Captures an event that is being sent. Ignores everything except requests, and responses and
     /// failures for captured requests.
     pub(crate) fn capture(

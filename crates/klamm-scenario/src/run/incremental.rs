@@ -88,13 +88,14 @@ impl IncrementalRunner {
             let (seed, link_delay) = script.options.seed_and_link_delay(&script.run);
             let runner = Runner::new(SimulatedBackend::new(&script.run.cluster, seed, link_delay));
             let mut paused = PausedRun { runner, steps: 0 };
+            paused.runner.backend.capture_messages();
             if let Err(message) = paused.runner.set_up(&script.run) {
                 return Progress { paused, entries, setup_error: Some(message) };
             }
+            paused.runner.backend.take_captured_messages();
             self.checkpoints.save(&script, &paused);
             paused
         };
-        paused.runner.backend.capture_messages();
         let end = wanted.end.min(script.run.steps.len());
         let mut saved_at = paused.runner.backend.now();
         for at in paused.steps..end {

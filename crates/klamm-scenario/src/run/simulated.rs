@@ -1,5 +1,5 @@
-//! The simulated backend: a world in virtual time, and the connections of the scenario's clients to
-//! it.
+//! The simulated backend: a world in simulated time, and the connections of the scenario's clients
+//! to it.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ const FIRST_CONNECTION: u64 = 1 << 48;
 /// The initial wall-clock time of a world: 2024-01-01.
 const WALL_EPOCH: i64 = 1_704_067_200_000;
 
-/// A backend that runs a world in virtual time.
+/// A backend that runs a world in simulated time.
 #[derive(Debug)]
 pub struct SimulatedBackend {
     world: World,
@@ -97,8 +97,10 @@ impl SimulatedBackend {
 
     /// Returns an independent copy without an observer, or `None` if the world's disks are files.
     pub(super) fn fork(&self) -> Option<Self> {
+        let mut world = self.world.fork().ok()?;
+        world.continue_capture_of(&self.world);
         Some(Self {
-            world: self.world.fork().ok()?,
+            world,
             names: self.names.clone(),
             sasl_clients: self.sasl_clients.clone(),
             admin_clients: self.admin_clients.clone(),

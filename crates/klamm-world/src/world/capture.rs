@@ -15,6 +15,12 @@ impl World {
         self.capture.get_or_insert_default();
     }
 
+    /// Lets a [fork](World::fork) of `original` capture the further messages that it would.
+    #[doc(hidden)]
+    pub fn continue_capture_of(&mut self, original: &Self) {
+        self.capture = original.capture.as_ref().map(|capture| Box::new(capture.continuation()));
+    }
+
     /// Stops capturing messages and discards those already captured.
     #[doc(hidden)]
     pub fn ignore_network(&mut self) {

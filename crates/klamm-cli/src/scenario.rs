@@ -39,7 +39,7 @@ pub(crate) struct Arguments {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Run scenarios in virtual time
+    /// Run scenarios in simulated time
     ///
     /// Exits with 0 if all pass, 1 if an expectation fails, and 2 if a file is invalid.
     Run(Run),

@@ -9,7 +9,7 @@ use crate::error::{Error, INVALID_SCENARIO};
 /// The exit code for a file that is unreadable or invalid.
 const EXIT_INVALID: i32 = 2;
 
-/// Runs a scenario file in virtual time, on a cluster of its own, with `klamm scenario run`.
+/// Runs a scenario file in simulated time, on a cluster of its own, with `klamm scenario run`.
 ///
 /// # Errors
 ///

@@ -1,4 +1,4 @@
-//! The backend that a scenario runs on: a world in virtual time, klamm's own listeners, or an
+//! The backend that a scenario runs on: a world in simulated time, klamm's own listeners, or an
 //! external cluster.
 
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 //!
 //! [`parse`] turns source text into a [`Scenario`]. A program can also build one and serialize it
 //! with [`Scenario::to_kdl`]. [`run()`] validates the whole scenario first, so an invalid file has
-//! no effect, and then runs it in virtual time.
+//! no effect, and then runs it in simulated time.
 
 pub mod backend;
 mod error;

@@ -34,7 +34,7 @@ const SASL_LISTENER: StrBytes = StrBytes::from_static_str("SASL_PLAINTEXT");
 
 /// A whole cluster: all brokers and controllers, their disks, and the network between them.
 ///
-/// A test reads the world of a running cluster, or runs a [fork](World::fork) of it in virtual
+/// A test reads the world of a running cluster, or runs a [fork](World::fork) of it in simulated
 /// time.
 // The driver's methods are hidden from the documentation. It must:
 // 1. call `handle` for every external event, with a time that never decreases;
@@ -208,8 +208,8 @@ impl World {
         &self.failed_handshakes
     }
 
-    /// Runs the world in virtual time until `end`, jumping from one event to the next. `observe` is
-    /// called after each event and may drain the outputs.
+    /// Runs the world in simulated time until `end`, jumping from one event to the next. `observe`
+    /// is called after each event and may drain the outputs.
     pub fn run_until(&mut self, end: Timestamp, mut observe: impl FnMut(&Self, &mut Vec<Output>)) {
         let mut out = Vec::new();
         while let Some(at) = self.next_deadline().filter(|at| *at <= end) {

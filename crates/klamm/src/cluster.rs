@@ -213,7 +213,7 @@ impl Cluster {
     }
 
     /// Returns an independent simulated world that starts from the cluster's current state. Run it
-    /// in virtual time with [`World::run_until`].
+    /// in simulated time with [`World::run_until`].
     ///
     /// # Errors
     ///

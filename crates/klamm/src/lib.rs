@@ -107,7 +107,7 @@ pub mod state {
     };
 }
 
-/// Simulated clients, for a [fork](Cluster::fork) of a cluster that runs in virtual time.
+/// Simulated clients, for a [fork](Cluster::fork) of a cluster that runs in simulated time.
 pub mod simulation {
     pub use klamm_world::{
         ClientId, ClientSpec, ConsumerReport, ConsumerSpec, ForkError, LinkSettings, Livelock,

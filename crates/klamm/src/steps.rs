@@ -67,7 +67,7 @@ fn invalid(errors: &ScenarioErrors) -> Error {
     Error::Trace(format!("invalid steps:\n{}", errors.render(false).trim()))
 }
 
-/// Runs a scenario file in virtual time, on a cluster of its own, as `klamm scenario run` does.
+/// Runs a scenario file in simulated time, on a cluster of its own, as `klamm scenario run` does.
 /// Requires the `scenarios` feature.
 ///
 /// ```no_run

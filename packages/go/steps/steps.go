@@ -125,6 +125,13 @@ func (l *ProducerStep) Renews(value bool) *ProducerStep {
 	return l
 }
 
+// JavaDefaults: behave like the Java producer: retry until the delivery timeout, double the backoff up to 1s, cache leaders for
+// 5m or until a request fails, and keep at most 5 requests per partition in flight (default: false).
+func (l *ProducerStep) JavaDefaults(value bool) *ProducerStep {
+	l.line.Props["java-defaults"] = value
+	return l
+}
+
 // Consumer: Declares a consumer, which acts only when a step requests it. With consume, it sends plain fetches, so that every
 // error is visible. With assign, subscribe and poll, it behaves like Kafka's consumer.
 //
@@ -1620,6 +1627,12 @@ func (l *LoadStep) To(value string) *LoadStep {
 	return l
 }
 
+// Topic: send to each partition of this topic in turn, instead of to.
+func (l *LoadStep) Topic(value string) *LoadStep {
+	l.line.Props["topic"] = value
+	return l
+}
+
 // Every: the interval between records, at least 1ms (default: 100ms).
 func (l *LoadStep) Every(value time.Duration) *LoadStep {
 	l.line.Props["every"] = line.Time(value)
@@ -1664,6 +1677,12 @@ func (l *EndLoadStep) Step() *line.Line {
 // Within: the maximum time to wait for the results (default: the producer's delivery timeout).
 func (l *EndLoadStep) Within(value time.Duration) *EndLoadStep {
 	l.line.Props["within"] = line.Time(value)
+	return l
+}
+
+// Wait: wait for the results before the next step (default: true).
+func (l *EndLoadStep) Wait(value bool) *EndLoadStep {
+	l.line.Props["wait"] = value
 	return l
 }
 

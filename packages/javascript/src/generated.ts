@@ -37,6 +37,12 @@ export interface StepsProducer {
    * Re-authenticate before the session expires, as clients do since Kafka 2.2 (default: true).
    */
   renews?: boolean;
+  /**
+   * Behave like the Java producer: retry until the delivery timeout, double the backoff up to
+   * 1s, cache leaders for 5m or until a request fails, and keep at most 5 requests per partition
+   * in flight (default: false).
+   */
+  javaDefaults?: boolean;
 }
 
 /** The options of `consumer`. */
@@ -437,6 +443,8 @@ export interface StepsExpectAlways {
 export interface StepsLoad {
   /** The partition; optional if the scenario has only one. */
   to?: string;
+  /** Send to each partition of this topic in turn, instead of `to`. */
+  topic?: string;
   /** The interval between records, at least 1ms (default: 100ms). */
   every?: Time;
   /** The duration of the load (default: until `end-load` or the end of the scenario). */
@@ -451,6 +459,8 @@ export interface StepsLoad {
 export interface StepsEndLoad {
   /** The maximum time to wait for the results (default: the producer's delivery timeout). */
   within?: Time;
+  /** Wait for the results before the next step (default: true). */
+  wait?: boolean;
 }
 
 /** The options of `poll`. */

@@ -69,7 +69,7 @@ const SLOW_TESTS: &[&str] = &[
     // the faults with real clients, in `faults_clients::` and `failover::`.
     "history::java_history_has_no_anomalies",
     "history::librdkafka_history_has_no_anomalies",
-    // The default run has the same scenarios in virtual time, and two other seeds of the profile.
+    // The default run has the same scenarios in simulated time, and two other seeds of the profile.
     "all_scenarios_pass_on_real_listeners",
     "default_profile_has_no_violations",
     // These simulate a cluster for minutes each. The default run has a few seeds, and

@@ -1,4 +1,4 @@
-//! Tests of `klamm scenario`: exit codes, reports, and running in virtual time, on real listeners
+//! Tests of `klamm scenario`: exit codes, reports, and running in simulated time, on real listeners
 //! and against an external cluster.
 
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! A recorded cluster in virtual time, and clients that send one request at a time.
+//! A recorded cluster in simulated time, and clients that send one request at a time.
 
 use std::time::Duration;
 

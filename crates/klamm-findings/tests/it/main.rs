@@ -1,4 +1,4 @@
-//! Tests each kind of finding with clients that send exact requests to a cluster in virtual time.
+//! Tests each kind of finding with clients that send exact requests to a cluster in simulated time.
 
 mod analysis;
 mod consumers;

@@ -128,7 +128,7 @@ fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
     }
 }
 
-/// Runs every Kafka version and variant of a plan in virtual time.
+/// Runs every Kafka version and variant of a plan in simulated time.
 pub(crate) fn run(file: &str, text: &str, plan: &Plan, options: Options) -> Vec<Report> {
     run_in(file, text, plan, options, |setup| {
         Ok(SimulatedBackend::new(setup.cluster, setup.seed, setup.link_delay))

@@ -11,7 +11,7 @@ const ALIASES: &[(&[&str], &str)] = &[
     (&["kill", "sigkill", "terminate"], "use `crash 1`, or `stop 1` for a graceful shutdown"),
     (&["shutdown", "shut-down", "down"], "use `stop 1`, or `crash 1` to kill the process"),
     (&["up", "boot"], "use `start 1`"),
-    (&["sleep", "wait", "tick"], "use `advance 5s`, which advances virtual time instantly"),
+    (&["sleep", "wait", "tick"], "use `advance 5s`, which advances simulated time instantly"),
     (&["wait-until", "wait-for", "until", "eventually"], "use `expect-eventually within=10s { … }`"),
     (&["assert", "check", "verify", "should"], "use `expect { … }`"),
     (&["publish", "write"], "use `produce p a`, after declaring `producer p`"),

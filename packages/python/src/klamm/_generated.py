@@ -46,6 +46,7 @@ class Steps(ABC, Generic[T]):
         password: str | None = None,
         mechanism: str | None = None,
         renews: bool | None = None,
+        java_defaults: bool | None = None,
     ) -> T:
         """Declares a producer, which sends records only when a step requests it. By default it
         does not retry, so that every error is visible.
@@ -66,6 +67,9 @@ class Steps(ABC, Generic[T]):
             SCRAM-SHA-256)
         renews: re-authenticate before the session expires, as clients do since Kafka 2.2
             (default: True)
+        java_defaults: behave like the Java producer: retry until the delivery timeout,
+            double the backoff up to 1s, cache leaders for 5m or until a request fails, and keep
+            at most 5 requests per partition in flight (default: False)
         """
         return self._line(
             "producer",
@@ -84,6 +88,7 @@ class Steps(ABC, Generic[T]):
                 "password": password,
                 "mechanism": mechanism,
                 "renews": renews,
+                "java-defaults": java_defaults,
             },
         )
 
@@ -1082,6 +1087,7 @@ class Steps(ABC, Generic[T]):
         producer: str,
         *,
         to: str | None = None,
+        topic: str | None = None,
         every: Time | None = None,
         during: Time | None = None,
         prefix: str | None = None,
@@ -1093,6 +1099,7 @@ class Steps(ABC, Generic[T]):
         step to change the rate. The load must end before `settle`.
 
         to: the partition; optional if the scenario has only one
+        topic: send to each partition of this topic in turn, instead of `to`
         every: the interval between records, at least 1ms (default: 100ms)
         during: the duration of the load (default: until `end-load` or the end of the
             scenario)
@@ -1105,6 +1112,7 @@ class Steps(ABC, Generic[T]):
             [producer],
             {
                 "to": to,
+                "topic": topic,
                 "every": as_time(every),
                 "during": as_time(during),
                 "prefix": prefix,
@@ -1117,18 +1125,21 @@ class Steps(ABC, Generic[T]):
         producer: str,
         *,
         within: Time | None = None,
+        wait: bool | None = None,
     ) -> T:
         """Stops a producer's background load, and waits until each of its records has succeeded
         or failed.
 
         within: the maximum time to wait for the results (default: the producer's delivery
             timeout)
+        wait: wait for the results before the next step (default: True)
         """
         return self._line(
             "end-load",
             [producer],
             {
                 "within": as_time(within),
+                "wait": wait,
             },
         )
 

@@ -1689,6 +1689,18 @@ public final class Steps {
       put("renews", value);
       return this;
     }
+
+    /**
+     * Behave like the Java producer: retry until the delivery timeout, double the backoff up to 1s, cache leaders for
+     * 5m or until a request fails, and keep at most 5 requests per partition in flight (default: false).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public Producer javaDefaults(boolean value) {
+      put("java-defaults", value);
+      return this;
+    }
   }
 
   /** A {@code consumer} line, with methods to set its options. */
@@ -3581,6 +3593,17 @@ public final class Steps {
     }
 
     /**
+     * Send to each partition of this topic in turn, instead of {@code to}.
+     *
+     * @param value a name
+     * @return this line
+     */
+    public Load topic(String value) {
+      put("topic", value);
+      return this;
+    }
+
+    /**
      * The interval between records, at least 1ms (default: 100ms).
      *
      * @param value a duration, such as 30s or 250ms
@@ -3672,6 +3695,17 @@ public final class Steps {
      */
     public EndLoad within(Duration value) {
       put("within", Values.time(value));
+      return this;
+    }
+
+    /**
+     * Wait for the results before the next step (default: true).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public EndLoad wait(boolean value) {
+      put("wait", value);
       return this;
     }
   }

@@ -1,12 +1,8 @@
 //! What `klamm run` and `klamm explore` share about virtual time.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use klamm_virtual_time::Unavailable;
-
-/// The time for which something must prevent skipping before klamm says so. A shorter wait, such as
-/// a DNS query, is not worth a line.
-pub(crate) const REPORT_AFTER: Duration = Duration::from_secs(1);
 
 /// Returns whether this process is in virtual time.
 pub(crate) fn is_entered() -> bool {

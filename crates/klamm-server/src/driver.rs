@@ -2,6 +2,7 @@
 
 mod connections;
 mod disks;
+mod idle;
 mod listeners;
 mod overrides;
 mod progress;
@@ -39,6 +40,7 @@ use crate::storage::disk_errors::DiskErrors;
 use crate::storage::write_barrier::WriteBarrier;
 
 use self::disks::Disks;
+pub(crate) use self::idle::is_in_virtual_time;
 use self::overrides::Overrides;
 use self::progress::AdvanceProgress;
 pub(crate) use self::progress::slow_advance_reason;
@@ -62,6 +64,8 @@ pub(crate) struct Driver {
     pub(crate) threads: Threads,
     /// Wakes the timer task when the earliest deadline or the clock changes.
     timer: Notify,
+    /// Wakes the callers of [`Driver::sleep_until`].
+    clock_changed: Notify,
     /// Signals every change, so that waiters recheck their conditions.
     changed: watch::Sender<u64>,
     next_connection: AtomicU64,
@@ -118,6 +122,8 @@ pub(crate) struct State {
     pub(crate) findings_start: klamm_common::EventId,
     /// The time at which the timer task next wakes.
     timer_deadline: Timestamp,
+    /// The number of searches for an idle period since idle traffic was last processed.
+    idle_searches: u32,
     /// The reason that the world has stopped, if it has.
     dead: Option<String>,
     lock_purpose: Option<&'static str>,
@@ -159,6 +165,7 @@ impl Driver {
             fault_closes: 0,
             findings_start: klamm_common::EventId(0),
             timer_deadline: Timestamp::MAX,
+            idle_searches: 0,
             dead: None,
             lock_purpose: None,
             fault_error: None,
@@ -171,6 +178,7 @@ impl Driver {
             state: ReentrantMutex::new(RefCell::new(state)).into(),
             threads,
             timer: Notify::new(),
+            clock_changed: Notify::new(),
             changed: watch::Sender::new(0),
             next_connection: AtomicU64::new(1),
             write_barrier,
@@ -194,6 +202,7 @@ impl Driver {
             // The previous holder of the lock panicked, so the world may be inconsistent.
             state.die(format!("klamm has a bug: it panicked while handling \"{purpose}\""));
         }
+        state.process_deferred_traffic();
         drop(state);
         lock
     }
@@ -230,6 +239,7 @@ impl Driver {
                 if let Some(recorder) = &mut state.recorder {
                     recorder.flush();
                 }
+                state.timer_deadline = Timestamp::MAX;
                 let next = state.next_deadline();
                 // Nothing becomes due while paused. Resuming or advancing the clock wakes this
                 // task.
@@ -265,6 +275,7 @@ impl Driver {
             state.current_time();
             change(&mut state.clock);
         });
+        self.clock_changed.notify_waiters();
         self.timer.notify_one();
     }
 
@@ -289,6 +300,7 @@ impl Driver {
                 state.input_at(state.clock.now(), Input::Pass { from }.into());
                 step
             });
+            self.clock_changed.notify_waiters();
         }
         self.timer.notify_one();
     }
@@ -311,6 +323,7 @@ impl Driver {
                     publisher.send_checkpoint(&state.world);
                 }
             });
+            self.clock_changed.notify_waiters();
         }
         self.timer.notify_one();
     }
@@ -346,6 +359,7 @@ impl Driver {
                 state.input(Input::Tick);
             }
         });
+        self.clock_changed.notify_waiters();
     }
 
     /// Waits until `condition` returns `Some`. It is evaluated immediately and after every change.
@@ -367,26 +381,22 @@ impl Driver {
         }
     }
 
-    /// Waits until the cluster clock reaches `at`. It may return slightly late, because the clock
-    /// is polled.
-    #[cfg(feature = "oauth")]
+    /// Waits for a cluster time, even if the clock is paused, scaled or advanced meanwhile.
+    #[cfg(any(feature = "oauth", feature = "schema-registry"))]
     pub(crate) async fn sleep_until(&self, at: Timestamp) {
-        const POLL_INTERVAL: Duration = Duration::from_millis(100);
-        let mut changed = self.changed.subscribe();
         loop {
-            changed.mark_unchanged();
-            if self.inspect("clock", |state| state.clock.now() >= at) {
-                return;
+            let changed = self.clock_changed.notified();
+            match self.read(|state| state.clock.until(at)) {
+                Some(Duration::ZERO) => return,
+                Some(remaining) => _ = tokio::time::timeout(remaining, changed).await,
+                None => changed.await,
             }
-            if changed.changed().await.is_err() {
-                std::future::pending::<()>().await;
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Runs `f` under the lock. It may call this method again, and a panic in it is harmless.
     pub(crate) fn read<T>(&self, f: impl FnOnce(&State) -> T) -> T {
+        self.catch_up();
         f(&self.state.lock().borrow())
     }
 
@@ -406,6 +416,7 @@ impl Driver {
 
     /// Runs `f` under the lock without signaling a change.
     pub(crate) fn inspect<T>(&self, purpose: &'static str, f: impl FnOnce(&mut State) -> T) -> T {
+        self.catch_up();
         let lock = self.state.lock();
         let mut state = lock.try_borrow_mut().unwrap_or_else(|_| panic!("{CALLED_FROM_CLOSURE}"));
         let before = state.lock_purpose.replace(purpose);
@@ -418,7 +429,7 @@ impl Driver {
 impl State {
     /// Returns the time at which the timer task must next run.
     fn next_deadline(&mut self) -> Option<Timestamp> {
-        self.world.next_deadline().into_iter().chain(self.waits.next_deadline()).min()
+        self.next_world_deadline().into_iter().chain(self.waits.next_deadline()).min()
     }
 
     /// Subscribes to the trace.

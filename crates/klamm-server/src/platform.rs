@@ -26,6 +26,7 @@ pub(crate) fn drop_incoming_packets(listener: &TcpListener) {
     /// The connection to fill the backlog times out only if a client has already filled it.
     const TIMEOUT: Duration = Duration::from_millis(100);
     let fill = || {
+        // Virtual time recognizes this call, and does not wait for the attempts to complete.
         socket2::SockRef::from(listener).listen(0)?;
         // The connection stays in the backlog after it is closed.
         std::net::TcpStream::connect_timeout(&listener.local_addr()?, TIMEOUT)

@@ -1,12 +1,11 @@
 //! Runs a command in virtual time: `cargo run --example virtual-time sleep 3600`.
 
 use std::process::{Command, ExitCode};
-use std::time::Duration;
+
+use klamm_virtual_time::Settings;
 
 fn main() -> Result<ExitCode, Box<dyn std::error::Error>> {
-    klamm_virtual_time::enter(Duration::from_secs(1), |hold| {
-        eprintln!("not skipping: {}", hold.description)
-    })?;
+    klamm_virtual_time::enter(Settings::default(), |note| eprintln!("{note}"))?;
     let mut arguments = std::env::args_os().skip(1);
     let program = arguments.next().ok_or("usage: virtual-time COMMAND...")?;
     let status = Command::new(program).args(arguments).status()?;

@@ -33,6 +33,50 @@ pub struct Hold {
     pub process: Option<u32>,
     /// A clause such as "python3 has a connection to 10.0.0.1:80, which is outside".
     pub description: String,
+    /// A clause that states what the user can do, if there is anything.
+    pub remedy: Option<&'static str>,
+}
+
+impl fmt::Display for Hold {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.description)?;
+        self.remedy.map_or(Ok(()), |remedy| write!(f, "; {remedy}"))
+    }
+}
+
+/// A message from the supervisor to the user.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Note {
+    /// Time is not skipped at all.
+    Hold(Hold),
+    /// A program gains little from virtual time, or cannot work in it. The text has the cause and
+    /// the remedy.
+    Limit(String),
+}
+
+impl fmt::Display for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Hold(hold) => write!(f, "time is not skipped while {hold}"),
+            Self::Limit(text) => f.write_str(text),
+        }
+    }
+}
+
+/// The settings of the supervisor.
+#[derive(Debug, Clone, Copy)]
+pub struct Settings {
+    /// The total time for which a [`Hold`] must last before it is reported.
+    pub report_after: Duration,
+    /// Whether to skip while a thread waits for a UDP datagram, unless it is a DNS response.
+    pub ignores_udp: bool,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        // A shorter hold, such as a DNS query, is not worth a note.
+        Self { report_after: Duration::from_secs(1), ignores_udp: false }
+    }
 }
 
 /// Puts this process and all of its future descendants into virtual time.
@@ -42,19 +86,18 @@ pub struct Hold {
 /// it before the program starts a thread or has any other effect. When this process exits, its
 /// remaining descendants are killed.
 ///
-/// `report` is called in the supervisor's process, once for each [`Hold`] that has lasted for
-/// `report_after` in total.
+/// `report` is called in the supervisor's process, once for each [`Note`].
 ///
 /// # Errors
 ///
 /// Returns an error if the platform lacks what the supervisor needs. The process then continues in
 /// real time.
-pub fn enter(report_after: Duration, report: impl FnMut(&Hold)) -> Result<(), Unavailable> {
+pub fn enter(settings: Settings, report: impl FnMut(&Note)) -> Result<(), Unavailable> {
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-    return linux::enter(linux::HoldReporter::new(report_after, report));
+    return linux::enter(settings, linux::Reporter::new(settings.report_after, report));
     #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
     {
-        drop((report_after, report));
+        drop((settings, report));
         check_platform()
     }
 }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use klamm_tests::process::Running;
-use klamm_tests::{packages, wait_until, workspace};
+use klamm_tests::{clients, packages, wait_until, workspace};
 
 use crate::memory;
 
@@ -66,7 +66,7 @@ fn works(python: &Path) -> Result<Vec<Work>> {
     ])
 }
 
-/// Returns a Markdown table with one run of each work on each clock.
+/// Returns Markdown tables with one run of each work on each clock, and the cost of an idle hour.
 pub(crate) fn measure(klamm: &Path) -> Result<String> {
     let dir = tempfile::tempdir()?;
     let guide = fs::read_to_string(workspace::root().join(GUIDE))?;
@@ -89,7 +89,37 @@ pub(crate) fn measure(klamm: &Path) -> Result<String> {
         let (ratio, mib) = (seconds / real, supervisor_kib.div_ceil(1024));
         writeln!(table, "| {} | {real:.1} s | {seconds:.1} s | {ratio:.3} | {mib} MiB |", work.name)?;
     }
+    table.push_str(
+        "\n| One virtual hour with an idle consumer | CPU time | Of that, the supervisor |\n|---|--:|--:|\n",
+    );
+    for (client, program) in [("confluent-kafka", "idle_consumer.py"), ("java", "IdleConsumer")] {
+        let IdleCost { total, supervisor } =
+            idle_cost(klamm, &clients::extra_command(client, program, "3600")?)?;
+        writeln!(table, "| {client} | {total:.1} s | {supervisor:.1} s |")?;
+    }
     Ok(table)
+}
+
+/// CPU times in seconds.
+struct IdleCost {
+    total: f64,
+    supervisor: f64,
+}
+
+/// Runs a consumer on three brokers in virtual time.
+fn idle_cost(klamm: &Path, consumer: &Command) -> Result<IdleCost> {
+    /// Runs its arguments, and prints the CPU time of the supervisor, the cluster and the consumer.
+    const SCRIPT: &str = r#""$@" >&2 || exit
+        for id in $(awk '/^TracerPid/ { print $2 }' /proc/$$/status) $PPID $$; do
+            awk -v hz=$(getconf CLK_TCK) '{ print ($14 + $15 + $16 + $17) / hz }' /proc/$id/stat
+        done"#;
+    let mut command = Command::new(klamm);
+    command.args(["run", "--virtual-time", "--topic=idle:3:3", "--", "sh", "-c", SCRIPT, "sh"]);
+    command.envs(consumer.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let output = command.arg(consumer.get_program()).args(consumer.get_args()).output()?;
+    ensure!(output.status.success(), "the consumer failed: {}", String::from_utf8_lossy(&output.stderr));
+    let times = String::from_utf8(output.stdout)?.lines().map(str::parse).collect::<Result<Vec<f64>, _>>()?;
+    Ok(IdleCost { total: times.iter().sum(), supervisor: *times.first().context("no CPU time was printed")? })
 }
 
 fn run(klamm: &Path, dir: &Path, arguments: &[String], exit_code: i32) -> Result<Measurement> {

@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use klamm_virtual_time::Hold;
+use klamm_virtual_time::Settings;
 
 use crate::help::HelpLayout as _;
 use crate::{output, serve, virtual_time};
@@ -42,6 +42,9 @@ pub(crate) struct Arguments {
     /// Skip the time in which the command and the cluster only wait (Linux on x86-64)
     #[arg(long)]
     virtual_time: bool,
+    /// Also skip time while a process waits on a UDP socket, as Gradle always does
+    #[arg(long, requires = "virtual_time")]
+    ignore_udp: bool,
     /// Start no cluster, because the command starts its own
     #[arg(long, requires = "virtual_time", conflicts_with = "export")]
     no_cluster: bool,
@@ -55,8 +58,8 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
     let job = Job::new(arguments.command, arguments.export)?;
     if arguments.virtual_time {
-        let report = |hold: &Hold| note(&format!("time is not skipped while {}", hold.description));
-        if let Err(reason) = klamm_virtual_time::enter(virtual_time::REPORT_AFTER, report) {
+        let settings = Settings { ignores_udp: arguments.ignore_udp, ..Settings::default() };
+        if let Err(reason) = klamm_virtual_time::enter(settings, |message| note(&message.to_string())) {
             note(&format!("running in real time, because {}", virtual_time::describe(&reason)));
         }
     }

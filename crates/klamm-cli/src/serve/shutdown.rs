@@ -8,8 +8,8 @@ use tokio::sync::watch;
 
 use crate::platform::{Parent, StopSignals};
 
-/// Interval for checking that the parent process is alive. Linux can send a signal instead, but it
-/// does so when the parent *thread* exits, which may be earlier.
+/// Interval for checking that the parent process is alive, if there is no pidfd. Linux can send a
+/// signal instead, but it does so when the parent *thread* exits, which may be earlier.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A shutdown trigger: a signal or, optionally, the exit of the parent process or the end of
@@ -48,7 +48,7 @@ impl ShutdownSignal {
 async fn parent_exited(parent: Option<&Parent>) {
     let Some(parent) = parent else { return pending().await };
     while !parent.has_exited() {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        parent.wait(POLL_INTERVAL).await;
     }
 }
 

@@ -52,6 +52,28 @@ fn sleep_of_the_command_lets_time_pass_for_the_cluster() {
 }
 
 #[test]
+fn idle_cluster_rarely_wakes() {
+    // A wakeup takes several context switches, because of the supervisor's stops.
+    let script = r#"switches() { cat /proc/$PPID/task/*/status | awk '/^voluntary/ { n += $2 } END { print n }'; }
+        sleep 20; before=$(switches); sleep 200; count=$(($(switches) - before))
+        echo $count; [ $count -lt 1000 ]"#;
+    assert_passes(&run(&["--topic=t:3:3", "--exit-with-parent"], script));
+}
+
+#[test]
+fn wait_on_a_udp_socket_is_skipped_on_request() {
+    let script = r#"timeout 86400 perl -MIO::Socket::INET -e 'IO::Socket::INET->new(
+        Proto => "udp", LocalAddr => "127.0.0.1")->recv($_, 1)'; [ $? = 124 ]"#;
+    assert_passes(&run(&["--no-cluster", "--ignore-udp"], script));
+}
+
+#[test]
+fn exploration_names_a_process_that_wakes_too_often() {
+    let script = "perl -e 'select undef, undef, undef, 0.00001 for 0..4000'; produce";
+    explore(&["--faults=retriable-error"], script).assert(0, "Little time is skipped while perl wakes");
+}
+
+#[test]
 fn nested_klamm_joins_the_clock() {
     let script = r#"before=$(date +%s); "$KLAMM" run --virtual-time --no-cluster -- sleep 86400
         [ -z "$KLAMM_BOOTSTRAP_SERVERS" ] && [ $(($(date +%s) - before)) -ge 86400 ] || exit 1

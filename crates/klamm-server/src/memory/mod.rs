@@ -7,7 +7,7 @@ mod usage;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
@@ -16,7 +16,7 @@ use klamm_world::{Fault, FaultId};
 use parking_lot::Mutex;
 
 use crate::config::settings::StartError;
-use crate::driver::{Driver, State};
+use crate::driver::{Driver, State, is_in_virtual_time};
 
 /// The fastest growth that is expected, in bytes per second. It determines the sampling interval.
 const MAX_GROWTH: f64 = 2e9;
@@ -111,7 +111,7 @@ impl MemoryMonitor {
             let headroom = self.limit.filter(|_| !is_enforced).map(|limit| limit.saturating_sub(used));
             let interval =
                 headroom.map_or(MAX_INTERVAL, |bytes| Duration::from_secs_f64(bytes as f64 / MAX_GROWTH));
-            tokio::time::sleep(interval.clamp(MIN_INTERVAL, MAX_INTERVAL)).await;
+            wait(&driver, interval.clamp(MIN_INTERVAL, MAX_INTERVAL)).await;
         }
     }
 
@@ -163,6 +163,16 @@ impl MemoryMonitor {
             }
         }
     }
+}
+
+/// Waits for at least `interval`. In virtual time, a timer would end each skip, so this waits for
+/// the first change of the cluster after that time.
+async fn wait(driver: &Driver, interval: Duration) {
+    if !is_in_virtual_time() {
+        return tokio::time::sleep(interval).await;
+    }
+    let (started, mut changes) = (Instant::now(), driver.changes());
+    while started.elapsed() < interval && changes.changed().await.is_ok() {}
 }
 
 fn mebibytes(bytes: u64) -> String {

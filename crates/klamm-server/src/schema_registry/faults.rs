@@ -1,17 +1,11 @@
 //! Applies the world's faults to requests to the registry.
 
-use std::time::Duration;
-
 use hyper::StatusCode;
-use klamm_common::Timestamp;
 use klamm_schema_registry::Response;
 use klamm_world::fault::{SchemaRegistryAction, SchemaRegistryRequest};
 use klamm_world::{DriverInput, SchemaRegistryInput};
 
 use crate::driver::Driver;
-
-/// The real time after which a delayed request notices a change of the clock.
-const CLOCK_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The result of the faults for one request.
 pub(super) enum Verdict {
@@ -34,7 +28,7 @@ pub(super) async fn apply(driver: &Driver, request: SchemaRegistryRequest, from_
     match action {
         None => Verdict::Handle,
         Some(SchemaRegistryAction::Delay(by)) => {
-            sleep_until(driver, now + by).await;
+            driver.sleep_until(now + by).await;
             Verdict::Handle
         }
         Some(SchemaRegistryAction::Status(status)) => {
@@ -43,15 +37,5 @@ pub(super) async fn apply(driver: &Driver, request: SchemaRegistryRequest, from_
             Verdict::Respond(Response::error(u32::from(status) * 100 + 1, &message))
         }
         Some(_) => Verdict::Disconnect,
-    }
-}
-
-/// Waits for a cluster time, even if the clock is paused, scaled or advanced meanwhile.
-async fn sleep_until(driver: &Driver, end: Timestamp) {
-    loop {
-        match driver.inspect("clock", |state| state.clock.until(end)).unwrap_or(Duration::MAX) {
-            Duration::ZERO => return,
-            remaining => tokio::time::sleep(remaining.min(CLOCK_POLL_INTERVAL)).await,
-        }
     }
 }

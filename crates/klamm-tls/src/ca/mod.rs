@@ -26,7 +26,10 @@ pub const CERTIFICATE_FILE: &str = "ca.pem";
 pub const KEY_FILE: &str = "ca.key";
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-/// The validity period of the CA certificate, in days.
+/// The start of the CA certificate's validity in Unix time, which is 2020-01-01. A CA is stored
+/// for later runs, and the clock of the run that creates it can be far ahead in virtual time.
+const CA_VALID_FROM: Duration = Duration::from_secs(1_577_836_800);
+/// The number of days after its creation at which the CA certificate expires.
 const CA_VALIDITY_DAYS: u32 = 3650;
 /// The default validity period of issued certificates, in days. Some clients reject more than 825.
 pub const DEFAULT_VALIDITY_DAYS: u32 = 365;
@@ -104,7 +107,9 @@ impl CertificateAuthority {
         params.distinguished_name = with_common_name(&format!("klamm test CA {id}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        set_validity(&mut params, Validity::days(now, CA_VALIDITY_DAYS));
+        let validity = Validity::days(now, CA_VALIDITY_DAYS);
+        let from = validity.from.min(SystemTime::UNIX_EPOCH + CA_VALID_FROM);
+        set_validity(&mut params, Validity { from, ..validity });
         let certificate =
             params.self_signed(&key).map_err(|error| CaError::certificate("the CA", &error))?.pem();
         Ok(Self { issuer: Issuer::new(params, key), certificate })

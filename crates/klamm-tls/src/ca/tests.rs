@@ -43,6 +43,15 @@ fn secret_files_are_readable_only_by_the_owner() {
 }
 
 #[test]
+fn ca_that_was_created_in_the_future_is_already_valid() {
+    use x509_cert::der::Decode as _;
+    let ca = CertificateAuthority::new(SystemTime::now() + 30 * DAY).unwrap();
+    let certificate = x509_cert::Certificate::from_der(&pem_certificate(ca.certificate()).unwrap()).unwrap();
+    let not_before = certificate.tbs_certificate().validity().not_before.to_unix_duration();
+    assert!(SystemTime::UNIX_EPOCH + not_before < SystemTime::now());
+}
+
+#[test]
 fn server_certificate_accepts_ascii_names_and_ip_addresses() {
     let ca = CertificateAuthority::new(SystemTime::now()).unwrap();
     let validity = Validity::days(SystemTime::now(), DEFAULT_VALIDITY_DAYS);

@@ -3,17 +3,20 @@
 use std::io;
 
 use super::clock::{Clock, nanoseconds};
+use super::notes::Reporter;
 use super::sockets::Sockets;
-use super::timerfd;
 use super::tracee::{Stopped, SystemCall, Unit, failure};
 use super::tree::{OffsetSource, Process, Thread};
 use super::vdso::Vdso;
 use super::waits::Wait;
+use super::{signals, timerfd};
 
 /// A call whose end the supervisor must see.
 #[derive(Debug)]
 pub(super) enum Call {
     Wait(Wait),
+    /// A wait that a signal has interrupted, and that starts again unless a handler runs.
+    Restarting(Wait),
     /// The stub's `shmat`.
     Attach,
     Accept,
@@ -23,15 +26,16 @@ pub(super) enum Call {
 }
 
 /// The state that a stopped thread's call can affect.
-pub(super) struct CallHandler<'a> {
+pub(super) struct CallHandler<'a, 'r> {
     pub(super) thread: &'a mut Thread,
     pub(super) process: &'a mut Process,
     pub(super) clock: &'a mut Clock,
     pub(super) vdso: &'a Vdso,
     pub(super) sockets: &'a mut Sockets,
+    pub(super) reporter: &'a mut Reporter<'r>,
 }
 
-impl CallHandler<'_> {
+impl CallHandler<'_, '_> {
     /// Handles a call before the kernel runs it. Returns it if its end matters too.
     ///
     /// # Errors
@@ -48,6 +52,7 @@ impl CallHandler<'_> {
             }
             libc::SYS_clock_gettime | libc::SYS_gettimeofday | libc::SYS_time => self.read_clock(stopped)?,
             libc::SYS_clock_getres => stopped.return_with(nanoseconds(self.clock.offset()).cast_signed())?,
+            libc::SYS_ptrace | libc::SYS_clone => self.reporter.report_ptrace(process),
             libc::SYS_shmat => return Ok(Some(Call::Attach)),
             // Its timeouts are in shared memory. Programs fall back to epoll.
             libc::SYS_io_uring_setup => stopped.return_with(failure(libc::ENOSYS))?,
@@ -79,11 +84,13 @@ impl CallHandler<'_> {
         Ok(None)
     }
 
-    /// Handles the end of a call that [`Self::on_start`] has returned.
-    pub(super) fn on_end(&mut self, call: Call, stopped: &mut Stopped) -> io::Result<()> {
+    /// Handles the end of a call that [`Self::on_start`] has returned, or its restart. Returns the
+    /// call if it continues.
+    pub(super) fn on_end(&mut self, call: Call, stopped: &mut Stopped) -> io::Result<Option<Call>> {
         let has_succeeded = stopped.result() >= 0;
         match call {
-            Call::Wait(wait) => self.thread.interrupted_wait = wait.end(stopped, self.clock)?.then_some(wait),
+            Call::Wait(wait) => return self.end_wait(wait, stopped),
+            Call::Restarting(wait) => return Ok((wait.call == stopped.call()).then_some(Call::Wait(wait))),
             Call::Attach => self.start_program(stopped)?,
             Call::Accept if has_succeeded => self.sockets.on_accepted(self.thread.process, stopped),
             Call::CreateTimer if has_succeeded => {
@@ -95,7 +102,24 @@ impl CallHandler<'_> {
                 stopped.store()?;
             }
         }
-        Ok(())
+        Ok(None)
+    }
+
+    fn end_wait(&mut self, wait: Wait, stopped: &mut Stopped) -> io::Result<Option<Call>> {
+        let now = self.clock.now();
+        if wait.deadline <= now && self.thread.wakeups.add(now) {
+            self.reporter.report_frequent_wakeups(self.thread.process, stopped.thread);
+        }
+        if wait.end(stopped, self.clock)? {
+            if stopped.result() == failure(libc::EINTR) {
+                signals::restart(stopped)?;
+                return Ok(Some(Call::Restarting(wait)));
+            }
+            self.thread.interrupted_wait = Some(wait);
+        } else if matches!(wait.call.number, libc::SYS_accept | libc::SYS_accept4) {
+            return self.on_end(Call::Accept, stopped);
+        }
+        Ok(None)
     }
 
     /// Starts a new program, whose stub has tried to attach the shared page.

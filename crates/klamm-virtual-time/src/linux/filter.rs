@@ -46,7 +46,7 @@ const ALWAYS: [c_long; 18] = [
 /// Installs the filter for this process and its descendants.
 pub(super) fn install() -> io::Result<()> {
     let program = program().map_err(|error| context("cannot compile the seccomp filter", error))?;
-    seccompiler::apply_filter(&program).map_err(|error| context("seccomp is not allowed", error))
+    super::system::install_filter(&program).map_err(|error| context("seccomp is not allowed", error))
 }
 
 fn program() -> Result<BpfProgram, BackendError> {
@@ -106,5 +106,11 @@ fn rules() -> Result<BTreeMap<c_long, Vec<SeccompRule>>, BackendError> {
     add(libc::SYS_sendto, vec![is_set(4)?])?;
     add(libc::SYS_clock_getres, vec![int(0, SeccompCmpOp::Eq, PROBE_CLOCK)?])?;
     add(libc::SYS_shmat, vec![int(3, SeccompCmpOp::Eq, ATTACH_MARKER)?])?;
+    // These only get a note. LeakSanitizer calls `ptrace` from a process that is not traced.
+    for request in [libc::PTRACE_TRACEME, libc::PTRACE_ATTACH, libc::PTRACE_SEIZE] {
+        add(libc::SYS_ptrace, vec![equals(0, i64::from(request) as i32)?])?;
+    }
+    let untraced = libc::CLONE_UNTRACED.cast_unsigned();
+    add(libc::SYS_clone, vec![int(0, SeccompCmpOp::MaskedEq(untraced.into()), untraced)?])?;
     Ok(rules)
 }

@@ -6,16 +6,20 @@
 //! `filter.rs` stops the system calls that involve time or connections, and `calls.rs` handles
 //! them. The kernel still runs each timed wait (`waits.rs`), and the supervisor ends one whose
 //! deadline has been skipped to. `signal_timers.rs` and `timerfd.rs` follow the other timers.
+//! `signals.rs` hides the effects that tracing has on signals.
 //!
-//! `supervisor.rs` skips when every thread of `tree.rs` sleeps. `blocked.rs` and `sockets/` check
-//! that none of them may be waiting for something outside. `system.rs` has the `unsafe` code.
+//! `supervisor.rs` skips when every thread of `tree.rs` sleeps. `blocked.rs`, `inputs.rs` and
+//! `sockets/` check that none of them may be waiting for something outside, and `notes.rs` reports
+//! what prevents skipping. `system.rs` has the `unsafe` code.
 
 mod blocked;
 mod calls;
 mod clock;
 mod filter;
-mod holds;
+mod inputs;
+mod notes;
 mod signal_timers;
+mod signals;
 mod sockets;
 mod supervisor;
 mod system;
@@ -32,9 +36,12 @@ use std::time::Duration;
 
 use nix::unistd::{Pid, getpid};
 
-pub(crate) use self::holds::HoldReporter;
+pub(crate) use self::notes::Reporter;
 use self::supervisor::Supervisor;
-use crate::Unavailable;
+use crate::{Settings, Unavailable};
+
+/// The variable that is set in the tree, so that a program can avoid needless timers.
+const VARIABLE: &str = "KLAMM_IN_VIRTUAL_TIME";
 
 /// What the supervisor writes once it has attached. Anything else is the reason why it has not.
 const ATTACHED: &str = "attached";
@@ -43,11 +50,11 @@ pub(crate) fn skipped() -> Option<Duration> {
     system::clock_resolution_call(filter::PROBE_CLOCK).map(Duration::from_nanos)
 }
 
-pub(crate) fn enter(reporter: HoldReporter<'_>) -> Result<(), Unavailable> {
+pub(crate) fn enter(settings: Settings, reporter: Reporter<'_>) -> Result<(), Unavailable> {
     if skipped().is_some() {
         return Ok(());
     }
-    let reason = match start_supervisor(reporter) {
+    let reason = match start_supervisor(settings, reporter) {
         Ok(()) => execute_again(),
         Err(error) => error,
     };
@@ -58,13 +65,13 @@ pub(crate) fn enter(reporter: HoldReporter<'_>) -> Result<(), Unavailable> {
 ///
 /// With the supervisor as the parent instead, it would have to relay signals, stops and the exit
 /// status.
-fn start_supervisor(reporter: HoldReporter<'_>) -> io::Result<()> {
+fn start_supervisor(settings: Settings, reporter: Reporter<'_>) -> io::Result<()> {
     let (may_attach, mut allow) = io::pipe()?;
     let (mut result, send_result) = io::pipe()?;
     let root = getpid();
     let Some(supervisor) = system::fork()? else {
         drop((allow, result));
-        system::run_and_exit(|| supervise(root, may_attach, send_result, reporter));
+        system::run_and_exit(|| supervise(root, may_attach, send_result, settings, reporter));
     };
     drop((may_attach, send_result));
     system::allow_tracer(supervisor);
@@ -79,14 +86,21 @@ fn start_supervisor(reporter: HoldReporter<'_>) -> io::Result<()> {
 }
 
 /// Runs the supervisor's process until `root` has exited.
-fn supervise(root: Pid, mut may_attach: PipeReader, mut send_result: PipeWriter, reporter: HoldReporter<'_>) {
-    let attached = may_attach.read_exact(&mut [0]).and_then(|()| Supervisor::attach(root));
+fn supervise(
+    root: Pid,
+    mut may_attach: PipeReader,
+    mut send_result: PipeWriter,
+    settings: Settings,
+    reporter: Reporter<'_>,
+) {
+    let attached =
+        may_attach.read_exact(&mut [0]).and_then(|()| Supervisor::attach(root, settings, reporter));
     let message = attached.as_ref().map_or_else(ToString::to_string, |_| ATTACHED.to_owned());
     // An error means that `root` has been killed.
     let _ = send_result.write_all(message.as_bytes());
     drop((may_attach, send_result));
     if let Ok(supervisor) = attached {
-        supervisor.run(reporter);
+        supervisor.run();
     }
 }
 
@@ -99,7 +113,7 @@ fn execute_again() -> io::Error {
     };
     let mut arguments = std::env::args_os();
     let name = arguments.next().unwrap_or_default();
-    let error = Command::new(&program).arg0(name).args(arguments).exec();
+    let error = Command::new(&program).arg0(name).args(arguments).env(VARIABLE, "1").exec();
     context(&format!("cannot execute {}", program.display()), error)
 }
 

@@ -13,14 +13,13 @@ use nix::unistd::Pid;
 
 use super::clock::{Clock, Time, WALL_CLOCKS};
 use super::system;
-use super::tracee::{Memory, SystemCall, Unit, failure, field};
-use super::waits::Deadline;
+use super::tracee::{Memory, SystemCall, Unit, failure, has_signal};
 
 /// The state of any timer.
 #[derive(Debug, Clone, Copy, Default)]
 struct Setting {
     /// `None` if the timer is disarmed.
-    deadline: Option<Deadline>,
+    deadline: Option<Time>,
     /// Zero for a timer that expires once.
     interval: Duration,
 }
@@ -30,25 +29,25 @@ impl Setting {
     /// disarmed.
     fn remaining(&self, now: Time) -> Duration {
         self.deadline
-            .map_or(Duration::ZERO, |deadline| deadline.at.saturating_sub(now).max(Duration::from_micros(1)))
+            .map_or(Duration::ZERO, |deadline| deadline.saturating_sub(now).max(Duration::from_micros(1)))
     }
 
     /// Returns how often the timer has expired since the last call.
     fn take_expirations(&mut self, now: Time) -> u32 {
-        let Some(deadline) = self.deadline.filter(|deadline| deadline.at <= now) else { return 0 };
+        let Some(deadline) = self.deadline.filter(|deadline| *deadline <= now) else { return 0 };
         if self.interval.is_zero() {
             self.deadline = None;
             return 1;
         }
-        let late = (now - deadline.at).as_nanos();
+        let late = (now - deadline).as_nanos();
         let into_period = Duration::from_nanos((late % self.interval.as_nanos()) as u64);
         let at = (now - into_period).saturating_add(self.interval);
-        self.deadline = Some(Deadline { at, duration: self.interval });
+        self.deadline = Some(at);
         u32::try_from(late / self.interval.as_nanos() + 1).unwrap_or(u32::MAX)
     }
 
     /// Writes the setting as an `itimerval` or an `itimerspec`, unless `address` is null.
-    fn write(&self, memory: Memory, address: u64, unit: Unit, now: Time) -> io::Result<()> {
+    fn write(&self, memory: Memory<'_>, address: u64, unit: Unit, now: Time) -> io::Result<()> {
         if address == 0 {
             return Ok(());
         }
@@ -59,7 +58,7 @@ impl Setting {
     /// Reads an `itimerval` or an `itimerspec`, whose value is a time of `absolute` or else a
     /// duration.
     fn read(
-        memory: Memory,
+        memory: Memory<'_>,
         address: u64,
         unit: Unit,
         absolute: Option<clockid_t>,
@@ -74,7 +73,7 @@ impl Setting {
         }
         let now = clock.now();
         let at = absolute.map_or_else(|| now.saturating_add(value), |id| clock.when(id, value));
-        Ok(Self { deadline: Some(Deadline { at, duration: at.saturating_sub(now) }), interval })
+        Ok(Self { deadline: Some(at), interval })
     }
 }
 
@@ -113,7 +112,7 @@ impl SignalTimers {
     pub(super) fn perform(
         &mut self,
         call: &SystemCall,
-        memory: Memory,
+        memory: Memory<'_>,
         clock: &Clock,
     ) -> io::Result<Option<i64>> {
         match self.try_perform(call, memory, clock) {
@@ -124,14 +123,19 @@ impl SignalTimers {
         }
     }
 
-    fn try_perform(&mut self, call: &SystemCall, memory: Memory, clock: &Clock) -> io::Result<Option<i64>> {
+    fn try_perform(
+        &mut self,
+        call: &SystemCall,
+        memory: Memory<'_>,
+        clock: &Clock,
+    ) -> io::Result<Option<i64>> {
         let (now, [_, second, third, fourth, ..]) = (clock.now(), call.arguments);
         let is_alarm = call.int(0) == libc::ITIMER_REAL;
         match (call.number, self.posix.get_mut(&call.int(0))) {
             (libc::SYS_alarm, _) => {
                 let remaining = self.alarm.remaining(now);
                 let duration = Duration::from_secs(call.int(0).cast_unsigned().into());
-                let deadline = (!duration.is_zero()).then(|| Deadline { at: now + duration, duration });
+                let deadline = (!duration.is_zero()).then(|| now + duration);
                 self.alarm = Setting { deadline, interval: Duration::ZERO };
                 let rounded = remaining.saturating_add(Duration::from_millis(500)).as_secs();
                 return Ok(Some(rounded.max(u64::from(!remaining.is_zero())).cast_signed()));
@@ -172,7 +176,7 @@ impl SignalTimers {
     }
 
     /// Adds the timer of a `timer_create` that has succeeded, unless it measures CPU time.
-    pub(super) fn add(&mut self, call: &SystemCall, memory: Memory) -> io::Result<()> {
+    pub(super) fn add(&mut self, call: &SystemCall, memory: Memory<'_>) -> io::Result<()> {
         let [_, event, id_address, ..] = call.arguments;
         if !WALL_CLOCKS.contains(&call.int(0)) {
             return Ok(());
@@ -200,7 +204,7 @@ impl SignalTimers {
         Ok(())
     }
 
-    pub(super) fn deadlines(&self) -> impl Iterator<Item = Deadline> {
+    pub(super) fn deadlines(&self) -> impl Iterator<Item = Time> {
         let posix = self.posix.values().filter_map(|timer| timer.setting.deadline);
         self.alarm.deadline.into_iter().chain(posix)
     }
@@ -227,9 +231,5 @@ impl SignalTimers {
 
 /// Returns whether a signal is queued for a process, or for one of its threads.
 fn is_pending(process: Pid, thread: Option<Pid>, signal: c_int) -> bool {
-    let status =
-        std::fs::read_to_string(format!("/proc/{}/status", thread.unwrap_or(process))).unwrap_or_default();
-    let mask = field(&status, if thread.is_some() { "SigPnd" } else { "ShdPnd" });
-    let mask = mask.and_then(|mask| u64::from_str_radix(mask, 16).ok()).unwrap_or(0);
-    mask >> (signal - 1) & 1 != 0
+    has_signal(thread.unwrap_or(process), if thread.is_some() { "SigPnd" } else { "ShdPnd" }, signal)
 }

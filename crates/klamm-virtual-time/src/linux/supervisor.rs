@@ -1,6 +1,7 @@
 //! The supervisor's loop: it handles the tracees' stops, ends the waits that are due, and skips.
 
 use std::io;
+use std::rc::Rc;
 use std::time::Duration;
 
 use libc::c_int;
@@ -8,35 +9,33 @@ use nix::sys::ptrace::{self, Options};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::Pid;
 
-use super::blocked::{self, Busy, InheritedFiles};
+use super::blocked::{self, Busy};
 use super::calls::{Call, CallHandler};
 use super::clock::{Clock, Time};
 use super::context;
-use super::holds::{Hold, HoldReporter};
+use super::inputs::{InheritedFiles, Inputs};
+use super::notes::{Hold, Reporter};
 use super::sockets::Sockets;
 use super::system::{self, Resume};
-use super::tracee::Stopped;
-use super::tree::{OffsetSource, Thread, Tree};
+use super::tracee::{Stopped, is_gone, open_memory};
+use super::tree::{OffsetSource, Process, Tree};
 use super::vdso::Vdso;
-use super::waits::Deadline;
+use super::waits::Wait;
+use crate::Settings;
 
-/// The most by which a skip passes a deadline, so that one skip serves several timers.
-const MAX_LATENESS: Duration = Duration::from_millis(15);
-/// A skip passes a deadline by at most this fraction of the timer's duration, so that a loop of
-/// short sleeps keeps its pace.
-const LATENESS_DIVISOR: u32 = 8;
 /// A timer that is further away means "never", and is not skipped to.
 const MAX_SKIP: Duration = Duration::from_hours(24 * 365);
 /// The limit of all skips together. Programs store times in 64-bit nanoseconds.
 const MAX_OFFSET: Duration = Duration::from_hours(24 * 365 * 100);
-/// The most virtual time that passes while a thread waits for a standard input that it lacked at
-/// first.
+/// The most virtual time that passes while a thread waits for an input that it lacked at first.
 const LATE_INPUT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The first and the longest pause between two checks. No event reports that a thread has blocked
 /// in a call without a timeout.
 const FIRST_PAUSE: Duration = Duration::from_micros(20);
 const MAX_PAUSE: Duration = Duration::from_millis(4);
+/// The first pause after a thread has left a call. Its next timed call usually comes sooner.
+const RUNNING_PAUSE: Duration = Duration::from_micros(200);
 /// The pause after a check that has found a hold, or no timer.
 const HELD_PAUSE: Duration = Duration::from_millis(5);
 /// The number of stops that are handled before the timers get a turn.
@@ -45,10 +44,11 @@ const MAX_STOPS_PER_TURN: usize = 64;
 /// The signal of a stop at the end of a system call, with `PTRACE_O_TRACESYSGOOD`.
 const CALL_END: c_int = libc::SIGTRAP | 0x80;
 
-pub(super) struct Supervisor {
+pub(super) struct Supervisor<'a> {
     /// The process whose exit ends the supervisor.
     root: Pid,
     has_root_exited: bool,
+    reporter: Reporter<'a>,
     clock: Clock,
     vdso: Vdso,
     tree: Tree,
@@ -60,9 +60,10 @@ pub(super) struct Supervisor {
     last_busy: Pid,
 }
 
-impl Supervisor {
+impl<'a> Supervisor<'a> {
     /// Makes this process the tracer of `root`, whose descendants it then traces too.
-    pub(super) fn attach(root: Pid) -> io::Result<Self> {
+    pub(super) fn attach(root: Pid, settings: Settings, reporter: Reporter<'a>) -> io::Result<Self> {
+        let inherited = InheritedFiles::find()?;
         // Neither the terminal's signals nor job control must affect the supervisor.
         nix::unistd::setsid()?;
         system::block_signals()?;
@@ -72,7 +73,6 @@ impl Supervisor {
         let _ = getrlimit(Resource::RLIMIT_NOFILE)
             .and_then(|(_, hard)| setrlimit(Resource::RLIMIT_NOFILE, hard, hard));
 
-        let inherited = InheritedFiles::find()?;
         let options = Options::PTRACE_O_TRACESECCOMP
             | Options::PTRACE_O_TRACESYSGOOD
             | Options::PTRACE_O_TRACEEXEC
@@ -88,7 +88,8 @@ impl Supervisor {
             clock: Clock::new()?,
             vdso: Vdso::prepare()?,
             tree: Tree::default(),
-            sockets: Sockets::new()?,
+            sockets: Sockets::new(settings.ignores_udp)?,
+            reporter,
             inherited,
             next_input_check: Time::ZERO,
             last_busy: root,
@@ -102,25 +103,29 @@ impl Supervisor {
     }
 
     /// Runs until the root has exited. The kernel kills the other tracees when this process exits.
-    pub(super) fn run(mut self, mut reporter: HoldReporter<'_>) {
+    pub(super) fn run(mut self) {
         let mut pause = FIRST_PAUSE;
         loop {
             let has_stops = self.handle_stops();
             if self.has_root_exited {
                 return;
             }
-            if self.end_due_timers() || has_stops {
-                pause = FIRST_PAUSE;
+            let next = self.end_due_timers();
+            let call = self.tree.threads.get(&self.last_busy).and_then(|thread| thread.call.as_ref());
+            if matches!(call, Some(Call::Wait(wait)) if wait.is_interrupted) {
+                // The thread's stop will end the pause.
+                pause = MAX_PAUSE;
+            } else if has_stops {
+                pause = if call.is_some() { FIRST_PAUSE } else { RUNNING_PAUSE };
             } else {
-                let result = self.skip();
+                let result = self.skip(next);
                 pause = match &result {
                     Ok(true) => Duration::ZERO,
                     Ok(false) | Err(Busy::Held(_)) => HELD_PAUSE,
                     Err(Busy::Running) => (pause * 2).clamp(FIRST_PAUSE, MAX_PAUSE),
                 };
-                reporter.count(if let Err(Busy::Held(hold)) = result { Some(hold) } else { None });
+                self.reporter.count(if let Err(Busy::Held(hold)) = result { Some(hold) } else { None });
             }
-            let next = self.tree.deadlines().map(|deadline| deadline.at).min().unwrap_or(Time::MAX);
             let timeout = pause.min(next.saturating_sub(self.clock.now()));
             if !timeout.is_zero() {
                 system::wait_for_child_signal(timeout);
@@ -149,13 +154,12 @@ impl Supervisor {
         }
         self.tree.adopt(id, &self.vdso);
         let is_suspended = event == libc::PTRACE_EVENT_STOP && signal != libc::SIGTRAP;
-        if let Some(thread) = self.tree.threads.get_mut(&id) {
-            thread.is_suspended = is_suspended;
+        let is_signal = event == 0 && signal != CALL_END;
+        if is_signal && matches!(signal, libc::SIGSTOP | libc::SIGTSTP | libc::SIGTTIN | libc::SIGTTOU) {
+            self.on_stop_signal(id, signal);
         }
         match event {
-            _ if is_suspended => return Resume::Listen,
-            0 if signal != CALL_END => return Resume::Continue { signal },
-            0 | libc::PTRACE_EVENT_SECCOMP => return self.on_call(id, event == 0),
+            0 | libc::PTRACE_EVENT_SECCOMP => self.on_call(id, signal, event),
             libc::PTRACE_EVENT_CLONE | libc::PTRACE_EVENT_FORK | libc::PTRACE_EVENT_VFORK => {
                 if let Ok(child) = ptrace::getevent(id) {
                     self.tree.adopt(Pid::from_raw(child as c_int), &self.vdso);
@@ -163,16 +167,34 @@ impl Supervisor {
             }
             _ => {}
         }
-        Resume::Continue { signal: 0 }
+        let signal = if is_signal { signal } else { 0 };
+        let Some(thread) = self.tree.threads.get_mut(&id) else { return Resume::Continue { signal } };
+        (thread.is_suspended, thread.is_checked, self.last_busy) = (is_suspended, false, id);
+        match thread.call {
+            _ if is_suspended => Resume::Listen,
+            Some(_) => Resume::UntilCall { signal },
+            None => Resume::Continue { signal },
+        }
+    }
+
+    fn on_stop_signal(&mut self, id: Pid, signal: c_int) {
+        let is_from_tree = system::signal_sender(id).is_some_and(|sender| self.tree.has_had(sender));
+        if let Some(thread) = self.tree.threads.get(&id)
+            && let Some(process) = self.tree.processes.get_mut(&thread.process)
+        {
+            process.is_paused_by_tree = signal == libc::SIGSTOP && is_from_tree;
+        }
     }
 
     /// Gives a new program the virtual clock. Its process has only its first thread left.
     fn on_exec(&mut self, id: Pid) {
         self.tree.remove_threads_of(id);
         self.tree.adopt(id, &self.vdso);
-        let (Some(process), Ok(mut stopped)) = (self.tree.processes.get_mut(&id), Stopped::at(id)) else {
+        let (Some(process), Ok(mut stopped)) = (self.tree.processes.get_mut(&id), Stopped::at(id, None))
+        else {
             return;
         };
+        process.memory_file = open_memory(id).ok().map(Rc::new);
         process.signal_timers.on_exec();
         let registers = Box::new(stopped.registers);
         process.offset_source = match self.vdso.install(&mut stopped, &self.clock) {
@@ -181,104 +203,120 @@ impl Supervisor {
         };
     }
 
-    fn on_call(&mut self, id: Pid, has_ended: bool) -> Resume {
-        const CONTINUE: Resume = Resume::Continue { signal: 0 };
-        let (Some(thread), Ok(mut stopped)) = (self.tree.threads.get_mut(&id), Stopped::at(id)) else {
-            return CONTINUE;
-        };
-        let Some(process) = self.tree.processes.get_mut(&thread.process) else { return CONTINUE };
-        let ended = thread.call.take().filter(|_| has_ended);
+    /// Handles the start or the end of a call, or a signal that may have interrupted one.
+    fn on_call(&mut self, id: Pid, signal: c_int, event: c_int) {
+        let Some(thread) = self.tree.threads.get_mut(&id) else { return };
+        let Some(process) = self.tree.processes.get_mut(&thread.process) else { return };
+        let Ok(mut stopped) = Stopped::at(id, process.memory_file.clone()) else { return };
+        let call = thread.call.take();
         let mut handler = CallHandler {
             thread,
             process,
             clock: &mut self.clock,
             vdso: &self.vdso,
             sockets: &mut self.sockets,
+            reporter: &mut self.reporter,
         };
-        let result = match ended {
-            Some(call) => handler.on_end(call, &mut stopped).map(|()| None),
-            None if has_ended => Ok(None),
-            None => handler.on_start(&mut stopped),
+        let is_start = event == libc::PTRACE_EVENT_SECCOMP;
+        let result = match call {
+            // The wait has been restarted. Any stop cancels a pending interrupt.
+            Some(Call::Wait(wait)) if is_start => {
+                Ok(Some(Call::Wait(Wait { is_interrupted: false, ..wait })))
+            }
+            _ if is_start => handler.on_start(&mut stopped),
+            _ if signal != CALL_END => handler.on_signal(signal, call, &mut stopped),
+            Some(call) => handler.on_end(call, &mut stopped),
+            None => Ok(None),
         };
         match result {
             Ok(call) => thread.call = call,
-            // The thread has been killed.
-            Err(error) if matches!(error.raw_os_error(), Some(libc::ESRCH | libc::ENOENT)) => {}
+            Err(error) if is_gone(&error) => {}
             // One of its timers may be unknown now.
             Err(error) => process.offset_source = OffsetSource::missing(thread.process, &error),
         }
-        if thread.call.is_some() { Resume::UntilReturn } else { CONTINUE }
     }
 
-    /// Interrupts the waits and fires the timers that are due. Returns `true` if there were any.
-    fn end_due_timers(&mut self) -> bool {
+    /// Interrupts the waits and fires the timers that are due, the earliest first. Returns the next
+    /// deadline.
+    fn end_due_timers(&mut self) -> Time {
         let now = self.clock.now();
-        if self.tree.deadlines().all(|deadline| deadline.at > now) {
-            return false;
-        }
-        for (id, thread) in &mut self.tree.threads {
-            if let Some(Call::Wait(wait)) = &mut thread.call
-                && wait.deadline.at <= now
-                && !wait.is_interrupted
-            {
-                wait.is_interrupted = true;
-                // An error means that the thread has been killed.
-                let _ = ptrace::interrupt(*id);
+        loop {
+            let next = self.tree.next_deadline();
+            if next > now {
+                return next;
+            }
+            for (id, thread) in &mut self.tree.threads {
+                if let Some(Call::Wait(wait)) = &mut thread.call
+                    && wait.deadline == next
+                    && !wait.is_interrupted
+                {
+                    (wait.is_interrupted, self.last_busy) = (true, *id);
+                    // An error means that the thread has been killed.
+                    let _ = ptrace::interrupt(*id);
+                }
+            }
+            for (id, process) in &mut self.tree.processes {
+                if process.signal_timers.deadlines().any(|deadline| deadline == next) {
+                    process.signal_timers.fire(*id, now);
+                }
             }
         }
-        for (id, process) in &mut self.tree.processes {
-            process.signal_timers.fire(*id, now);
-        }
-        true
     }
 
-    /// Moves the clock to the next timer if the tree is idle. Returns `false` if there is none.
-    fn skip(&mut self) -> Result<bool, Busy> {
+    /// Moves the clock to the next timer if the tree is idle, and never further, so that timers
+    /// keep their order. Returns `false` if there is none, or if the user has stopped the job.
+    fn skip(&mut self, mut target: Time) -> Result<bool, Busy> {
         self.sockets.limit_memory();
-        self.check_thread(self.last_busy)?;
-        let cpu_time = self.tree.cpu_time();
+        if let Some(thread) = self.tree.threads.get_mut(&self.last_busy) {
+            blocked::is_in_call(thread)?;
+        }
+        if self.tree.threads.get(&self.root).is_some_and(|root| root.is_suspended) {
+            return Ok(false);
+        }
+        self.tree.update_cpu_times();
         blocked::check_output()?;
-        self.check_threads()?;
+        if self.tree.processes.values().any(|process| process.timerfds.has_new) {
+            // A thread that is running may not have armed its timer yet.
+            self.check_threads()?;
+        }
         let mut timerfds = Vec::new();
         for (id, process) in &mut self.tree.processes {
-            if let OffsetSource::Missing(hold) = &process.offset_source {
-                return Err(hold.clone().into());
-            }
+            process.check_access(*id)?;
             process.timerfds.collect(*id, &self.clock, &mut timerfds)?;
         }
-
-        let deadlines =
-            Vec::from_iter(self.tree.deadlines().chain(timerfds.iter().map(|timer| timer.deadline)));
-        let distance = |target: Time| target.saturating_sub(self.clock.now());
-        let Some(target) = skip_target(&deadlines).filter(|target| distance(*target) <= MAX_SKIP) else {
-            return Ok(false);
-        };
+        target = timerfds.iter().map(|timer| timer.deadline).fold(target, Time::min);
+        if target.saturating_sub(self.clock.now()) > MAX_SKIP {
+            return self.check_threads().map(|()| false);
+        }
         if self.clock.offset() > MAX_OFFSET {
             return Err(Hold::of_tree("a hundred years have been skipped, which is the limit").into());
         }
-        if target >= self.next_input_check {
+        // The threads come after the sockets, because data that has just arrived wakes one.
+        self.check_sockets(target)?;
+        self.check_threads()?;
+        let inputs = Inputs { inherited: &self.inherited, sockets: &self.sockets };
+        let is_input_check_due = target >= self.next_input_check && !inputs.is_empty();
+        if is_input_check_due {
             for (id, thread) in &mut self.tree.threads {
-                self.inherited.check_late_input(*id, thread)?;
+                blocked::check_late_input(*id, thread, inputs)?;
             }
-            self.next_input_check = self.clock.now() + LATE_INPUT_INTERVAL;
-        }
-        if self.sockets.is_check_due(target) {
-            self.sockets.check(self.clock.now(), target)?;
-            // The last data of a connection may have arrived since, and woken a thread.
-            self.check_threads()?;
         }
 
-        // A thread that has stopped looks blocked, and one may have woken another that was checked
+        // A thread that has exited looks blocked, and one may have woken another that was checked
         // before it.
-        if self.handle_stops() || self.tree.cpu_time() != cpu_time {
+        if self.handle_stops() || self.tree.update_cpu_times() {
             return Err(Busy::Running);
         }
         // A timer that has become due meanwhile has woken its thread, or will.
         let now = self.clock.now();
-        if deadlines.iter().any(|deadline| deadline.at <= now) {
+        if target <= now {
             return Err(Busy::Running);
         }
         self.clock.skip(target - now);
+        self.sockets.on_skip(now, target);
+        if is_input_check_due {
+            self.next_input_check = now + LATE_INPUT_INTERVAL;
+        }
         for timer in &timerfds {
             if let Some(process) = self.tree.processes.get_mut(&timer.process) {
                 process.timerfds.advance(timer, target - now);
@@ -287,48 +325,31 @@ impl Supervisor {
         Ok(true)
     }
 
+    fn check_sockets(&mut self, target: Time) -> Result<(), Busy> {
+        if self.sockets.has_unchecked_peers() {
+            self.check_threads()?;
+            self.sockets.check_peers()?;
+            if !self.sockets.outside_udp().is_empty() {
+                // A thread may be waiting on a new one.
+                for thread in self.tree.threads.values_mut() {
+                    (thread.has_outside_input, thread.is_checked) = (None, false);
+                }
+            }
+        }
+        self.sockets.check_delayed_data(target)
+    }
+
     fn check_threads(&mut self) -> Result<(), Busy> {
-        for id in Vec::from_iter(self.tree.threads.keys().copied()) {
-            self.check_thread(id).inspect_err(|_| self.last_busy = id)?;
+        let inputs = Inputs { inherited: &self.inherited, sockets: &self.sockets };
+        for (id, thread) in &mut self.tree.threads {
+            blocked::check_thread(*id, thread, inputs).inspect_err(|_| self.last_busy = *id)?;
+            let is_paused = |process: &Process| process.is_paused_by_tree;
+            if thread.is_suspended && !self.tree.processes.get(&thread.process).is_some_and(is_paused) {
+                return Err(Hold::of(thread.process, "is stopped")
+                    .with_remedy("continue it with SIGCONT")
+                    .into());
+            }
         }
         Ok(())
-    }
-
-    fn check_thread(&mut self, id: Pid) -> Result<(), Busy> {
-        match self.tree.threads.get_mut(&id) {
-            Some(Thread { call: Some(Call::Wait(wait)), .. }) if wait.is_interrupted => Err(Busy::Running),
-            Some(thread) => blocked::check_thread(id, thread, &self.inherited, &self.sockets),
-            None => Ok(()),
-        }
-    }
-}
-
-/// Returns the latest deadline to which a skip makes no timer too late.
-fn skip_target(deadlines: &[Deadline]) -> Option<Time> {
-    let latest_allowed = |deadline: &Deadline| {
-        deadline.at.saturating_add((deadline.duration / LATENESS_DIVISOR).min(MAX_LATENESS))
-    };
-    let limit = deadlines.iter().map(latest_allowed).min()?;
-    deadlines.iter().map(|deadline| deadline.at).filter(|at| *at <= limit).max()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn target(timers: &[(u64, u64)]) -> Option<u128> {
-        let deadline = |&(at, duration)| Deadline {
-            at: Duration::from_millis(at),
-            duration: Duration::from_millis(duration),
-        };
-        skip_target(&Vec::from_iter(timers.iter().map(deadline))).map(|target| target.as_millis())
-    }
-
-    #[test]
-    fn skip_serves_nearby_timers_within_their_allowed_lateness() {
-        assert_eq!(target(&[]), None);
-        assert_eq!(target(&[(1_000, 1_000), (1_015, 500), (1_016, 500)]), Some(1_015));
-        assert_eq!(target(&[(1_000, 8), (1_001, 500), (1_002, 500)]), Some(1_001));
-        assert_eq!(target(&[(1_000, 1_000), (1_004, 8), (1_010, 500)]), Some(1_004));
     }
 }

@@ -43,6 +43,25 @@ pub(super) fn allow_tracer(tracer: Pid) {
     unsafe { libc::prctl(libc::PR_SET_PTRACER, c_long::from(tracer.as_raw()), 0, 0, 0) };
 }
 
+/// Installs a seccomp filter. Without `SPEC_ALLOW`, kernels before 5.16 would treat the process as
+/// a sandbox, and enable slow mitigations that it does not have in real time.
+pub(super) fn install_filter(program: &[seccompiler::sock_filter]) -> io::Result<()> {
+    nix::sys::prctl::set_no_new_privs()?;
+    let filter = libc::sock_fprog { len: program.len() as u16, filter: program.as_ptr().cast_mut().cast() };
+    let (operation, flags) = (libc::SECCOMP_SET_MODE_FILTER, libc::SECCOMP_FILTER_FLAG_SPEC_ALLOW);
+    // SAFETY: the instructions have the kernel's layout, and the kernel only reads them.
+    Errno::result(unsafe { libc::syscall(libc::SYS_seccomp, operation, flags, &raw const filter) })?;
+    Ok(())
+}
+
+/// Returns the process that has sent the signal at which a tracee has stopped, if a process has.
+pub(super) fn signal_sender(thread: Pid) -> Option<Pid> {
+    let info = nix::sys::ptrace::getsiginfo(thread).ok()?;
+    let has_sender = matches!(info.si_code, libc::SI_USER | libc::SI_TKILL | libc::SI_QUEUE);
+    // SAFETY: the kernel sets this field for these codes.
+    has_sender.then(|| Pid::from_raw(unsafe { info.si_pid() }))
+}
+
 /// Blocks all signals, so that SIGCHLD can be awaited and no other signal ends the supervisor.
 pub(super) fn block_signals() -> io::Result<()> {
     SigSet::all().thread_block()?;
@@ -72,8 +91,8 @@ pub(super) fn next_status() -> Option<(Pid, c_int)> {
 pub(super) enum Resume {
     /// Continues, and delivers this signal unless it is 0.
     Continue { signal: c_int },
-    /// Continues until the current system call returns.
-    UntilReturn,
+    /// Like `Continue`, but stops at the next start or end of a system call.
+    UntilCall { signal: c_int },
     /// Stays stopped until SIGCONT, as without a tracer.
     Listen,
 }
@@ -82,7 +101,7 @@ pub(super) enum Resume {
 pub(super) fn resume(thread: Pid, how: Resume) {
     let (request, signal) = match how {
         Resume::Continue { signal } => (libc::PTRACE_CONT, signal),
-        Resume::UntilReturn => (libc::PTRACE_SYSCALL, 0),
+        Resume::UntilCall { signal } => (libc::PTRACE_SYSCALL, signal),
         Resume::Listen => (libc::PTRACE_LISTEN, 0),
     };
     // SAFETY: these requests take no pointers.
@@ -127,6 +146,11 @@ pub(super) fn send_timer_signal(process: Pid, thread: Option<Pid>, signal: c_int
             None => libc::syscall(libc::SYS_rt_sigqueueinfo, process, signal, info),
         }
     };
+}
+
+pub(super) fn is_terminal(descriptor: RawFd) -> bool {
+    // SAFETY: the call takes no pointers.
+    unsafe { libc::isatty(descriptor) == 1 }
 }
 
 /// Duplicates another process's file descriptor. Docker's default seccomp profile denies this.

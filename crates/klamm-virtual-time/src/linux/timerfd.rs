@@ -12,11 +12,10 @@ use std::time::Duration;
 use libc::clockid_t;
 use nix::unistd::{Pid, getpid};
 
-use super::clock::{Clock, real_time};
-use super::holds::Hold;
+use super::clock::{Clock, Time, real_time};
+use super::notes::Hold;
 use super::system;
 use super::tracee::{Stopped, Unit, field};
-use super::waits::Deadline;
 
 /// The descriptors that a process has set. Some may have been closed since.
 #[derive(Debug, Default)]
@@ -24,6 +23,8 @@ pub(super) struct Timerfds {
     /// For each, the real time to which the supervisor has last moved it. Measuring that again for
     /// each skip would make the timer drift.
     moved_to: BTreeMap<RawFd, Option<Duration>>,
+    /// Whether one has been added since the last [`Self::collect`].
+    pub(super) has_new: bool,
 }
 
 /// A timer that is armed.
@@ -34,12 +35,13 @@ pub(super) struct Armed {
     state: State,
     /// The real time of the next expiration, on the timer's own clock.
     next: Duration,
-    pub(super) deadline: Deadline,
+    pub(super) deadline: Time,
 }
 
 impl Timerfds {
     pub(super) fn add(&mut self, descriptor: RawFd) {
         self.moved_to.insert(descriptor, None);
+        self.has_new = true;
     }
 
     /// Adds the timers that are armed to `armed`.
@@ -53,11 +55,14 @@ impl Timerfds {
         clock: &Clock,
         armed: &mut Vec<Armed>,
     ) -> Result<(), Hold> {
+        self.has_new = false;
         self.moved_to
             .retain(|descriptor, _| State::read(process, *descriptor).is_some_and(|state| state.is_armed()));
         for (&descriptor, &moved_to) in &self.moved_to {
-            let timer = system::duplicate_descriptor(process, descriptor)
-                .map_err(|_| Hold::of(process, "has a timerfd, and pidfd_getfd is not allowed here"))?;
+            let timer = system::duplicate_descriptor(process, descriptor).map_err(|_| {
+                Hold::of(process, "has a timerfd, and pidfd_getfd is not allowed here")
+                    .with_remedy("in Docker, pass --cap-add SYS_PTRACE")
+            })?;
             system::update_timerfd(&timer);
             let Some(state) = State::read(getpid(), timer.as_raw_fd()) else { continue };
             let now = real_time(state.clock);
@@ -69,8 +74,7 @@ impl Timerfds {
                 Some(first) => first,
                 None => now.saturating_add(state.remaining),
             };
-            let duration = next.saturating_sub(now);
-            let deadline = Deadline { at: clock.now().saturating_add(duration), duration };
+            let deadline = clock.when(state.clock, next.saturating_add(clock.offset()));
             armed.push(Armed { process, descriptor, timer, state, next, deadline });
         }
         Ok(())

@@ -4,9 +4,11 @@ use std::fs::File;
 use std::io::{self, IoSlice, IoSliceMut};
 use std::os::fd::RawFd;
 use std::os::unix::fs::FileExt as _;
+use std::rc::Rc;
 use std::time::Duration;
 
 use libc::{c_int, c_long, user_regs_struct};
+use nix::errno::Errno;
 use nix::sys::ptrace;
 use nix::sys::uio::{RemoteIoVec, process_vm_readv, process_vm_writev};
 use nix::unistd::Pid;
@@ -42,12 +44,23 @@ impl Unit {
 
 /// The memory of a thread's process.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Memory(pub(super) Pid);
+pub(super) struct Memory<'a> {
+    thread: Pid,
+    /// The result of [`open_memory`], which still works after the process has changed its user.
+    file: Option<&'a File>,
+}
 
-impl Memory {
+impl Memory<'_> {
+    pub(super) const fn of(thread: Pid) -> Self {
+        Self { thread, file: None }
+    }
+
     pub(super) fn read(self, address: u64, bytes: &mut [u8]) -> io::Result<()> {
         let remote = RemoteIoVec { base: address as usize, len: bytes.len() };
-        let read = process_vm_readv(self.0, &mut [IoSliceMut::new(bytes)], &[remote])?;
+        let read = match process_vm_readv(self.thread, &mut [IoSliceMut::new(bytes)], &[remote]) {
+            Err(Errno::EPERM) if let Some(file) = self.file => file.read_at(bytes, address).unwrap_or(0),
+            result => result?,
+        };
         if read == remote.len { Ok(()) } else { Err(io::Error::from_raw_os_error(libc::EFAULT)) }
     }
 
@@ -59,13 +72,21 @@ impl Memory {
 
     pub(super) fn write(self, address: u64, bytes: &[u8]) -> io::Result<()> {
         let remote = RemoteIoVec { base: address as usize, len: bytes.len() };
-        let written = process_vm_writev(self.0, &[IoSlice::new(bytes)], &[remote])?;
+        let written = match process_vm_writev(self.thread, &[IoSlice::new(bytes)], &[remote]) {
+            Err(Errno::EPERM) if let Some(file) = self.file => file.write_at(bytes, address).unwrap_or(0),
+            result => result?,
+        };
         if written == remote.len { Ok(()) } else { Err(io::Error::from_raw_os_error(libc::EFAULT)) }
     }
 
     pub(super) fn write_words<const N: usize>(self, address: u64, words: [u64; N]) -> io::Result<()> {
         self.write(address, words.map(u64::to_ne_bytes).as_flattened())
     }
+}
+
+/// Opens a process's memory. Unlike other ways, this can write to read-only pages.
+pub(super) fn open_memory(process: Pid) -> io::Result<File> {
+    File::options().read(true).write(true).open(format!("/proc/{process}/mem"))
 }
 
 /// The number and the arguments of a system call.
@@ -87,15 +108,16 @@ impl SystemCall {
 pub(super) struct Stopped {
     pub(super) thread: Pid,
     pub(super) registers: user_regs_struct,
+    memory_file: Option<Rc<File>>,
 }
 
 impl Stopped {
-    pub(super) fn at(thread: Pid) -> io::Result<Self> {
-        Ok(Self { thread, registers: ptrace::getregs(thread)? })
+    pub(super) fn at(thread: Pid, memory_file: Option<Rc<File>>) -> io::Result<Self> {
+        Ok(Self { thread, registers: ptrace::getregs(thread)?, memory_file })
     }
 
-    pub(super) const fn memory(&self) -> Memory {
-        Memory(self.thread)
+    pub(super) fn memory(&self) -> Memory<'_> {
+        Memory { thread: self.thread, file: self.memory_file.as_deref() }
     }
 
     pub(super) const fn call(&self) -> SystemCall {
@@ -158,6 +180,19 @@ impl ProcFile {
 /// Returns the value of a line such as `Tgid: 12` in a file of `/proc`.
 pub(super) fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':')).map(str::trim)
+}
+
+/// Returns whether a set in a thread's `status` file, such as `SigPnd`, contains a signal.
+pub(super) fn has_signal(thread: Pid, set: &str, signal: c_int) -> bool {
+    let status = std::fs::read(format!("/proc/{thread}/status")).unwrap_or_default();
+    let status = String::from_utf8_lossy(&status);
+    let mask = field(&status, set).and_then(|mask| u64::from_str_radix(mask, 16).ok()).unwrap_or(0);
+    mask >> (signal - 1) & 1 != 0
+}
+
+/// Returns whether an error means that the thread has exited.
+pub(super) fn is_gone(error: &io::Error) -> bool {
+    matches!(error.raw_os_error(), Some(libc::ESRCH | libc::ENOENT))
 }
 
 /// Returns the name of a process's program.

@@ -1,19 +1,26 @@
 //! The threads and processes that are traced.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::collections::{BTreeMap, VecDeque};
+use std::fs::File;
+use std::rc::Rc;
 
 use libc::user_regs_struct;
+use nix::sys::time::TimeSpec;
 use nix::time::ClockId;
 use nix::unistd::Pid;
 
 use super::calls::Call;
-use super::holds::Hold;
+use super::clock::Time;
+use super::inputs::is_epoll;
+use super::notes::{Hold, Wakeups};
 use super::signal_timers::SignalTimers;
 use super::timerfd::Timerfds;
-use super::tracee::{ProcFile, field};
+use super::tracee::{Memory, ProcFile, field, open_memory};
 use super::vdso::Vdso;
-use super::waits::{Deadline, Wait};
+use super::waits::Wait;
+
+/// The number of exited processes that are remembered.
+const MAX_EXITED: usize = 64;
 
 #[derive(Debug)]
 pub(super) struct Thread {
@@ -24,8 +31,11 @@ pub(super) struct Thread {
     pub(super) interrupted_wait: Option<Wait>,
     /// Whether job control has stopped the thread.
     pub(super) is_suspended: bool,
-    /// Whether it can read a file that the tree has inherited, once that has been looked up.
-    pub(super) has_inherited_input: Option<bool>,
+    /// Whether it has a file open on which input from outside can arrive, if that is known.
+    pub(super) has_outside_input: Option<bool>,
+    /// Whether its call has been found to be a sleep, and it has not run since.
+    pub(super) is_checked: bool,
+    pub(super) wakeups: Wakeups,
     pub(super) stat_file: ProcFile,
     pub(super) syscall_file: ProcFile,
 }
@@ -43,22 +53,51 @@ pub(super) enum OffsetSource {
 
 impl OffsetSource {
     pub(super) fn missing(process: Pid, error: &std::io::Error) -> Self {
-        Self::Missing(Hold::of(process, format!("cannot use the virtual clock: {error}")))
+        Self::Missing(Hold::of_error(process, "cannot use the virtual clock", error))
     }
 }
 
 #[derive(Debug)]
 pub(super) struct Process {
     cpu_clock: Option<ClockId>,
+    /// The CPU time at the last [`Tree::update_cpu_times`].
+    cpu_time: Option<TimeSpec>,
+    /// Whether the supervisor could access the process, which has not run since.
+    is_accessible: bool,
+    pub(super) memory_file: Option<Rc<File>>,
+    /// Whether its last stop signal was a SIGSTOP from the tree, which a timer may follow with a
+    /// SIGCONT. Any other stop waits for the user.
+    pub(super) is_paused_by_tree: bool,
     pub(super) offset_source: OffsetSource,
     pub(super) signal_timers: SignalTimers,
     pub(super) timerfds: Timerfds,
+}
+
+impl Process {
+    /// Checks that the process would see a skip, and that the supervisor can see its files.
+    pub(super) fn check_access(&mut self, id: Pid) -> Result<(), Hold> {
+        match &self.offset_source {
+            OffsetSource::Missing(hold) => return Err(hold.clone()),
+            OffsetSource::SharedPage(page) if !self.is_accessible => {
+                if let Err(error) = Memory::of(id).read(*page, &mut [0])
+                    && error.kind() == std::io::ErrorKind::PermissionDenied
+                {
+                    return Err(Hold::of_error(id, "cannot be inspected", &error));
+                }
+                self.is_accessible = true;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Tree {
     pub(super) threads: BTreeMap<Pid, Thread>,
     pub(super) processes: BTreeMap<Pid, Process>,
+    /// The processes that have exited last. Their signals can arrive later.
+    exited: VecDeque<Pid>,
 }
 
 impl Tree {
@@ -81,13 +120,19 @@ impl Tree {
             call: None,
             interrupted_wait: None,
             is_suspended: false,
-            has_inherited_input: None,
+            has_outside_input: None,
+            is_checked: false,
+            wakeups: Wakeups::default(),
             stat_file: ProcFile::new(process, id, "stat"),
             syscall_file: ProcFile::new(process, id, "syscall"),
         };
         self.threads.insert(id, thread);
         self.processes.entry(process).or_insert_with(|| Process {
             cpu_clock: ClockId::pid_cpu_clock_id(process).ok(),
+            cpu_time: None,
+            is_accessible: false,
+            memory_file: open_memory(id).ok().map(Rc::new),
+            is_paused_by_tree: false,
             offset_source: match vdso.page_of(id) {
                 Ok(page) => OffsetSource::SharedPage(page),
                 Err(error) => OffsetSource::missing(process, &error),
@@ -102,26 +147,57 @@ impl Tree {
         self.threads.remove(&id);
         if self.processes.remove(&id).is_some() {
             self.remove_threads_of(id);
+            self.exited.push_front(id);
+            self.exited.truncate(MAX_EXITED);
         }
+    }
+
+    /// Returns whether a process is in the tree, or was until recently.
+    pub(super) fn has_had(&self, process: Pid) -> bool {
+        self.processes.contains_key(&process) || self.exited.contains(&process)
     }
 
     pub(super) fn remove_threads_of(&mut self, process: Pid) {
         self.threads.retain(|_, thread| thread.process != process);
     }
 
-    /// Returns the CPU time of all processes. It differs between two calls if any thread has run
-    /// and then blocked in between.
-    pub(super) fn cpu_time(&self) -> Duration {
-        let clocks = self.processes.values().filter_map(|process| process.cpu_clock);
-        clocks.filter_map(|clock| clock.now().ok()).map(Duration::from).sum()
+    /// Returns whether any thread has run and then blocked since the last call, and discards the
+    /// results of the checks that this may have outdated.
+    pub(super) fn update_cpu_times(&mut self) -> bool {
+        let mut have_run = Vec::new();
+        for (id, process) in &mut self.processes {
+            let cpu_time = process.cpu_clock.and_then(|clock| clock.now().ok());
+            if cpu_time != process.cpu_time {
+                (process.cpu_time, process.is_accessible) = (cpu_time, false);
+                have_run.push(*id);
+            }
+        }
+        if have_run.is_empty() {
+            return false;
+        }
+        for thread in self.threads.values_mut() {
+            // The end of a wait stops its thread, but any thread can change an epoll instance.
+            let is_unchanged = matches!(&thread.call, Some(Call::Wait(wait)) if !is_epoll(wait.call.number));
+            if !is_unchanged && have_run.contains(&thread.process) {
+                thread.is_checked = false;
+            }
+        }
+        true
     }
 
-    /// Returns the deadlines of the waits and of the timers that send a signal.
-    pub(super) fn deadlines(&self) -> impl Iterator<Item = Deadline> {
-        let waits = self.threads.values().filter_map(|thread| match &thread.call {
-            Some(Call::Wait(wait)) if !wait.is_interrupted => Some(wait.deadline),
-            _ => None,
-        });
-        waits.chain(self.processes.values().flat_map(|process| process.signal_timers.deadlines()))
+    /// Returns the earliest deadline of the waits and of the timers that send a signal.
+    pub(super) fn next_deadline(&self) -> Time {
+        let mut next = Time::MAX;
+        for thread in self.threads.values() {
+            if let Some(Call::Wait(wait)) = &thread.call
+                && !wait.is_interrupted
+            {
+                next = next.min(wait.deadline);
+            }
+        }
+        for process in self.processes.values() {
+            next = process.signal_timers.deadlines().fold(next, Time::min);
+        }
+        next
     }
 }

@@ -5,18 +5,18 @@
 //! calls the kernel's function and adds the offset. The stub replaces the section headers, which
 //! loaders do not read.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::mem::offset_of;
 use std::os::unix::fs::FileExt as _;
 
 use nix::unistd::{Pid, getpid};
 use object::LittleEndian;
-use object::elf::{FileHeader64, PT_LOAD, SHT_DYNSYM, Sym64};
+use object::elf::{FileHeader64, PT_LOAD, ProgramHeader64, SHT_DYNSYM, Sym64};
 use object::read::elf::{FileHeader as _, ProgramHeader as _, SectionHeader as _, Sym as _};
 
 use super::clock::{Clock, SIGNATURE_WORD, nanoseconds};
-use super::tracee::{Memory, Stopped};
+use super::tracee::{Memory, Stopped, open_memory};
 use super::{context, system};
 
 /// The size of the stub, and the offsets of its parts.
@@ -30,6 +30,7 @@ const TIME: u64 = 288;
 /// The code segment selector of a 64-bit program.
 const LONG_MODE_SELECTOR: u64 = 0x33;
 
+type Segment = ProgramHeader64<LittleEndian>;
 type Header = FileHeader64<LittleEndian>;
 
 /// The changed vDSO, which is the same for every program apart from the stub's first words.
@@ -87,6 +88,13 @@ impl Vdso {
             return Err("it has no clock functions".into());
         }
         vdso.overwrite(stub as usize, system::stub())?;
+        // rustix rejects a symbol that is outside of the loaded segment.
+        let loaded = segments.iter().position(|segment| segment.p_type(LittleEndian) == PT_LOAD);
+        let loaded = loaded.ok_or("it has no loaded segment")?;
+        let at = header.e_phoff(LittleEndian) as usize + loaded * size_of::<Segment>();
+        for size in [offset_of!(Segment, p_filesz), offset_of!(Segment, p_memsz)] {
+            vdso.overwrite(at + size, &(stub + STUB_SIZE as u64).to_le_bytes())?;
+        }
         vdso.overwrite(offset_of!(Header, e_shoff), &[0; 8])?;
         vdso.overwrite(offset_of!(Header, e_shnum), &[0; 2])?;
         vdso.overwrite(offset_of!(Header, e_shstrndx), &[0; 2])?;
@@ -122,7 +130,7 @@ impl Vdso {
 
     /// Makes a program read the offset from the shared page, for which `shmat` returned `page`.
     pub(super) fn use_page(&self, process: Pid, page: u64, clock: &Clock) -> io::Result<()> {
-        let signature = Memory(process).read_words(page.wrapping_add(SIGNATURE_WORD as u64 * 8));
+        let signature = Memory::of(process).read_words(page.wrapping_add(SIGNATURE_WORD as u64 * 8));
         if signature.ok() != Some([clock.signature()]) {
             return Err(io::Error::other(
                 "it cannot attach shared memory, possibly in another IPC namespace",
@@ -134,7 +142,7 @@ impl Vdso {
     /// Returns the address at which a thread's process has the shared page, if it has attached it.
     pub(super) fn page_of(&self, thread: Pid) -> io::Result<u64> {
         let base = address(thread)?;
-        let [page, _, kernel_function] = Memory(thread).read_words(base + self.stub)?;
+        let [page, _, kernel_function] = Memory::of(thread).read_words(base + self.stub)?;
         let is_installed = kernel_function == base + self.kernel_clock_gettime;
         if is_installed && page != base + self.stub + STARTING_OFFSET {
             Ok(page)
@@ -150,11 +158,6 @@ impl Vdso {
     }
 }
 
-/// Opens a process's memory. Unlike other ways, this can write to read-only pages.
-fn open_memory(process: Pid) -> io::Result<File> {
-    File::options().read(true).write(true).open(format!("/proc/{process}/mem"))
-}
-
 /// Returns the address of a thread's vDSO.
 fn address(thread: Pid) -> io::Result<u64> {
     let vector = fs::read(format!("/proc/{thread}/auxv"))?;
@@ -167,7 +170,7 @@ fn address(thread: Pid) -> io::Result<u64> {
 }
 
 fn read_own() -> io::Result<Vec<u8>> {
-    let (base, memory) = (address(getpid())?, Memory(getpid()));
+    let (base, memory) = (address(getpid())?, Memory::of(getpid()));
     let mut image = vec![0; size_of::<Header>()];
     memory.read(base, &mut image)?;
     let header = Header::parse(&image[..]).map_err(io::Error::other)?;

@@ -53,9 +53,9 @@ const fn timed(number: c_long, argument: usize, timeout: Timeout, expired: i64) 
     TimedCall { number, argument, timeout, expired }
 }
 
-/// All such calls of Linux, except those of asynchronous I/O: `blocked.rs` does not skip during
-/// `io_getevents`, and `calls.rs` makes io_uring unavailable.
-pub(super) const TIMED_CALLS: [TimedCall; 16] = [
+/// All such calls of Linux, except `io_pgetevents` and those of io_uring. `blocked.rs` does not
+/// skip during asynchronous I/O, and `calls.rs` makes io_uring unavailable.
+pub(super) const TIMED_CALLS: [TimedCall; 17] = [
     timed(libc::SYS_nanosleep, 0, TIMESPEC, 0),
     timed(libc::SYS_clock_nanosleep, 2, TIMESPEC, 0),
     timed(libc::SYS_futex, 3, TIMESPEC, failure(ETIMEDOUT)),
@@ -72,7 +72,12 @@ pub(super) const TIMED_CALLS: [TimedCall; 16] = [
     timed(libc::SYS_semtimedop, 3, TIMESPEC, failure(EAGAIN)),
     timed(libc::SYS_mq_timedsend, 4, TIMESPEC, failure(ETIMEDOUT)),
     timed(libc::SYS_mq_timedreceive, 4, TIMESPEC, failure(ETIMEDOUT)),
+    timed(libc::SYS_io_getevents, 4, TIMESPEC, 0),
 ];
+
+fn timed_call(number: c_long) -> Option<&'static TimedCall> {
+    TIMED_CALLS.iter().find(|kind| kind.number == number)
+}
 
 /// The clock of a call's timeout.
 enum Reference {
@@ -105,20 +110,13 @@ fn reference(call: &SystemCall) -> Reference {
     }
 }
 
-/// The time at which a timer expires.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Deadline {
-    pub(super) at: Time,
-    /// The duration for which the timer was set.
-    pub(super) duration: Duration,
-}
-
 /// A timed call that is in progress.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Wait {
-    pub(super) kind: &'static TimedCall,
     pub(super) call: SystemCall,
-    pub(super) deadline: Deadline,
+    pub(super) deadline: Time,
+    /// The call's result when the timeout expires.
+    pub(super) expired: i64,
     /// Whether the supervisor has interrupted the call.
     pub(super) is_interrupted: bool,
 }
@@ -130,8 +128,8 @@ impl Wait {
     /// # Errors
     ///
     /// Returns an error if the process's memory is not accessible.
-    pub(super) fn start(call: SystemCall, memory: Memory, clock: &Clock) -> io::Result<Option<Self>> {
-        let Some(kind) = TIMED_CALLS.iter().find(|kind| kind.number == call.number) else { return Ok(None) };
+    pub(super) fn start(call: SystemCall, memory: Memory<'_>, clock: &Clock) -> io::Result<Option<Self>> {
+        let Some(kind) = timed_call(call.number) else { return Ok(None) };
         let timeout = match kind.timeout {
             Timeout::Milliseconds => u64::try_from(call.int(kind.argument)).ok().map(Duration::from_millis),
             Timeout::Pointer(unit) => match memory.read_words(call.arguments[kind.argument]) {
@@ -145,22 +143,20 @@ impl Wait {
             },
         };
         let Some(timeout) = timeout.filter(|timeout| !timeout.is_zero()) else { return Ok(None) };
-        let now = clock.now();
-        let at = match reference(&call) {
-            Reference::Relative => now.saturating_add(timeout),
+        let deadline = match reference(&call) {
+            Reference::Relative => clock.now().saturating_add(timeout),
             Reference::Absolute(id) => clock.when(id, timeout),
             Reference::CpuTime => return Ok(None),
         };
-        let deadline = Deadline { at, duration: at.saturating_sub(now) };
-        Ok(Some(Self { kind, call, deadline, is_interrupted: false }))
+        Ok(Some(Self { call, deadline, expired: kind.expired, is_interrupted: false }))
     }
 
     /// Corrects the results of the call, which has ended. Returns `true` if it was interrupted
-    /// before its deadline, so that `restart_syscall` may continue it.
+    /// before its deadline, so that the kernel may continue it.
     pub(super) fn end(&self, stopped: &mut Stopped, clock: &Clock) -> io::Result<bool> {
         let result = stopped.result();
         let was_interrupted = result == failure(EINTR) || RESTART_RESULTS.contains(&result);
-        let remaining = self.deadline.at.saturating_sub(clock.now());
+        let remaining = self.deadline.saturating_sub(clock.now());
         let has_expired = was_interrupted && remaining.is_zero();
 
         // The kernel has written the time that remains in real time.
@@ -178,7 +174,7 @@ impl Wait {
                 // The kernel restarts the call without a timeout, which also clears its sets.
                 libc::SYS_select | libc::SYS_pselect6 if written => {}
                 libc::SYS_select | libc::SYS_pselect6 => stopped.return_with(failure(EINTR))?,
-                _ => stopped.return_with(self.kind.expired)?,
+                _ => stopped.return_with(self.expired)?,
             }
         }
         Ok(was_interrupted && !has_expired)
@@ -186,13 +182,12 @@ impl Wait {
 
     /// Returns where the call reports its remaining time, if it does.
     fn remaining_time_address(&self, ends_early: bool) -> Option<(u64, Unit)> {
-        let Timeout::Pointer(unit) = self.kind.timeout else { return None };
+        let kind = timed_call(self.call.number)?;
+        let Timeout::Pointer(unit) = kind.timeout else { return None };
         let is_relative = matches!(reference(&self.call), Reference::Relative);
         let argument = match self.call.number {
-            libc::SYS_select | libc::SYS_pselect6 | libc::SYS_ppoll => self.kind.argument,
-            libc::SYS_nanosleep | libc::SYS_clock_nanosleep if ends_early && is_relative => {
-                self.kind.argument + 1
-            }
+            libc::SYS_select | libc::SYS_pselect6 | libc::SYS_ppoll => kind.argument,
+            libc::SYS_nanosleep | libc::SYS_clock_nanosleep if ends_early && is_relative => kind.argument + 1,
             _ => return None,
         };
         Some((self.call.arguments[argument], unit)).filter(|(address, _)| *address != 0)

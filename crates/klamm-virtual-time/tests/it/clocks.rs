@@ -78,3 +78,20 @@ fn nothing_is_skipped_while_two_threads_wake_each_other() {
         assert_eq!(skipped(), before);
     });
 }
+
+/// rustix rejects any other vDSO.
+#[test]
+fn clock_function_is_in_the_loaded_segment_of_the_vdso() {
+    in_virtual_time(|| {
+        // SAFETY: the names end with NUL, and the vDSO is a mapped ELF image whose first program
+        // header is that of its loaded segment.
+        let (function, segment) = unsafe {
+            let base = libc::getauxval(libc::AT_SYSINFO_EHDR);
+            let header = *(base as *const libc::Elf64_Ehdr);
+            let vdso = libc::dlopen(c"linux-vdso.so.1".as_ptr(), libc::RTLD_NOW | libc::RTLD_NOLOAD);
+            let function = libc::dlsym(vdso, c"__vdso_time".as_ptr()) as u64;
+            (function - base, *((base + header.e_phoff) as *const libc::Elf64_Phdr))
+        };
+        assert!(function < segment.p_filesz.min(segment.p_memsz));
+    });
+}

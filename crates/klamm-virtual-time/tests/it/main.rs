@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod clocks;
+mod order;
 mod outside;
 mod processes;
 mod support;

@@ -3,8 +3,9 @@
 use std::fs::File;
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
-use std::os::fd::AsRawFd as _;
+use std::os::fd::{AsRawFd as _, RawFd};
 use std::os::unix::net::{UnixListener, UnixStream};
+use std::os::unix::process::CommandExt as _;
 use std::process::Stdio;
 use std::thread;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use libc::{
     pollfd,
 };
 
-use crate::support::{HOUR, Subprocess, again, call, in_virtual_time, inside, skipped, takes};
+use crate::support::{HOUR, IGNORE_UDP, Subprocess, again, call, in_virtual_time, inside, skipped, takes};
 
 /// Asserts that nothing is skipped during `wait`, although a timer is pending, and that skipping
 /// continues afterwards.
@@ -29,6 +30,25 @@ fn runs_in_real_time(wait: impl FnOnce()) {
 
 fn read_byte(mut source: impl Read) {
     source.read_exact(&mut [0]).unwrap();
+}
+
+const METHODS: [&str; 5] = ["read", "poll", "select", "epoll", "nested epoll"];
+
+/// Waits until a descriptor is readable, with one of [`METHODS`].
+fn wait_for_input(method: &str, descriptor: RawFd) {
+    let mut polled = [pollfd { fd: -1, events: POLLIN, revents: 0 }; 100];
+    polled[99].fd = descriptor;
+    let mut readable = 1_u128 << descriptor;
+    let (epoll, mut event) = (call!(SYS_epoll_create1, 0), [libc::EPOLLIN, 0, 0]);
+    call!(SYS_epoll_ctl, epoll, libc::EPOLL_CTL_ADD, descriptor, &raw const event);
+    let count = match method {
+        "poll" => call!(SYS_poll, &raw mut polled, polled.len(), 600_000),
+        "select" => call!(SYS_select, descriptor + 1, &raw mut readable, 0, 0, 0),
+        "epoll" => call!(SYS_epoll_wait, epoll, &raw mut event, 1, u32::MAX),
+        "nested epoll" => return wait_for_input("epoll", epoll as RawFd),
+        _ => call!(libc::SYS_read, descriptor, &raw mut event, 1),
+    };
+    assert_eq!(count, 1);
 }
 
 /// Waits for the supervisor's report of a hold, and then ends the hold.
@@ -83,17 +103,84 @@ fn unix_connection_to_an_outside_server_prevents_skipping() {
 
 #[test]
 fn udp_query_prevents_skipping() {
-    if let Some(address) = inside() {
+    if let Some(argument) = inside() {
+        let (address, method) = argument.split_once(' ').unwrap();
         return runs_in_real_time(|| {
             let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
             socket.send_to(b"x", address).unwrap();
-            socket.recv(&mut [0]).unwrap();
+            wait_for_input(method, socket.as_raw_fd());
         });
     }
     let server = UdpSocket::bind("127.0.0.1:0").unwrap();
-    let subprocess = Subprocess::start(&mut again(&server.local_addr().unwrap().to_string()));
-    let (_, client) = server.recv_from(&mut [0]).unwrap();
-    is_reported(subprocess, "socket", |_| server.send_to(b"x", client).unwrap());
+    for method in METHODS {
+        let subprocess = Subprocess::start(&mut again(&format!("{} {method}", server.local_addr().unwrap())));
+        let (_, client) = server.recv_from(&mut [0]).unwrap();
+        is_reported(subprocess, "--ignore-udp", |_| server.send_to(b"x", client).unwrap());
+    }
+}
+
+#[test]
+fn udp_socket_that_only_sends_does_not_prevent_skipping() {
+    in_virtual_time(|| {
+        let [agent, connected, unconnected] = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
+        connected.connect(agent.local_addr().unwrap()).and_then(|()| connected.send(b"x")).unwrap();
+        unconnected.send_to(b"x", agent.local_addr().unwrap()).unwrap();
+        takes(HOUR, || call!(SYS_poll, 0, 0, HOUR.as_millis()));
+    });
+}
+
+#[test]
+fn wait_on_a_udp_socket_is_ignored_on_request() {
+    if inside().is_some() {
+        thread::spawn(|| UdpSocket::bind("127.0.0.1:0").unwrap().recv(&mut [0]));
+        return takes(HOUR, || thread::sleep(HOUR));
+    }
+    Subprocess::start(again("").env(IGNORE_UDP, "1")).passes();
+}
+
+#[test]
+fn connection_that_overflows_an_accept_queue_does_not_time_out() {
+    in_virtual_time(|| {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        call!(libc::SYS_listen, listener.as_raw_fd(), 1);
+        let _queued = [(); 2].map(|()| TcpStream::connect(address).unwrap());
+        thread::spawn(move || {
+            thread::sleep(Duration::from_millis(200));
+            listener.incoming().count()
+        });
+        TcpStream::connect_timeout(&address, HOUR).unwrap();
+        takes(HOUR, || thread::sleep(HOUR));
+    });
+}
+
+#[test]
+fn listener_that_has_made_itself_unreachable_does_not_prevent_skipping() {
+    in_virtual_time(|| {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = listener.local_addr().unwrap();
+        call!(libc::SYS_listen, listener.as_raw_fd(), 0);
+        TcpStream::connect(address).unwrap();
+        TcpStream::connect_timeout(&address, HOUR).unwrap_err();
+    });
+}
+
+#[test]
+fn waiting_for_an_inherited_pipe_prevents_skipping() {
+    const DESCRIPTOR: RawFd = 100;
+    if let Some(method) = inside() {
+        return runs_in_real_time(|| wait_for_input(&method, DESCRIPTOR));
+    }
+    for method in METHODS {
+        let ((reader, mut writer), mut command) = (std::io::pipe().unwrap(), again(method));
+        let inherit = move || {
+            call!(SYS_dup2, reader.as_raw_fd(), DESCRIPTOR);
+            Ok(())
+        };
+        // SAFETY: between `fork` and `exec`, the closure only makes a system call.
+        let subprocess = Subprocess::start(unsafe { command.pre_exec(inherit) });
+        is_reported(subprocess, "is waiting for input from outside", |_| writer.write_all(b"x").unwrap());
+    }
 }
 
 #[test]
@@ -139,22 +226,9 @@ fn data_that_nagles_algorithm_delays_is_not_overtaken() {
 #[test]
 fn waiting_for_standard_input_prevents_skipping() {
     if let Some(method) = inside() {
-        return runs_in_real_time(|| {
-            let (mut polled, mut readable) = (pollfd { fd: 0, events: POLLIN, revents: 0 }, 1_u64);
-            let (epoll, mut event) = (call!(SYS_epoll_create1, 0), [libc::EPOLLIN, 0, 0]);
-            match &*method {
-                "poll" => assert_eq!(call!(SYS_poll, &raw mut polled, 1, 600_000), 1),
-                "select" => assert_eq!(call!(SYS_select, 1, &raw mut readable, 0, 0, 0), 1),
-                "epoll" => {
-                    call!(SYS_epoll_ctl, epoll, libc::EPOLL_CTL_ADD, 0, &raw const event);
-                    assert_eq!(call!(SYS_epoll_wait, epoll, &raw mut event, 1, u32::MAX), 1);
-                }
-                _ => read_byte(std::io::stdin()),
-            }
-        });
+        return runs_in_real_time(|| wait_for_input(&method, 0));
     }
-    let subprocesses = ["read", "poll", "select", "epoll"]
-        .map(|method| Subprocess::start(again(method).stdin(Stdio::piped())));
+    let subprocesses = METHODS.map(|method| Subprocess::start(again(method).stdin(Stdio::piped())));
     for subprocess in subprocesses {
         is_reported(subprocess, "is waiting for input from outside", |subprocess| {
             subprocess.child.stdin.as_mut().unwrap().write_all(b"x").unwrap();

@@ -3,6 +3,7 @@
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::process::{Command, Stdio};
 use std::thread;
+use std::time::Duration;
 
 use klamm_tests::{TIMEOUT, wait_until};
 use nix::sys::signal::{Signal, kill};
@@ -10,7 +11,7 @@ use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
 
-use crate::support::{HOUR, Subprocess, again, in_virtual_time, inside, takes};
+use crate::support::{HOUR, Subprocess, again, call, in_virtual_time, inside, now, skipped, takes, timespec};
 
 /// Makes a system call fail with EPERM for a command, as a container's seccomp profile does.
 pub(crate) fn deny(command: &mut Command, number: libc::c_long) -> &mut Command {
@@ -54,7 +55,7 @@ fn stopped_process_counts_as_asleep_and_finds_its_timer_expired() {
 fn nested_call_joins_the_outer_clock() {
     in_virtual_time(|| {
         takes(HOUR, || {
-            klamm_virtual_time::enter(HOUR, |_| {}).unwrap();
+            klamm_virtual_time::enter(klamm_virtual_time::Settings::default(), |_| {}).unwrap();
             thread::sleep(HOUR);
         });
     });
@@ -107,4 +108,66 @@ fn process_continues_in_real_time_if_a_call_is_not_allowed() {
         let errors = Subprocess::start(deny(&mut again(""), number)).passes();
         assert!(errors.starts_with(&format!("unavailable: {reason}")), "{errors}");
     }
+}
+
+#[test]
+fn process_that_the_user_has_stopped_prevents_skipping() {
+    if inside().is_some() {
+        let mut job = Command::new("sh")
+            .args(["-c", "echo $$ >&2; while :; do :; done"])
+            .process_group(0)
+            .spawn()
+            .unwrap();
+        thread::spawn(|| thread::sleep(HOUR));
+        takes(Duration::ZERO, || job.wait().unwrap());
+        return;
+    }
+    for signal in [Signal::SIGTSTP, Signal::SIGSTOP] {
+        let mut subprocess = Subprocess::start(&mut again(""));
+        let job = Pid::from_raw(subprocess.line().parse().unwrap());
+        kill(job, signal).unwrap();
+        assert_eq!(subprocess.line(), "hold: sh is stopped; continue it with SIGCONT");
+        kill(job, Signal::SIGKILL).unwrap();
+        subprocess.passes();
+    }
+}
+
+#[test]
+fn process_that_becomes_inaccessible_keeps_its_timers_and_is_reported() {
+    const CAP_SYS_PTRACE: libc::c_int = 19;
+    if inside().is_some() {
+        thread::sleep(HOUR);
+        // A change of the user has the same effect.
+        nix::sys::prctl::set_dumpable(false).unwrap();
+        let (before, end) = (skipped(), timespec(now(libc::CLOCK_MONOTONIC) + Duration::from_secs(1)));
+        call!(libc::SYS_clock_nanosleep, libc::CLOCK_MONOTONIC, libc::TIMER_ABSTIME, &raw const end);
+        return assert_eq!(skipped(), before);
+    }
+    // This affects only the test's thread and its children. It fails for a user other than root,
+    // who lacks the capability anyway.
+    call!(libc::SYS_prctl, libc::PR_CAPBSET_DROP, CAP_SYS_PTRACE);
+    let errors = Subprocess::start(&mut again("")).passes();
+    assert!(errors.contains("CAP_SYS_PTRACE") && errors.lines().count() == 1, "{errors}");
+}
+
+#[test]
+fn use_of_ptrace_is_reported() {
+    if inside().is_some() {
+        return assert!(call!(libc::SYS_ptrace, libc::PTRACE_TRACEME) < 0);
+    }
+    let errors = Subprocess::start(&mut again("")).passes();
+    assert!(errors.starts_with("limit: ") && errors.contains("detect_leaks=0"), "{errors}");
+}
+
+#[test]
+fn only_a_thread_that_wakes_too_often_is_reported() {
+    if inside().is_some() {
+        for (name, interval) in [("slow", Duration::from_millis(10)), ("fast", Duration::from_micros(10))] {
+            let poll = move || (0..4_001).for_each(|_| thread::sleep(interval));
+            thread::Builder::new().name(name.to_owned()).spawn(poll).unwrap().join().unwrap();
+        }
+        return;
+    }
+    let errors = Subprocess::start(&mut again("")).passes();
+    assert!(errors.starts_with("limit: little time is skipped while the thread fast of "), "{errors}");
 }

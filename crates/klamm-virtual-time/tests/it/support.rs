@@ -5,9 +5,12 @@ use std::process::{Child, ChildStderr, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use klamm_tests::{TIMEOUT, wait_until};
+use klamm_virtual_time::{Note, Settings};
 
 /// The variable that is set in the subprocess, with an argument for the test.
 const VARIABLE: &str = "VIRTUAL_TIME_TEST";
+/// The variable that sets [`Settings::ignores_udp`].
+pub(crate) const IGNORE_UDP: &str = "VIRTUAL_TIME_TEST_IGNORE_UDP";
 
 pub(crate) const HOUR: Duration = Duration::from_hours(1);
 pub(crate) const MINUTE: Duration = Duration::from_mins(1);
@@ -18,9 +21,14 @@ pub(crate) const MINUTE: Duration = Duration::from_mins(1);
 #[unsafe(link_section = ".init_array")]
 static ENTER: extern "C" fn() = {
     extern "C" fn enter() {
+        let settings = Settings {
+            ignores_udp: std::env::var_os(IGNORE_UDP).is_some(),
+            report_after: Duration::from_millis(200),
+        };
         if std::env::var_os(VARIABLE).is_some()
-            && let Err(reason) = klamm_virtual_time::enter(Duration::from_secs(1), |hold| {
-                eprintln!("hold: {}", hold.description)
+            && let Err(reason) = klamm_virtual_time::enter(settings, |note| match note {
+                Note::Hold(hold) => eprintln!("hold: {hold}"),
+                Note::Limit(text) => eprintln!("limit: {text}"),
             })
         {
             eprintln!("unavailable: {reason}");
@@ -103,7 +111,7 @@ pub(crate) fn takes<T>(duration: Duration, wait: impl FnOnce() -> T) -> T {
     let result = wait();
     let (elapsed, skipped) = (started.elapsed(), skipped() - skipped_before);
     assert!(elapsed >= duration, "it took {elapsed:?} instead of {duration:?}");
-    assert!(skipped <= duration + Duration::from_millis(20), "{skipped:?} were skipped for {duration:?}");
+    assert!(skipped <= duration, "{skipped:?} were skipped for {duration:?}");
     result
 }
 

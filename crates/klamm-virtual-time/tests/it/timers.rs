@@ -13,7 +13,7 @@ use crate::support::{
     HOUR, MINUTE, Subprocess, again, call, error, in_virtual_time, inside, now, skipped, takes, timespec,
 };
 
-fn setting(value: Duration, interval: Duration) -> itimerspec {
+pub(crate) fn setting(value: Duration, interval: Duration) -> itimerspec {
     itimerspec { it_value: timespec(value), it_interval: timespec(interval) }
 }
 
@@ -95,14 +95,14 @@ fn posix_timer_signals_a_thread_with_its_value_and_counts_overruns() {
     });
 }
 
-fn expirations(timer: i64) -> u64 {
+pub(crate) fn expirations(timer: i64) -> u64 {
     let mut count = 0_u64;
     assert_eq!(call!(SYS_read, timer, &raw mut count, 8), 8);
     count
 }
 
 /// Returns whether this environment lets a process duplicate another's descriptors.
-fn can_follow_timerfds() -> bool {
+pub(crate) fn can_follow_timerfds() -> bool {
     call!(SYS_pidfd_getfd, call!(SYS_pidfd_open, std::process::id(), 0), 2, 0) >= 0
 }
 

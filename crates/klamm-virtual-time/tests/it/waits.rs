@@ -169,7 +169,10 @@ fn signal_later(signal: c_int) {
 #[test]
 fn ignored_signal_does_not_change_a_deadline() {
     in_virtual_time(|| {
-        let waits: [&dyn Fn() -> i64; 3] = [
+        let (epoll, signals, hour) = (call!(SYS_epoll_create1, 0), 0_u64, timespec(HOUR));
+        let waits: [&dyn Fn() -> i64; 5] = [
+            &|| call!(SYS_epoll_wait, epoll, Box::leak(Box::new([0_u64; 2])).as_mut_ptr(), 1, HOUR_MS),
+            &|| call!(SYS_rt_sigtimedwait, &raw const signals, 0, &raw const hour, 8) - error(EAGAIN),
             &|| call!(SYS_poll, 0, 0, HOUR_MS),
             &|| call!(SYS_nanosleep, &raw const *Box::new(timespec(HOUR))),
             &|| call!(SYS_select, 0, 0, 0, 0, &raw mut *Box::new(timespec(HOUR))),
@@ -178,6 +181,33 @@ fn ignored_signal_does_not_change_a_deadline() {
             signal_later(SIGWINCH);
             assert_eq!(takes(HOUR, wait), 0);
         }
+    });
+}
+
+#[test]
+fn ignored_signal_does_not_end_a_wait_without_a_timeout() {
+    in_virtual_time(|| {
+        let signals = 1_u64 << (SIGUSR1 - 1);
+        call!(SYS_rt_sigprocmask, SIG_BLOCK, &raw const signals, 0, 8);
+        signal_later(SIGCHLD);
+        thread::sleep(MINUTE);
+        signal_later(SIGUSR1);
+        assert_eq!(call!(SYS_rt_sigtimedwait, &raw const signals, 0, 0, 8), i64::from(SIGUSR1));
+    });
+}
+
+#[test]
+fn socket_times_out_although_ignored_signals_keep_arriving() {
+    in_virtual_time(|| {
+        let (socket, _peer) = std::os::unix::net::UnixStream::pair().unwrap();
+        socket.set_read_timeout(Some(Duration::from_millis(100))).unwrap();
+        let (reader, mut byte) = (call!(SYS_gettid, 0), 0_u8);
+        thread::spawn(move || {
+            while call!(SYS_tgkill, std::process::id(), reader, SIGCHLD) == 0 {
+                thread::sleep(Duration::from_millis(10));
+            }
+        });
+        assert_eq!(call!(SYS_read, socket.as_raw_fd(), &raw mut byte, 1), error(EAGAIN));
     });
 }
 
@@ -199,6 +229,13 @@ fn handled_signal_ends_a_sleep_with_its_remaining_virtual_time() {
             assert_eq!(call!(SYS_nanosleep, &raw const hour, &raw mut remaining), error(EINTR));
         });
         assert_eq!(((remaining.tv_sec + 30) / 60, SIGNALS.load(Ordering::Relaxed)), (50, 1));
+
+        // The same call after the handler has a new deadline.
+        let (epoll, mut event) = (call!(SYS_epoll_create1, 0), [0_u64; 2]);
+        let mut wait = || call!(SYS_epoll_wait, epoll, &raw mut event, 1, HOUR_MS);
+        signal_later(SIGRTMIN() + 2);
+        assert_eq!(wait(), error(EINTR));
+        assert_eq!(takes(HOUR, wait), 0);
     });
 }
 

@@ -78,6 +78,12 @@ impl World {
         self.find_idle(end).map_or(self.now, |(until, _)| until)
     }
 
+    /// Like [`World::idle_until`], but also finds a period that is too short to be skipped.
+    #[doc(hidden)]
+    pub fn only_idle_traffic_until(&self, end: Timestamp) -> Timestamp {
+        self.find_idle_of_any_length(end).map_or(self.now, |(until, _)| until)
+    }
+
     /// Skips the idle period up to `end` if it lasts at least one second, and records that in the
     /// trace. Returns `true` if time advanced. Events due at the new time have not been processed
     /// yet.

@@ -5,6 +5,7 @@ use std::io;
 use std::os::unix::process::parent_id;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
@@ -66,6 +67,19 @@ impl Parent {
 
     pub(crate) fn has_exited(&self) -> bool {
         parent_id() != self.0
+    }
+
+    /// Waits until the parent may have exited. A pidfd avoids the timer, which would end each skip
+    /// of virtual time.
+    pub(crate) async fn wait(&self, poll_interval: Duration) {
+        #[cfg(target_os = "linux")]
+        if let Ok(process) = system::open_process(self.0) {
+            // After the parent's exit, its id could belong to another process.
+            if self.has_exited() || process.readable().await.is_ok() {
+                return;
+            }
+        }
+        tokio::time::sleep(poll_interval).await;
     }
 }
 

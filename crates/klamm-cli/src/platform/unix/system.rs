@@ -7,6 +7,20 @@ use std::{io, mem, ptr};
 
 use libc::{c_int, pid_t};
 
+/// Returns a descriptor that becomes readable when a process exits.
+#[cfg(target_os = "linux")]
+pub(super) fn open_process(id: u32) -> io::Result<tokio::io::unix::AsyncFd<std::os::fd::OwnedFd>> {
+    // SAFETY: the call takes no pointers.
+    let descriptor = unsafe { libc::syscall(libc::SYS_pidfd_open, id, 0) };
+    if descriptor < 0 {
+        return Err(io::Error::last_os_error());
+    }
+    // SAFETY: the kernel has just returned this descriptor, so nothing else owns it.
+    let owned = unsafe { std::os::fd::FromRawFd::from_raw_fd(descriptor as RawFd) };
+    // SAFETY: an `OwnedFd` keeps its descriptor open until it is dropped.
+    Ok(unsafe { tokio::io::unix::AsyncFd::register(owned) }?)
+}
+
 /// A process group. Its id is the process id of its leader.
 #[derive(Clone, Copy)]
 pub(super) struct ProcessGroup(pid_t);

@@ -50,6 +50,11 @@ impl Parent {
         // SAFETY: the handle is open.
         self.0.as_ref().is_none_or(|it| unsafe { WaitForSingleObject(it.as_raw_handle(), 0) } != WAIT_TIMEOUT)
     }
+
+    /// Waits until the parent may have exited.
+    pub(crate) async fn wait(&self, poll_interval: std::time::Duration) {
+        tokio::time::sleep(poll_interval).await;
+    }
 }
 
 /// A set of processes that includes their descendants. Windows terminates them when the job is

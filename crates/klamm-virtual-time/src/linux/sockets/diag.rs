@@ -14,6 +14,7 @@ const BUFFER_SIZE: usize = 32 << 10;
 /// The states of a socket, which UDP and Unix sockets share with TCP.
 pub(super) const ESTABLISHED: u8 = 1;
 pub(super) const SYN_SENT: u8 = 2;
+pub(super) const SYN_RECV: u8 = 3;
 pub(super) const FIN_WAIT1: u8 = 4;
 pub(super) const FIN_WAIT2: u8 = 5;
 const TIME_WAIT: u8 = 6;
@@ -26,6 +27,8 @@ const RECEIVED_OFFSET: usize = 128;
 const NOT_SENT_OFFSET: usize = 144;
 const SENT_OFFSET: usize = 200;
 const RETRANSMITTED_OFFSET: usize = 208;
+/// The timer of a TCP socket with unacknowledged data.
+const RETRANSMIT_TIMER: u8 = 1;
 /// The timer of a TCP socket that probes a full receive window.
 const PERSIST_TIMER: u8 = 4;
 
@@ -54,6 +57,7 @@ pub(super) struct IpSocket {
     pub(super) state: u8,
     pub(super) local: SocketAddr,
     pub(super) remote: SocketAddr,
+    pub(super) is_retransmitting: bool,
     /// The number of bytes that the other end will have received without any help from a program.
     /// This and the next field are set only by [`Diag::refresh`].
     pub(super) bytes_due: u64,
@@ -177,6 +181,7 @@ fn parse_ip(table: IpTable, message: &[u8]) -> Option<IpSocket> {
         state: *state,
         local: address(0, 4)?,
         remote: address(2, 20)?,
+        is_retransmitting: *timer == RETRANSMIT_TIMER && *retransmissions > 0,
         bytes_due,
         bytes_received: count(RECEIVED_OFFSET),
     })

@@ -2,11 +2,13 @@
 //!
 //! The supervisor notes the inode of each socket that the tree connects, listens on or accepts.
 //! Before a skip, it looks the new ones up in the kernel's tables. A connection is inside if its
-//! other end, or the listener that will accept it, is one of the tree's sockets too.
+//! other end, or the listener that will accept it, is one of the tree's sockets too. A UDP socket
+//! is often only written to, so `inputs.rs` checks whether a thread waits on it.
 
 mod diag;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::os::fd::RawFd;
 use std::os::unix::fs::MetadataExt as _;
 use std::time::{Duration, Instant};
@@ -18,8 +20,8 @@ use nix::unistd::{Pid, getpid};
 use self::diag::{Diag, IpSocket, IpTable};
 use super::blocked::Busy;
 use super::clock::Time;
-use super::holds::Hold;
-use super::tracee::{Stopped, SystemCall, descriptor_path};
+use super::notes::Hold;
+use super::tracee::{Stopped, SystemCall, Unit, descriptor_path};
 use super::{context, system};
 
 /// `SO_RCVTIMEO` and `SO_SNDTIMEO`, in their old and their new form.
@@ -33,6 +35,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_millis(25);
 const DELAYED_DATA_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of new sockets after which the closed ones are forgotten, even without a skip.
 const MAX_NEW_SOCKETS: usize = 10_000;
+const DNS_PORT: u16 = 53;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Direction {
@@ -55,6 +58,18 @@ enum Peer {
     NoneYet,
     Unknown,
     Inside,
+    /// A UDP socket can receive datagrams from outside.
+    Outside,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Role {
+    Other,
+    DnsClient,
+    Listener,
+    /// A listener that has lowered its backlog to zero, so that connection attempts time out. This
+    /// is how a broker becomes unreachable.
+    UnreachableListener,
 }
 
 /// One of the tree's sockets.
@@ -65,8 +80,9 @@ struct Socket {
     descriptor: RawFd,
     protocol: Protocol,
     peer: Peer,
-    has_receive_timeout: bool,
-    has_send_timeout: bool,
+    role: Role,
+    receive_timeout: Option<Duration>,
+    send_timeout: Option<Duration>,
 }
 
 impl Socket {
@@ -78,22 +94,27 @@ impl Socket {
 #[derive(Debug)]
 pub(super) struct Sockets {
     diag: Diag,
+    ignores_udp: bool,
     network_namespace: Option<u64>,
     by_inode: BTreeMap<u64, Socket>,
     /// Whether the tree has used IPv6, whose tables are otherwise not read.
     has_v6: bool,
     /// The number of sockets that have been noted since the last lookup.
     new_sockets: usize,
-    /// An outside connection that the last lookup has found, and the time of that lookup.
+    /// The inodes of the UDP sockets on which a wait prevents skipping.
+    outside_udp: Vec<u64>,
+    /// The hold of a connection inside the tree that the kernel has yet to establish.
+    handshake: Option<Hold>,
+    /// The hold that the last lookup has found, and the time of that lookup.
     outside: Option<(Hold, Instant)>,
-    /// The TCP connections inside the tree.
-    connections: Vec<IpSocket>,
+    /// Both ends of each TCP connection inside the tree.
+    connections: Vec<[IpSocket; 2]>,
     /// The virtual time after which they are checked for delayed data again.
     next_delay_check: Time,
 }
 
 impl Sockets {
-    pub(super) fn new() -> io::Result<Self> {
+    pub(super) fn new(ignores_udp: bool) -> io::Result<Self> {
         let open = || {
             let mut diag = Diag::open()?;
             diag.ip_sockets(IpTable { is_tcp: true, is_v6: false }, 1 << diag::LISTEN)?;
@@ -105,6 +126,9 @@ impl Sockets {
             by_inode: BTreeMap::new(),
             has_v6: false,
             new_sockets: 0,
+            ignores_udp,
+            outside_udp: Vec::new(),
+            handshake: None,
             outside: None,
             connections: Vec::new(),
             next_delay_check: Time::ZERO,
@@ -114,15 +138,24 @@ impl Sockets {
     /// Notes the socket of a call that is about to run.
     pub(super) fn on_call(&mut self, process: Pid, stopped: &Stopped, call: &SystemCall) {
         let Some(socket) = self.note(process, stopped.thread, call.int(0)) else { return };
+        if call.number == libc::SYS_listen {
+            let is_lowered = socket.role != Role::Other && call.int(1) == 0;
+            socket.role = if is_lowered { Role::UnreachableListener } else { Role::Listener };
+        } else if socket.protocol == Protocol::Udp && destination_port(stopped, call) == Some(DNS_PORT) {
+            (socket.role, socket.peer) = (Role::DnsClient, Peer::Unknown);
+        }
         match call.number {
             libc::SYS_setsockopt => {
-                let has_timeout = stopped.memory().read_words(call.arguments[3]).ok() != Some([0, 0]);
+                let words = stopped.memory().read_words(call.arguments[3]).ok();
+                let Some(timeout) = words.and_then(|words| Unit::Microseconds.decode(words)) else { return };
+                let timeout = (!timeout.is_zero()).then_some(timeout);
                 if TIMEOUT_OPTIONS[..2].contains(&call.int(2)) {
-                    socket.has_receive_timeout = has_timeout;
+                    socket.receive_timeout = timeout;
                 } else {
-                    socket.has_send_timeout = has_timeout;
+                    socket.send_timeout = timeout;
                 }
             }
+            libc::SYS_sendto if socket.peer == Peer::Outside => {}
             // Only UDP can receive data without a further call.
             libc::SYS_bind if socket.protocol != Protocol::Udp => {}
             _ => {
@@ -136,9 +169,9 @@ impl Sockets {
     pub(super) fn on_accepted(&mut self, process: Pid, stopped: &Stopped) {
         let listener = inode_of(stopped.thread, stopped.call().int(0)).unwrap_or(0);
         let timeouts =
-            [Direction::Receive, Direction::Send].map(|direction| self.has_timeout(listener, direction));
+            [Direction::Receive, Direction::Send].map(|direction| self.timeout(listener, direction));
         if let Some(socket) = self.note(process, stopped.thread, stopped.result() as RawFd) {
-            [socket.has_receive_timeout, socket.has_send_timeout] = timeouts;
+            [socket.receive_timeout, socket.send_timeout] = timeouts;
             socket.peer = Peer::Unknown;
             self.new_sockets += 1;
         }
@@ -158,20 +191,33 @@ impl Sockets {
                 "UNIX" | "UNIX-STREAM" => Protocol::Unix,
                 _ => Protocol::Opaque,
             };
-            let (peer, has_receive_timeout, has_send_timeout) = (Peer::NoneYet, false, false);
             self.by_inode.insert(
                 inode,
-                Socket { process, descriptor, protocol, peer, has_receive_timeout, has_send_timeout },
+                Socket {
+                    process,
+                    descriptor,
+                    protocol,
+                    peer: Peer::NoneYet,
+                    role: Role::Other,
+                    receive_timeout: None,
+                    send_timeout: None,
+                },
             );
         }
         self.by_inode.get_mut(&inode)
     }
 
-    pub(super) fn has_timeout(&self, inode: u64, direction: Direction) -> bool {
-        self.by_inode.get(&inode).is_some_and(|socket| match direction {
-            Direction::Receive => socket.has_receive_timeout,
-            Direction::Send => socket.has_send_timeout,
-        })
+    pub(super) fn timeout(&self, inode: u64, direction: Direction) -> Option<Duration> {
+        let socket = self.by_inode.get(&inode)?;
+        match direction {
+            Direction::Receive => socket.receive_timeout,
+            Direction::Send => socket.send_timeout,
+        }
+    }
+
+    /// Returns the inodes of the UDP sockets on which a wait prevents skipping. Some may be closed.
+    pub(super) fn outside_udp(&self) -> &[u64] {
+        &self.outside_udp
     }
 
     /// Forgets the closed sockets of a tree that has not been idle for a long time.
@@ -183,13 +229,13 @@ impl Sockets {
         }
     }
 
-    /// Returns whether a skip to `target` needs [`Self::check`].
-    pub(super) fn is_check_due(&self, target: Time) -> bool {
-        self.new_sockets > 0 || self.outside.is_some() || target >= self.next_delay_check
+    /// Returns whether a skip needs [`Self::check_peers`].
+    pub(super) const fn has_unchecked_peers(&self) -> bool {
+        self.new_sockets > 0 || self.outside.is_some()
     }
 
-    /// Checks that no socket prevents a skip to `target`.
-    pub(super) fn check(&mut self, now: Time, target: Time) -> Result<(), Busy> {
+    /// Checks that every connection is established and inside the tree. No thread may be running.
+    pub(super) fn check_peers(&mut self) -> Result<(), Hold> {
         let is_outdated = match &self.outside {
             Some((_, looked_up_at)) => looked_up_at.elapsed() >= RECHECK_INTERVAL,
             None => self.new_sockets > 0,
@@ -197,39 +243,47 @@ impl Sockets {
         if is_outdated {
             self.look_up();
         }
-        if let Some((hold, _)) = &self.outside {
-            return Err(hold.clone().into());
+        self.outside.as_ref().map_or(Ok(()), |(hold, _)| Err(hold.clone()))
+    }
+
+    /// Checks that a skip to `target` does not overtake data that the kernel delays.
+    pub(super) fn check_delayed_data(&mut self, target: Time) -> Result<(), Busy> {
+        if target < self.next_delay_check {
+            return Ok(());
         }
+        let mut is_delayed = false;
+        self.connections.retain(|ends| {
+            let [Some(first), Some(second)] = ends.each_ref().map(|end| self.diag.refresh(end)) else {
+                return false;
+            };
+            // For example, Nagle's algorithm waits for a delayed acknowledgement.
+            is_delayed |= first.bytes_received < second.bytes_due || second.bytes_received < first.bytes_due;
+            true
+        });
+        if is_delayed { Err(Busy::Running) } else { Ok(()) }
+    }
+
+    /// Records a skip that has passed [`Self::check_delayed_data`].
+    pub(super) fn on_skip(&mut self, from: Time, target: Time) {
         if target >= self.next_delay_check {
-            // A server that has hung can keep hundreds of connections whose client is gone.
-            let open =
-                BTreeSet::from_iter(self.connections.iter().map(|socket| (socket.local, socket.remote)));
-            self.connections.retain(|socket| open.contains(&(socket.remote, socket.local)));
-            self.connections =
-                self.connections.iter().filter_map(|socket| self.diag.refresh(socket)).collect();
-            if has_delayed_data(&self.connections) {
-                return Err(Busy::Running);
-            }
-            self.next_delay_check = now + DELAYED_DATA_INTERVAL;
+            self.next_delay_check = from + DELAYED_DATA_INTERVAL;
         }
-        Ok(())
     }
 
     /// Finds the peers of the sockets that have an unknown one, and forgets closed sockets.
     fn look_up(&mut self) {
         let mut holds = Vec::new();
         for protocol in [Protocol::Tcp, Protocol::Udp, Protocol::Unix] {
-            if !self
-                .by_inode
-                .values()
-                .any(|socket| socket.protocol == protocol && socket.peer == Peer::Unknown)
-            {
+            let is_unknown = |socket: &Socket| socket.protocol == protocol && socket.peer == Peer::Unknown;
+            let had_handshake = protocol == Protocol::Tcp && self.handshake.take().is_some();
+            if !had_handshake && !self.by_inode.values().any(is_unknown) {
                 continue;
             }
-            let found = if protocol == Protocol::Unix {
-                self.find_unix_peers()
-            } else {
-                self.find_ip_peers(protocol)
+            let found = match protocol {
+                Protocol::Unix => self.find_unix_peers(),
+                // Without the table, any UDP socket may have an outside peer.
+                Protocol::Udp => Ok(self.find_ip_peers(protocol).unwrap_or_default()),
+                _ => self.find_ip_peers(protocol),
             };
             let Ok(mut found) = found else {
                 // This kernel has no such table.
@@ -243,9 +297,14 @@ impl Sockets {
                 }
                 match found.remove(inode) {
                     Some(None) => socket.peer = Peer::Inside,
-                    Some(Some(outside)) if socket.peer == Peer::Unknown => {
-                        holds.push(Hold::of(socket.process, outside))
+                    found if protocol == Protocol::Udp => {
+                        socket.peer = Peer::Outside;
+                        return found.is_some() || socket.is_at_its_descriptor(*inode);
                     }
+                    Some(Some(outside)) if socket.peer == Peer::Unknown => holds.push(
+                        Hold::of(socket.process, outside)
+                            .with_remedy("start the other process under klamm too"),
+                    ),
                     Some(Some(_)) => {}
                     // It may be about to connect.
                     None => return socket.is_at_its_descriptor(*inode),
@@ -263,6 +322,13 @@ impl Sockets {
         holds.extend(
             opaque.map(|socket| Hold::of(socket.process, "has a socket whose peer cannot be determined")),
         );
+        holds.extend(self.handshake.clone());
+        self.outside_udp.clear();
+        for (inode, socket) in &self.by_inode {
+            if socket.peer == Peer::Outside && (!self.ignores_udp || socket.role == Role::DnsClient) {
+                self.outside_udp.push(*inode);
+            }
+        }
         self.outside = holds.into_iter().next().map(|hold| (hold, Instant::now()));
         self.new_sockets = 0;
     }
@@ -275,13 +341,44 @@ impl Sockets {
         if self.has_v6 {
             own.extend(self.diag.ip_sockets(IpTable { is_tcp, is_v6: true }, diag::ALL_STATES)?);
         }
+        if is_tcp {
+            self.handshake = self.find_handshake(&own);
+        }
         own.retain(|socket| self.by_inode.contains_key(&socket.inode));
         let found = own.iter().map(|socket| (socket.inode, outside_ip_peer(socket, &own, is_tcp))).collect();
         if is_tcp {
-            own.retain(|socket| socket.state != diag::LISTEN);
-            self.connections = own;
+            let ends = by_addresses(&own);
+            self.connections.clear();
+            for socket in own.iter().filter(|socket| socket.local < socket.remote) {
+                if let Some(&other) = ends.get(&(socket.remote, socket.local)) {
+                    self.connections.push([socket.clone(), other.clone()]);
+                }
+            }
         }
         Ok(found)
+    }
+
+    /// Returns a hold if one of the tree's listeners has dropped packets of a new connection,
+    /// because its accept queue was full. The kernel sends them again in real time.
+    fn find_handshake(&self, all: &[IpSocket]) -> Option<Hold> {
+        let ends = by_addresses(all);
+        for listener in all.iter().filter(|socket| socket.state == diag::LISTEN) {
+            let Some(server) = self.by_inode.get(&listener.inode) else { continue };
+            if server.role == Role::UnreachableListener {
+                continue;
+            }
+            for client in all.iter().filter(|client| connects_to(client, listener)) {
+                // A client is established before its server, and can even send and close.
+                let is_sending = matches!(client.state, diag::SYN_SENT | diag::ESTABLISHED | diag::FIN_WAIT1);
+                let other_end = ends.get(&(client.remote, client.local));
+                let has_arrived = other_end.is_some_and(|end| end.state != diag::SYN_RECV);
+                if is_sending && (!has_arrived || client.is_retransmitting) {
+                    let predicate = format!("has overflowed its accept queue on {}", listener.local);
+                    return Some(Hold::of(server.process, predicate).with_remedy("raise its listen backlog"));
+                }
+            }
+        }
+        None
     }
 
     /// Like [`Self::find_ip_peers`], for Unix sockets.
@@ -304,33 +401,44 @@ impl Sockets {
     }
 }
 
-/// Returns whether the kernel has data that it will deliver by itself, as when Nagle's algorithm
-/// waits for a delayed acknowledgement.
-fn has_delayed_data(connections: &[IpSocket]) -> bool {
-    let by_addresses =
-        BTreeMap::from_iter(connections.iter().map(|socket| ((socket.local, socket.remote), socket)));
-    connections.iter().any(|sender| {
-        let receiver = by_addresses.get(&(sender.remote, sender.local));
-        receiver.is_some_and(|receiver| receiver.bytes_received < sender.bytes_due)
-    })
+/// Indexes sockets by their local and their remote address.
+fn by_addresses(sockets: &[IpSocket]) -> BTreeMap<(SocketAddr, SocketAddr), &IpSocket> {
+    sockets.iter().map(|socket| ((socket.local, socket.remote), socket)).collect()
+}
+
+fn listens_at(socket: &IpSocket, address: SocketAddr) -> bool {
+    socket.state == diag::LISTEN
+        && socket.local.port() == address.port()
+        && (socket.local.ip() == address.ip() || socket.local.ip().is_unspecified())
+}
+
+fn connects_to(client: &IpSocket, listener: &IpSocket) -> bool {
+    let is_on_this_host = client.remote.ip().is_loopback() || client.remote.ip() == client.local.ip();
+    is_on_this_host && listens_at(listener, client.remote)
+}
+
+/// Returns the port of the IP address to which a call connects or sends.
+fn destination_port(stopped: &Stopped, call: &SystemCall) -> Option<u16> {
+    let address = match call.number {
+        libc::SYS_connect => call.arguments[1],
+        libc::SYS_sendto => call.arguments[4],
+        _ => return None,
+    };
+    // The port follows the address family.
+    let mut start = [0; 4];
+    stopped.memory().read(address, &mut start).ok()?;
+    Some(u16::from_be_bytes([start[2], start[3]]))
 }
 
 /// Describes the peer of a TCP or UDP socket, if it can send data and is not among `own`.
 fn outside_ip_peer(socket: &IpSocket, own: &[IpSocket], is_tcp: bool) -> Option<String> {
     let IpSocket { local, remote, state, .. } = *socket;
     if !is_tcp && remote.port() == 0 {
-        return Some("has an unconnected UDP socket, which may be waiting for any host".to_owned());
+        return Some("has an unconnected UDP socket".to_owned());
     }
     let can_receive = matches!(state, diag::ESTABLISHED | diag::SYN_SENT | diag::FIN_WAIT1 | diag::FIN_WAIT2);
-    let is_on_this_host = remote.ip().is_loopback() || remote.ip() == local.ip();
     let is_other_end = |other: &IpSocket| other.local == remote && other.remote == local;
-    let listens_at = |other: &IpSocket, address: std::net::SocketAddr| {
-        let has_address = other.local.ip() == address.ip() || other.local.ip().is_unspecified();
-        other.state == diag::LISTEN && other.local.port() == address.port() && has_address
-    };
-    if !can_receive
-        || own.iter().any(|other| is_other_end(other) || (is_on_this_host && listens_at(other, remote)))
-    {
+    if !can_receive || own.iter().any(|other| is_other_end(other) || connects_to(socket, other)) {
         return None;
     }
     Some(match own.iter().any(|other| listens_at(other, local)) {
@@ -339,7 +447,7 @@ fn outside_ip_peer(socket: &IpSocket, own: &[IpSocket], is_tcp: bool) -> Option<
     })
 }
 
-fn inode_of(thread: Pid, descriptor: RawFd) -> Option<u64> {
+pub(super) fn inode_of(thread: Pid, descriptor: RawFd) -> Option<u64> {
     Some(fs::metadata(descriptor_path(thread, descriptor)).ok()?.ino())
 }
 

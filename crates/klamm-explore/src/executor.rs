@@ -7,9 +7,10 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
-use klamm_explore_plan::{Action, Plan, run_dir};
+use klamm_explore_plan::{Action, Plan, Traffic, run_dir};
 
 use crate::discovery::Test;
+use crate::forking::Forking;
 use crate::options::Options;
 use crate::run::Run;
 use crate::runner::{Ending, Error, Job, Runner};
@@ -46,6 +47,8 @@ pub(crate) struct Setup<'a> {
     pub(crate) limit: Duration,
     /// Whether no other run may slow this one down.
     pub(crate) is_alone: bool,
+    /// The traffic of a run without faults. A plan has its own.
+    pub(crate) traffic: Option<&'a Traffic>,
     pub(crate) worker: usize,
 }
 
@@ -58,6 +61,7 @@ impl Setup<'_> {
             as_configured: options.as_configured,
             limit: FIRST_LIMIT,
             is_alone: false,
+            traffic: None,
             worker: 0,
         }
     }
@@ -67,6 +71,7 @@ impl Setup<'_> {
 pub(crate) struct Executor<'a> {
     pub(crate) options: &'a Options,
     pub(crate) runner: &'a dyn Runner,
+    pub(crate) forking: Forking,
     workspace: &'a Workspace,
     /// Locked for writing by a run that must be alone, and for reading by the others.
     machine: RwLock<()>,
@@ -80,6 +85,7 @@ impl<'a> Executor<'a> {
         Self {
             options,
             runner,
+            forking: Forking::new(),
             workspace,
             machine: RwLock::new(()),
             has_failed: AtomicBool::new(false),
@@ -157,6 +163,11 @@ impl<'a> Executor<'a> {
     }
 
     pub(crate) fn run_and_keep_files(&self, setup: Setup<'_>, plan: &Plan) -> Result<Run, Halt> {
+        let run = self.run_once(setup, plan, self.forking.is_allowed())?;
+        self.forking.confirm(setup.id.unwrap_or_default(), plan, run, &|| self.run_once(setup, plan, false))
+    }
+
+    fn run_once(&self, setup: Setup<'_>, plan: &Plan, may_fork: bool) -> Result<Run, Halt> {
         let _alone = setup.is_alone.then(|| self.machine.write().unwrap_or_else(PoisonError::into_inner));
         let _shared = (!setup.is_alone).then(|| self.machine.read().unwrap_or_else(PoisonError::into_inner));
         if self.is_cancelled() {
@@ -172,6 +183,7 @@ impl<'a> Executor<'a> {
             limit: self.options.timeout.unwrap_or_else(|| setup.limit + self.time_for_faults(plan)),
             deadline: self.options.deadline,
             worker: setup.worker,
+            may_fork,
             expectation: setup.test.and_then(|test| test.expectation.as_ref()),
         })?;
         if result.ending == Ending::Cancelled {
@@ -189,12 +201,16 @@ impl<'a> Executor<'a> {
     fn create_dir(&self, setup: Setup<'_>, plan: &Plan) -> io::Result<PathBuf> {
         let dir = self.workspace.create_run_dir()?;
         fs::write(dir.join(run_dir::PLAN), plan.to_string())?;
+        if let Some(traffic) = plan.traffic().or(setup.traffic) {
+            fs::write(dir.join(run_dir::TRAFFIC), traffic.to_string())?;
+        }
         if setup.as_configured {
             fs::write(dir.join(run_dir::AS_CONFIGURED), "")?;
         }
         let startup = setup.test.and_then(|test| test.reference.journal.startup).unwrap_or_default();
-        let durations = format!("{} {}", self.options.fault_duration.as_millis(), startup.as_millis());
-        fs::write(dir.join(run_dir::DURATIONS), durations)?;
+        let lag = setup.test.and_then(|test| Some(test.expectation.as_ref()?.timing.lag)).unwrap_or_default();
+        let durations = [self.options.fault_duration, startup, lag].map(|time| time.as_millis().to_string());
+        fs::write(dir.join(run_dir::DURATIONS), durations.join(" "))?;
         Ok(dir)
     }
 

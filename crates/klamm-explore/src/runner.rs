@@ -44,6 +44,8 @@ pub struct Job<'a> {
     pub deadline: Option<Instant>,
     /// A number below [`Options::jobs`](crate::Options::jobs) that no simultaneous job has.
     pub worker: usize,
+    /// Whether the test may run in a fork of a process that serves several runs.
+    pub may_fork: bool,
     /// How a service without a test behaves without faults, once two runs have shown that.
     pub expectation: Option<&'a Expectation>,
 }
@@ -94,12 +96,6 @@ impl ServiceFailure {
             self.predicate
         )
     }
-
-    pub(crate) fn sentence(&self) -> String {
-        let mut sentence = format!("{} {}", describe_service(&self.name), self.predicate);
-        sentence[..1].make_ascii_uppercase();
-        sentence
-    }
 }
 
 /// What a runner knows about a run.
@@ -116,6 +112,8 @@ pub struct TestResult {
     pub service_failures: Vec<ServiceFailure>,
     /// The number of clusters that the runner started before the test.
     pub hosted_clusters: usize,
+    /// Whether the test ran in a fork; see [`Job::may_fork`].
+    pub is_forked: bool,
     /// The last state of a service without a test.
     pub service: Option<ServiceState>,
 }

@@ -13,18 +13,20 @@ use crate::{Ending, Error, Job, Options, Runner, Summary, TestCase, TestResult, 
 type Behavior = (Vec<String>, Option<&'static str>);
 
 /// A run, as a model test sees it.
-struct Context<'a> {
-    test: &'a str,
+pub(crate) struct Context<'a> {
+    pub(crate) test: &'a str,
     /// The id that was selected, or an empty string for everything.
-    scope: &'a str,
-    token: &'a str,
+    pub(crate) scope: &'a str,
+    pub(crate) token: &'a str,
     /// The number of earlier runs of this test with this token.
-    repetition: usize,
+    pub(crate) repetition: usize,
+    pub(crate) is_forked: bool,
 }
 
 /// A suite with the tests `a`, `b` and `c`, of which the last two are in the group `bc`.
 struct Model<F> {
     behave: F,
+    can_fork: bool,
     runs: Mutex<Vec<(String, String)>>,
 }
 
@@ -34,6 +36,8 @@ impl<F: Fn(&Context<'_>) -> Behavior + Sync> Runner for Model<F> {
         let mut tracker = Tracker::new(token.parse().unwrap_or_else(|_| Plan::default()), false);
         let (mut result, mut journal, scope) =
             (TestResult::default(), String::new(), job.test.unwrap_or_default());
+        let is_forked = self.can_fork && job.may_fork && job.test.is_some();
+        result.is_forked = is_forked;
         for (at_ms, test) in (1_000_000..)
             .step_by(10)
             .zip(["a", "b", "c"])
@@ -42,7 +46,8 @@ impl<F: Fn(&Context<'_>) -> Behavior + Sync> Runner for Model<F> {
             let mut runs = self.runs.lock().unwrap();
             let repetition = runs.iter().filter(|run| (&*run.0, &run.1) == (test, &token)).count();
             runs.push((test.to_owned(), token.clone()));
-            let (topics, failure) = (self.behave)(&Context { test, scope, token: &token, repetition });
+            let (topics, failure) =
+                (self.behave)(&Context { test, scope, token: &token, repetition, is_forked });
             for (request, topic) in (0..).zip(topics) {
                 let (api, name) =
                     topic.strip_prefix('<').map_or((Api::Produce, &*topic), |name| (Api::Fetch, name));
@@ -82,23 +87,31 @@ impl<F: Fn(&Context<'_>) -> Behavior + Sync> Runner for Model<F> {
 
 /// Explores a model with `lose-response` and `retriable-error`, and returns the exit code and text.
 fn run(options: Options, behave: impl Fn(&Context<'_>) -> Behavior + Sync) -> (u8, String) {
+    run_with_forks(options, false, behave)
+}
+
+pub(crate) fn run_with_forks(
+    options: Options,
+    can_fork: bool,
+    behave: impl Fn(&Context<'_>) -> Behavior + Sync,
+) -> (u8, String) {
     let workspace = Workspace::new().unwrap();
-    let results = explore(&options, &Model { behave, runs: Mutex::default() }, &workspace).unwrap();
+    let results = explore(&options, &Model { behave, can_fork, runs: Mutex::default() }, &workspace).unwrap();
     let summary = Summary::new(&options, &results, None);
     (summary.exit_code(), text::render(&summary).join("\n"))
 }
 
 #[track_caller]
-fn assert_result((code, text): (u8, String), expected_code: u8, expected: &[&str]) {
+pub(crate) fn assert_result((code, text): (u8, String), expected_code: u8, expected: &[&str]) {
     assert!(code == expected_code && expected.iter().all(|part| text.contains(part)), "{code}\n{text}");
 }
 
-fn writes(topic: &str) -> Vec<String> {
+pub(crate) fn writes(topic: &str) -> Vec<String> {
     vec![topic.to_owned()]
 }
 
 /// Only the test `a` has traffic.
-fn only_a(run: &Context<'_>, fails: bool) -> Behavior {
+pub(crate) fn only_a(run: &Context<'_>, fails: bool) -> Behavior {
     if run.test == "a" { (writes("t"), fails.then_some("SendError")) } else { (Vec::new(), None) }
 }
 

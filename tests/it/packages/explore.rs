@@ -88,13 +88,56 @@ COLLECTOR = os.getpid()
 @pytest.mark.parametrize("acks", ["all", "1"])
 def test_order(acks):
     found = subprocess.check_output(["sh", "write.sh", acks], text=True)
-    assert found == "a", f"found {found}, forked: {os.getpid() != COLLECTOR}"
+    # The reported failure is from a fresh process, so a fork leaves a file.
+    if os.getpid() != COLLECTOR:
+        open("forked", "w").close()
+    assert found == "a", f"found {found}, forked: {os.path.exists('forked')}"
 "#;
     if !toolchain::skip("explore: pytest", &["python3"]) {
         let pytest = packages::python().unwrap().join("bin/pytest");
         let (files, command) = ([("test_shop.py", TESTS)], [pytest.to_str().unwrap()]);
         let message = if cfg!(target_os = "linux") { "found aa, forked: True" } else { "found aa" };
         assert_finds(&files, &command, "test_shop.py::test_order[1]", message);
+    }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn pytest_suite_passes_although_its_state_does_not_survive_a_fork() {
+    const CONFTEST: &str = r#"
+from subprocess import PIPE, Popen
+
+def pytest_sessionstart(session):
+    session.config.echo = Popen(["cat"], stdin=PIPE, stdout=PIPE, bufsize=0)
+"#;
+    const TESTS: &str = r#"
+import os, subprocess, tempfile
+
+WORK = tempfile.TemporaryDirectory()
+
+def test_order(pytestconfig):
+    subprocess.check_call(["sh", "write.sh", "all"])
+    USE_STATE
+
+def test_without_kafka():
+    pass
+"#;
+    if toolchain::skip("explore: pytest", &["python3"]) {
+        return;
+    }
+    let pytest = packages::python().unwrap().join("bin/pytest");
+    for (statement, error) in [
+        ("os.listdir(WORK.name)", "FileNotFoundError"),
+        ("pytestconfig.echo.stdin.write(b'a')", "BrokenPipeError"),
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        fs::write(dir.path().join("write.sh"), SCRIPT).unwrap();
+        fs::write(dir.path().join("conftest.py"), CONFTEST).unwrap();
+        fs::write(dir.path().join("test_shop.py"), TESTS.replace("USE_STATE", statement)).unwrap();
+        let options = ["--jobs", "1", "--faults", "retriable-error"];
+        let (code, stdout) = klamm(dir.path(), &options, &[pytest.to_str().unwrap()]);
+        assert!(code == Some(0) && stdout.starts_with("PASSED"), "{stdout}");
+        assert!(stdout.contains("klamm stopped forking pytest") && stdout.contains(error), "{stdout}");
     }
 }
 

@@ -77,6 +77,8 @@ impl<'a> CommandRunner<'a> {
     /// Runs a test. If the service turns out to have a fixed address, runs it again with the main
     /// listener as the service's.
     pub(super) fn execute(&self, job: &Job<'_>) -> anyhow::Result<TestResult> {
+        // A replay runs once, so a fork would save nothing.
+        let job = &Job { may_fork: job.may_fork && self.context.arguments.replay.is_none(), ..*job };
         if self.context.learned().has_fixed_address.is_none() {
             let (first, arguments) = (self.execute_once(job)?, self.context.arguments);
             let is_fixed = !arguments.service.is_empty()
@@ -101,7 +103,8 @@ impl<'a> CommandRunner<'a> {
 
     fn execute_once(&self, job: &Job<'_>) -> anyhow::Result<Attempt> {
         let mut waiting = self.waiting[job.worker].lock().unwrap_or_else(PoisonError::into_inner);
-        let previous = waiting.take().filter(|_| job.test.is_some());
+        // The waiting process ends before a fresh one starts, because it may have a port or a lock.
+        let previous = waiting.take().filter(|_| job.test.is_some() && job.may_fork);
         let mut deployment =
             Deployment::start(self.context, job, previous.as_ref().map(|process| &process.ports[..]))?;
         let started = Instant::now();
@@ -129,7 +132,7 @@ impl<'a> CommandRunner<'a> {
             return Ok(Attempt { result, has_service_connected });
         }
         let timed_output = test.pipes.output.take();
-        *waiting = (exit.is_some() && test.pipes.requests.is_some()).then_some(test);
+        *waiting = (job.may_fork && exit.is_some() && test.pipes.requests.is_some()).then_some(test);
         let mut result = self.framework.read(job.dir, &deployment.home.join(TEST_LOG), timed_output)?;
         if self.framework.prints_events() && deployment.shows_output()? {
             // A closed pipe must not change the exit code.

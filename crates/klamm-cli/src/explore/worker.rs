@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, bail};
 use klamm_explore::service::{Expectation, ServiceState};
 use klamm_explore::{Ending, Error, Job, TestResult};
-use klamm_virtual_time::Hold;
+use klamm_virtual_time::{Note, Settings};
 use serde::{Deserialize, Serialize};
 
 use super::Arguments;
@@ -27,6 +27,8 @@ use crate::{platform, virtual_time};
 
 /// The file in the exploration's directory with a line for each thing that has prevented skipping.
 const HOLDS: &str = "holds";
+/// The file with a line for each of the supervisors' other notes.
+const LIMITS: &str = "limits";
 
 #[derive(Serialize, Deserialize)]
 struct Request {
@@ -35,6 +37,7 @@ struct Request {
     dir: String,
     limit: Duration,
     worker: usize,
+    may_fork: bool,
     /// The states from which the service's [`Expectation`] is learned.
     usual_states: Option<[ServiceState; 2]>,
     learned: Learned,
@@ -75,6 +78,7 @@ impl<'a> Worker<'a> {
             dir: job.dir.strip_prefix(context.root)?.display().to_string(),
             limit: job.limit,
             worker: job.worker,
+            may_fork: job.may_fork,
             usual_states: job.expectation.map(|expectation| expectation.states.clone()),
             learned: context.learned().clone(),
         };
@@ -115,6 +119,13 @@ pub(super) fn holds(root: &Path) -> Vec<String> {
     std::fs::read_to_string(root.join(HOLDS)).unwrap_or_default().lines().map(str::to_owned).collect()
 }
 
+/// Returns a sentence for each program that has met a limit of virtual time in any worker.
+pub(super) fn limits(root: &Path) -> Vec<String> {
+    let text = std::fs::read_to_string(root.join(LIMITS)).unwrap_or_default();
+    let lines = text.lines().filter_map(|line| line.split_at_checked(1));
+    lines.map(|(initial, rest)| format!("{}{rest}.", initial.to_uppercase())).collect()
+}
+
 /// Runs the worker's process, until its input ends.
 pub(super) fn serve(mut arguments: Arguments, root: &Path) -> anyhow::Result<ExitCode> {
     let entered = enter_virtual_time(&arguments, root);
@@ -134,6 +145,7 @@ pub(super) fn serve(mut arguments: Arguments, root: &Path) -> anyhow::Result<Exi
             limit: request.limit,
             deadline: None,
             worker: request.worker,
+            may_fork: request.may_fork,
             expectation: expectation.as_ref(),
         };
         *context.learned() = request.learned;
@@ -149,20 +161,25 @@ pub(super) fn serve(mut arguments: Arguments, root: &Path) -> anyhow::Result<Exi
 
 fn enter_virtual_time(arguments: &Arguments, root: &Path) -> Result<(), String> {
     let own_id = std::process::id();
-    let report = |hold: &Hold| {
-        // The worker itself waits for its next request.
-        if hold.process == Some(own_id) {
-            return;
-        }
+    let report = |message: &Note| {
+        let (name, line) = match message {
+            // The worker itself waits for its next request.
+            Note::Hold(hold) if hold.process == Some(own_id) => return,
+            Note::Hold(hold) => (HOLDS, format!("{hold}\n")),
+            Note::Limit(text) => (LIMITS, format!("{text}\n")),
+        };
         if arguments.replay.is_some() {
-            note(&format!("time is not skipped while {}", hold.description));
+            note(&message.to_string());
         }
         // Without the line, the exploration is only slower.
-        if let Ok(mut file) = File::options().create(true).append(true).open(root.join(HOLDS)) {
-            let _ = file.write_all(format!("{}\n", hold.description).as_bytes());
+        if let Ok(mut file) = File::options().create(true).append(true).open(root.join(name)) {
+            let _ = file.write_all(line.as_bytes());
         }
     };
-    // A server that --inject stops has no connection, so any earlier one must be noticed.
-    let report_after = if arguments.inject.is_some() { Duration::ZERO } else { virtual_time::REPORT_AFTER };
-    klamm_virtual_time::enter(report_after, report).map_err(|reason| virtual_time::describe(&reason))
+    let mut settings = Settings { ignores_udp: arguments.ignore_udp, ..Settings::default() };
+    if arguments.inject.is_some() {
+        // A server that --inject stops has no connection, so any earlier one must be noticed.
+        settings.report_after = Duration::ZERO;
+    }
+    klamm_virtual_time::enter(settings, report).map_err(|reason| virtual_time::describe(&reason))
 }

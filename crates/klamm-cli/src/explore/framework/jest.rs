@@ -168,6 +168,7 @@ mod tests {
                 limit: Duration::ZERO,
                 deadline: None,
                 worker: 0,
+                may_fork: false,
                 expectation: None,
             };
             Flavor::of(&words("jest")).unwrap().arguments(&words("-t paid"), &job).pop().unwrap()

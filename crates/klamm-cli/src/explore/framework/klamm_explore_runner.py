@@ -1,7 +1,8 @@
 """The pytest plugin that `klamm explore` loads: it reports each test, and reruns one on request.
 
-After collection, the process forks for each request. Every run then starts from the same state,
-without the time that imports take.
+After collection, the process forks for each request. Every run then starts from the same memory,
+without the time that imports take. The forks share files and processes, so klamm confirms each
+failure in a process that serves one request and does not fork.
 """
 
 from __future__ import annotations
@@ -25,8 +26,9 @@ DIRECTORY = "KLAMM_EXPLORE_DIR"
 #: The plugins whose thread only waits for pytest-xdist's workers, of which one test has none.
 IDLE_THREAD_MODULES = {"pytest_rerunfailures"}
 
+mode = os.environ.pop("KLAMM_EXPLORE_SERVE", None)
 # pytest replaces stdin after it has imported this module.
-requests = os.fdopen(os.dup(0), "rb") if os.environ.pop("KLAMM_EXPLORE_SERVE", None) else None
+requests = os.fdopen(os.dup(0), "rb") if mode else None
 # A test may clear the environment.
 directory = Path(os.environ[DIRECTORY])
 outcome: dict[str, Any] = {}
@@ -57,7 +59,7 @@ def pytest_runtestloop(session: pytest.Session) -> None:
     for line in requests:
         request = json.loads(line)["run"]
         directory = Path(request["directory"])
-        if not _can_fork() or not _wait_for_child(requests.fileno()):
+        if mode != "fork" or not _can_fork() or not _wait_for_child(requests.fileno()):
             os.environ[DIRECTORY] = str(directory)
             session.items[:] = [
                 item
@@ -79,6 +81,7 @@ def _can_fork() -> bool:
 
 def _wait_for_child(channel: int) -> bool:
     """Forks. Returns false in the child, and true in the parent when the child has exited."""
+    (directory / "forked").touch()
     sys.stdout.flush()
     child = os.fork()
     if child == 0:

@@ -146,7 +146,7 @@ impl Framework {
         let lines = timed.map(TimedOutput::finish).unwrap_or_default();
         let mut result = TestResult { output: read_tail(log)?, ..TestResult::default() };
         match self {
-            Self::Pytest(_) => result.tests = pytest::read(dir),
+            Self::Pytest(_) => pytest::read(dir, &mut result),
             Self::Go(_) => go::read(log, &mut result)?,
             Self::Jest(_) => result.tests = jest::read(dir),
             Self::Cargo(_, harness) => result.tests = harness.tests(&lines),

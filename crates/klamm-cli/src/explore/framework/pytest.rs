@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::{env, fs};
 
-use klamm_explore::{Job, TestCase};
+use klamm_explore::{Job, TestResult};
 
 use crate::explore::protocol;
 use crate::explore::wakeup::{Channel, Wakeup};
@@ -15,10 +15,12 @@ use crate::run::Exit;
 /// The name of the plugin's module.
 pub(super) const MODULE: &str = "klamm_explore_runner";
 const SOURCE: &str = include_str!("klamm_explore_runner.py");
-/// The variable that makes the plugin read requests from stdin.
+/// The variable that makes the plugin read requests from stdin. It is `fork` or `once`.
 const SERVE_VARIABLE: &str = "KLAMM_EXPLORE_SERVE";
 /// The file that the plugin writes into a run's directory.
 const TESTS: &str = "tests.jsonl";
+/// The file that the plugin creates in a run's directory if it forks.
+const FORKED: &str = "forked";
 
 pub(super) fn install(root: &Path) -> io::Result<()> {
     fs::create_dir(root.join("python"))?;
@@ -38,7 +40,8 @@ pub(super) fn configure(
     if job.test.is_none() {
         return Ok(None);
     }
-    let (reader, writer) = platform::connect_to_input(command.env(SERVE_VARIABLE, "1"))?;
+    let mode = if job.may_fork { "fork" } else { "once" };
+    let (reader, writer) = platform::connect_to_input(command.env(SERVE_VARIABLE, mode))?;
     let mut channel = Channel::new(reader, writer, wakeup);
     request(&mut channel, job).map(|()| Some(channel))
 }
@@ -54,7 +57,9 @@ pub(in crate::explore) fn exit(channel: &Channel) -> Option<Exit> {
     Some(if code < 0 { Exit::Signal(-code) } else { Exit::Code(code) })
 }
 
-pub(super) fn read(dir: &Path) -> Vec<TestCase> {
+pub(super) fn read(dir: &Path, result: &mut TestResult) {
     let lines = fs::read_to_string(dir.join(TESTS)).unwrap_or_default();
-    lines.lines().filter_map(|line| protocol::test_case(&serde_json::from_str(line).ok()?)).collect()
+    result.tests =
+        lines.lines().filter_map(|line| protocol::test_case(&serde_json::from_str(line).ok()?)).collect();
+    result.is_forked = dir.join(FORKED).exists();
 }

@@ -1,8 +1,10 @@
 //! Runs the tests of the packages for other languages, with real clients.
 
+mod advice;
 mod docs;
 mod examples;
 mod explore;
+mod generated_services;
 mod go;
 mod install;
 mod java;

@@ -116,6 +116,14 @@ const SLOW_TESTS: &[&str] = &[
     "explore::jest_tests",
     "explore::retry_of_",
     "explore::vitest_tests",
+    // These need up to twenty runs of a service. `klamm-explore` tests the choice of their faults.
+    "traffic::backlog_reveals",
+    "traffic::correct_service_with",
+    "traffic::late_topic_is_not",
+    // These run generated services under every fault, and under random kills.
+    "generated_services::",
+    // These explore a service with a real client, before and after its fix.
+    "packages::advice::",
     // These build and explore the example services, which takes minutes.
     "examples::all_java_and_go_bugs",
     "examples::all_service_bugs",

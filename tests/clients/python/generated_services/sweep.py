@@ -5,6 +5,8 @@ output directory are not explored again. Options after `--` are passed to `klamm
 """
 
 import argparse
+import contextlib
+import ctypes
 import json
 import os
 import re
@@ -25,6 +27,7 @@ OPTIONS = "--topic in:2:3 --topic out:2:3 --records in=orders.jsonl"
 FAULTS = "default,long"
 RECORDS = 12
 MAX_RECORDS = 500
+PR_SET_CHILD_SUBREAPER = 36
 
 
 @dataclass
@@ -54,7 +57,17 @@ def requested_records(output):
     return max(map(int, numbers), default=0)
 
 
+def adopt_orphans():
+    """Makes `cpu_seconds` include the supervisors of virtual time, for which klamm does not wait."""
+    if sys.platform == "linux" and ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0):
+        raise OSError("cannot become a subreaper, so the CPU time would be too low")
+
+
 def cpu_seconds():
+    """Returns the CPU time of all descendants that have exited."""
+    with contextlib.suppress(ChildProcessError):
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
     times = os.times()
     return times.children_user + times.children_system
 
@@ -99,8 +112,9 @@ def main():
     parser.add_argument("output", type=Path, help="gets a directory for each seed")
     parser.add_argument("options", nargs="*")
     parser.add_argument("--faults", default=FAULTS)
-    arguments = parser.parse_args()
+    arguments = parser.parse_intermixed_args()
 
+    adopt_orphans()
     verdicts = Counter()
     for seed in arguments.seeds:
         directory = arguments.output / str(seed)

@@ -50,5 +50,6 @@ mod streams;
 mod studio;
 mod tls;
 mod tokens;
+mod traffic;
 mod virtual_time;
 mod walks;

@@ -83,6 +83,8 @@ pub enum Action {
     Custom,
     /// A dependency of the service, such as a database, is stopped and later started again.
     DependencyDown,
+    /// An input of a service without a test gets a copy of a record, in an aborted transaction.
+    AbortedRecord,
     /// A lasting fault that outlasts the clients' default timeouts. If it changes a topic, they
     /// must notice that by themselves.
     Long(&'static Self),
@@ -94,7 +96,7 @@ pub enum Action {
     OtherError,
 }
 
-const NAMES: [(Action, &str); 42] = [
+const NAMES: [(Action, &str); 43] = [
     (Action::LoseResponse, "lose-response"),
     (Action::RetriableError, "retriable-error"),
     (Action::Failover, "failover"),
@@ -128,6 +130,7 @@ const NAMES: [(Action, &str); 42] = [
     (Action::RecreateTopic, "recreate-topic"),
     (Action::Custom, "custom"),
     (Action::DependencyDown, "dependency-down"),
+    (Action::AbortedRecord, "aborted-record"),
     (Action::Long(&Action::BrokersDown), "long-brokers-down"),
     (Action::Long(&Action::BrokersUnresponsive), "long-brokers-unresponsive"),
     (Action::Long(&Action::NotEnoughReplicas), "long-not-enough-replicas"),
@@ -158,7 +161,7 @@ const RECIPES: [(&str, Action); 11] = [
 /// points are tried: 1 where client libraries usually hide the fault from the application.
 ///
 /// The lasting faults come first, so that the short ones run while they wait.
-pub const RANKING: [(Action, Api, usize); 84] = [
+pub const RANKING: [(Action, Api, usize); 85] = [
     (Action::Long(&Action::DependencyDown), Api::Fetch, 1),
     (Action::Long(&Action::DependencyDown), Api::Produce, 1),
     (Action::Long(&Action::Custom), Api::Fetch, 1),
@@ -203,6 +206,7 @@ pub const RANKING: [(Action, Api, usize); 84] = [
     (Action::NonRetriableError, Api::Produce, 3),
     (Action::TransactionTimeout, Api::EndTxn, 3),
     (Action::Rebalance, Api::TxnOffsetCommit, 3),
+    (Action::AbortedRecord, Api::Start, 1),
     (Action::RegistryDown, Api::FetchSchema, 2),
     (Action::RegistryDown, Api::RegisterSchema, 2),
     (Action::RegistryDown, Api::LookUpSchema, 2),
@@ -337,7 +341,10 @@ impl Action {
     const fn is_default(self) -> bool {
         !self.inserts()
             && !self.is_lasting()
-            && !matches!(self, Self::NonRetriableError | Self::BrokerOutage | Self::StorageError)
+            && !matches!(
+                self,
+                Self::NonRetriableError | Self::BrokerOutage | Self::StorageError | Self::AbortedRecord
+            )
     }
 }
 
@@ -423,7 +430,9 @@ impl FromStr for ActionSet {
             set.has_defaults |= matches!(name, "default" | "all");
             match name {
                 "default" => set.actions.extend(actions(Action::is_default)),
-                "all" => set.actions.extend(actions(|action| !action.is_lasting())),
+                "all" => set
+                    .actions
+                    .extend(actions(|action| !action.is_lasting() && action != Action::AbortedRecord)),
                 "lasting" => set.actions.extend(actions(|action| action.is_lasting() && !action.is_long())),
                 "long" => set.actions.extend(actions(Action::is_long)),
                 _ => set.actions.extend([name.parse::<Action>().map_err(|error| {

@@ -13,6 +13,7 @@ mod plan;
 mod point;
 pub mod run_dir;
 mod tracker;
+mod traffic;
 
 pub use action::{Action, ActionSet, RANKING};
 pub use journal::{Entry, Journal, Sighting, Traits};
@@ -20,3 +21,4 @@ pub use names::{Name, matches_glob};
 pub use plan::{ParseError, Plan, Step};
 pub use point::{ANY_PARTITION, Api, Point, describe_service, is_process_name};
 pub use tracker::Tracker;
+pub use traffic::{Stage, Traffic};

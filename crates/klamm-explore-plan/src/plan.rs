@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::action::Action;
 use crate::point::{Api, Point, describe_service, is_process_name};
+use crate::traffic::Traffic;
 
 /// An invalid token, fault name or journal.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -28,7 +29,7 @@ impl Step {
 
     /// Returns whether only `klamm explore --service` can inject the fault.
     pub fn needs_service(&self) -> bool {
-        self.action.needs_service() || self.point.api == Api::Start
+        self.action.needs_service() || self.point.api == Api::Start || self.point.traffic.is_some()
     }
 
     /// Returns the action's name, followed by that of the dependency that it stops.
@@ -113,10 +114,18 @@ impl Step {
             (Action::DependencyDown, _) => {
                 format!("the dependency {} was down{length}, from {request}", self.point.dependency)
             }
+            (Action::AbortedRecord, _) => {
+                format!(
+                    "a copy of the last record was written to the topic {topic}, and its transaction was aborted"
+                )
+            }
             (Action::Long(base), _) => return Self { action: *base, ..self.clone() }.describe(duration),
             (Action::OtherError, _) => format!("{request} was rejected with INVALID_TIMESTAMP"),
             (Action::Delay { millis }, _) => format!("all requests waited for {millis} ms from {request}"),
         };
+        if let Some(traffic) = &self.point.traffic {
+            sentence = format!("under {}, {sentence}", traffic.describe());
+        }
         sentence[..1].make_ascii_uppercase();
         sentence + "."
     }
@@ -124,7 +133,8 @@ impl Step {
 
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}@{}", self.fault(), self.point)
+        write!(f, "{}@{}", self.fault(), self.point)?;
+        self.point.traffic.as_ref().map_or(Ok(()), |traffic| write!(f, "@{traffic}"))
     }
 }
 
@@ -139,6 +149,10 @@ impl FromStr for Step {
             ))
         };
         let (action, point) = text.split_once('@').ok_or_else(invalid)?;
+        let (point, traffic) = match point.split_once('@') {
+            Some((point, traffic)) => (point, Some(Traffic::parse(traffic).ok_or_else(invalid)?)),
+            None => (point, None),
+        };
         let (action, dependency) = action.split_once('.').unwrap_or((action, ""));
         let (action, mut point) = (Action::parse(action)?, Point::parse(point).ok_or_else(invalid)?);
         let stops_dependency = action.base() == Action::DependencyDown;
@@ -149,6 +163,12 @@ impl FromStr for Step {
         if !action.is_supported(point.api) {
             return Err(ParseError(format!("{} cannot be injected at {:?}", action.name(), point.api)));
         }
+        if traffic.is_some() && (action.is_lasting() || point.api == Api::Start) {
+            return Err(ParseError(format!(
+                "{action} has its own traffic; end {text:?} before its second @"
+            )));
+        }
+        point.traffic = traffic;
         Ok(Self { action, point })
     }
 }
@@ -156,6 +176,13 @@ impl FromStr for Step {
 /// The steps of one run. Each is armed when the previous one has fired.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Plan(pub Vec<Step>);
+
+impl Plan {
+    /// Returns the timing of the run's input, if it is not the usual one.
+    pub fn traffic(&self) -> Option<&Traffic> {
+        self.0.first()?.point.traffic.as_ref()
+    }
+}
 
 /// Formats the replay token, which needs no quoting in a shell.
 impl fmt::Display for Plan {
@@ -168,7 +195,13 @@ impl FromStr for Plan {
     type Err = ParseError;
 
     fn from_str(token: &str) -> Result<Self, ParseError> {
-        token.split('+').map(str::parse).collect::<Result<_, _>>().map(Self)
+        let steps: Vec<Step> = token.split('+').map(str::parse).collect::<Result<_, _>>()?;
+        if let Some(step) = steps.iter().find(|step| steps.len() > 1 && step.point.traffic.is_some()) {
+            return Err(ParseError(format!(
+                "a fault with traffic cannot be combined with others; replay {step} alone"
+            )));
+        }
+        Ok(Self(steps))
     }
 }
 
@@ -199,6 +232,15 @@ mod tests {
     }
 
     #[test]
+    fn token_includes_its_traffic() {
+        for traffic in ["", "@backlog", "@backlog:0:5:10", "@steady:in.v1", "@steady:relay/in"] {
+            let token = format!("restart@Fetch:a:in:0:1{traffic}");
+            let plan: Plan = token.parse().unwrap();
+            assert_eq!((plan.to_string(), plan.traffic().is_none()), (token, traffic.is_empty()));
+        }
+    }
+
+    #[test]
     fn invalid_tokens_are_rejected() {
         for (token, message) in [
             ("", "invalid fault token"),
@@ -208,6 +250,10 @@ mod tests {
             ("dependency-down@Produce:shop:orders:0:1", "invalid fault token"),
             ("failover.db@Produce:shop:orders:0:1", "invalid fault token"),
             ("failover@/Produce:shop:orders:0:1", "invalid fault token"),
+            ("restart@Fetch:a:t:0:1@steady:", "invalid fault token"),
+            ("restart@Fetch:a:t:0:1@backlog:3:2:1", "invalid fault token"),
+            ("suspend@Fetch:a:t:0:1@backlog", "suspend has its own traffic"),
+            ("restart@Fetch:a:t:0:1+restart@Fetch:a:t:0:1@backlog", "a fault with traffic cannot"),
             ("lose@Produce:shop:orders:0:1", "unknown fault \"lose\""),
             ("tombstone@EndTxn:shop:1", "tombstone cannot be injected at EndTxn"),
         ] {

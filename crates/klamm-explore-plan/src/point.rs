@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::names::Name;
+use crate::traffic::Traffic;
 
 /// The partition of a point that matches every partition of its topic.
 pub const ANY_PARTITION: i32 = -1;
@@ -102,13 +103,25 @@ pub struct Point {
     pub service: String,
     /// The name of the dependency that a fault at this point stops, or an empty string.
     pub dependency: String,
+    /// The timing of the input under which a service reaches this point, if it is not the usual one.
+    pub traffic: Option<Traffic>,
 }
 
 impl Point {
     /// Creates a point without a group or a partition.
     pub fn new(api: Api, client: &str, position: i64) -> Self {
-        let (group, topic, service, dependency) = Default::default();
-        Self { api, client: Name::new(client), group, topic, partition: 0, position, service, dependency }
+        let (group, topic, service, dependency, traffic) = Default::default();
+        Self {
+            api,
+            client: Name::new(client),
+            group,
+            topic,
+            partition: 0,
+            position,
+            service,
+            dependency,
+            traffic,
+        }
     }
 
     /// Creates the point of [`Api::Start`]. `topic` may be empty.

@@ -9,6 +9,11 @@ use std::time::Duration;
 pub const VARIABLE: &str = "KLAMM_EXPLORE_DIR";
 /// The file with the token of the [`Plan`](crate::Plan). It is empty for a run without faults.
 pub const PLAN: &str = "plan";
+/// The file with the run's [`Traffic`](crate::Traffic), if it has one.
+pub const TRAFFIC: &str = "traffic";
+/// The file with a clause that states why a fault could not be carried out after it had fired. The
+/// run then has no result.
+pub const INAPPLICABLE: &str = "inapplicable";
 /// A file whose existence keeps the clusters from getting more brokers and replicas.
 pub const AS_CONFIGURED: &str = "as-configured";
 /// The file with the ports for the brokers of the first cluster, separated by spaces. It exists
@@ -23,8 +28,8 @@ pub const SERVICE_LISTENER: &str = "SERVICE";
 pub const SERVICE_ON_MAIN_LISTENER: &str = "service-on-main-listener";
 /// The listener that only the test connects to, if the service uses the main one.
 pub const TEST_LISTENER: &str = "TEST";
-/// The file with the duration of a lasting fault and the time that the service needs to start, in
-/// milliseconds and separated by a space.
+/// The file with the duration of a lasting fault, and the times that the service needs to start and
+/// to handle its records. They are in milliseconds, and separated by spaces.
 pub const DURATIONS: &str = "durations";
 /// The duration of a lasting fault, unless a run has another.
 pub const DEFAULT_FAULT_DURATION: Duration = Duration::from_secs(15);

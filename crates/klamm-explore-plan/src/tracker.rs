@@ -151,7 +151,9 @@ impl Tracker {
     /// Arms the next step after `action` has fired at a request, and returns the journal entry.
     pub fn fired(&mut self, action: Action, sighting: &Sighting) -> Entry {
         let mut point = sighting.point.clone();
-        point.dependency = self.pending.pop_front().map(|step| step.point.dependency).unwrap_or_default();
+        if let Some(step) = self.pending.pop_front() {
+            (point.dependency, point.traffic) = (step.point.dependency, step.point.traffic);
+        }
         // A retry of an earlier request is a new point for a further fault.
         self.streams.clear();
         Entry::Fired(Step { action, point }, sighting.at_ms)

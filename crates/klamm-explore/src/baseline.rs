@@ -55,7 +55,7 @@ pub(crate) fn lasting(name: &Name) -> String {
     if name.order.is_some() { Name { text: String::new(), ..*name }.to_string() } else { name.to_string() }
 }
 
-/// Returns a plan's faults and their test, without the client ids, partitions and offsets.
+/// Returns a plan's faults and their test, without client ids, partitions, offsets and traffic.
 pub(crate) fn key(test: &Test, plan: &Plan) -> String {
     let mut faults = Vec::new();
     for step @ Step { point, .. } in &plan.0 {

@@ -1,6 +1,6 @@
 //! What an exploration has tried, and the gaps that keep it from passing.
 
-use klamm_explore_plan::{Api, Plan};
+use klamm_explore_plan::{Action, Api, Plan};
 use klamm_sorted::SortedSet;
 
 use crate::discovery::{Test, Unexplored};
@@ -72,6 +72,7 @@ impl Coverage {
             coverage.gaps.extend(clients_whose_faults_never_fired(test));
             coverage.gaps.extend(violation_without_faults(options, &test.reference, &test.place()));
             coverage.gaps.extend(failed_control(test));
+            coverage.gaps.extend(failed_injection(test));
         }
         coverage.gaps.extend(clients_without_a_turn(tests, cancellation));
         coverage.gaps.extend(unexplored_tests(unexplored, cancellation));
@@ -80,7 +81,7 @@ impl Coverage {
     }
 
     fn count(&mut self, test: &Test) {
-        self.planned += test.trials.len() + test.skipped.len();
+        self.planned += test.trials.len() + test.skipped.len() + test.untried.len();
         self.fired += test.trials.iter().filter(|trial| trial.fired_runs > 0).count();
         self.is_partial |= !test.skipped.is_empty();
         match &test.expectation {
@@ -123,6 +124,13 @@ pub(crate) fn violation_without_faults(options: &Options, run: &Run, place: &str
         options.style.allow(class),
         options.style.name("--ignore-client")
     ))
+}
+
+/// Returns a gap if the user's own fault could not be applied, which only the user can fix.
+fn failed_injection(test: &Test) -> Option<String> {
+    let is_custom = |plan: &Plan| plan.0.last().is_some_and(|step| step.action.base() == Action::Custom);
+    let untried = test.untried.iter().find(|untried| is_custom(&untried.plan))?;
+    Some(format!("The custom fault was not tried{}, because {}.", test.place(), untried.reason))
 }
 
 fn failed_control(test: &Test) -> Option<String> {

@@ -38,6 +38,9 @@ pub struct Test {
     pub trials: Vec<Trial>,
     /// The plans that were cancelled.
     pub skipped: Vec<Plan>,
+    pub untried: Vec<Untried>,
+    /// Sentences about the traffic that was left out.
+    pub(crate) omitted_traffic: SortedSet<String>,
     /// A later run without faults that did not pass.
     pub failed_control: Option<Run>,
     /// The number of plans that were left out, because an equivalent one passed in another test.
@@ -48,6 +51,14 @@ pub struct Test {
     pub(crate) generated_names: SortedSet<String>,
     /// What a service without a test must do in every run.
     pub(crate) expectation: Option<Expectation>,
+}
+
+/// A plan that could not be applied, or whose traffic allows no conclusion.
+#[derive(Debug)]
+pub struct Untried {
+    pub plan: Plan,
+    /// A clause that states why.
+    pub reason: String,
 }
 
 /// A test with Kafka traffic that got no faults, although it should have.
@@ -99,6 +110,7 @@ impl Test {
             as_configured: self.as_configured,
             limit: RECOVERY_TIME + self.reference.result.duration * SLOWDOWN,
             is_alone: false,
+            traffic: None,
             worker,
         }
     }

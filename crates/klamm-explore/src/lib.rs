@@ -6,7 +6,8 @@
 //! 1. `discovery.rs` finds the tests with Kafka traffic, and runs each without faults.
 //! 2. `selection.rs` chooses the faults for a test. `ignored_clients.rs` has the clients that the
 //!    user has excluded, and `own_clients.rs` guesses which others are the test's.
-//! 3. `search.rs` schedules the trials, and `executor.rs` executes their runs.
+//! 3. `search.rs` schedules the trials, and `executor.rs` executes their runs. `forking.rs`
+//!    confirms the failures of forked runs. `traffic/` adds trials under a backlog and a steady flow.
 //! 4. `evidence.rs` reduces a run to the facts that matter. For a service without a test,
 //!    `service/` adds its progress, and `output/` compares its output.
 //! 5. `verdict/` decides, and `trial.rs` executes the further runs that it requests.
@@ -23,6 +24,7 @@ mod discovery;
 mod evidence;
 mod executor;
 mod explanation;
+mod forking;
 mod ignored_clients;
 mod line;
 mod notes;
@@ -37,10 +39,12 @@ mod runner;
 mod search;
 mod selection;
 pub mod service;
+mod side_effect;
 mod summary;
 #[cfg(test)]
 mod tests;
 pub mod text;
+mod traffic;
 mod trial;
 mod verdict;
 mod workspace;
@@ -48,16 +52,17 @@ mod workspace;
 pub use baseline::Baseline;
 pub use class::{Allowance, Class};
 pub use coverage::Coverage;
-pub use discovery::{Test, Unexplored};
+pub use discovery::{Test, Unexplored, Untried};
 pub use explanation::Suggestion;
 pub use line::{Line, Style};
 pub use options::{OptionStyle, Options};
-pub use output::{Comparison, FieldPattern};
+pub use output::{Comparison, Detail, FieldPattern};
 pub use replay::{Replay, replay};
 pub use run::Run;
 pub use runner::{Ending, Error, Event, Job, Runner, ServiceFailure, TestCase, TestResult};
 pub use search::{Results, explore};
 pub use selection::Selection;
+pub use side_effect::{SideEffect, SideEffectGroup, SideEffectKind};
 pub use summary::{Failure, Files, Language, Summary, Warning};
 pub use trial::Trial;
 pub use verdict::Verdict;

@@ -8,7 +8,7 @@ use crate::run::Run;
 use crate::runner::{Ending, Error, Event, Runner, TestCase};
 use crate::verdict::{Declarations, decide_alone};
 use crate::workspace::Workspace;
-use crate::{discovery, explanation};
+use crate::{discovery, explanation, traffic};
 
 /// The result of a replay.
 #[derive(Debug)]
@@ -60,6 +60,14 @@ fn conclude(mut run: Run, options: &Options) -> Replay {
 fn replay_service(executor: &Executor<'_>, plan: &Plan) -> Result<Replay, Halt> {
     let test = discovery::run_everything(executor)?;
     let mut replay = conclude(executor.run(test.setup(0), plan)?, executor.options);
+    if let Some(traffic) = plan.traffic().filter(|_| replay.exit_code == 1)
+        && let Err(reason) = traffic::control(executor, &test, traffic, 0)?
+    {
+        replay.exit_code = 2;
+        replay
+            .explanation
+            .push(format!("A failure under {} proves nothing, because {reason}.", traffic.describe()));
+    }
     let gaps = test.expectation.map(|expectation| expectation.output.gaps).unwrap_or_default();
     if replay.exit_code == 0 && !gaps.is_empty() {
         replay.exit_code = 2;

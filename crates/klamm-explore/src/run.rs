@@ -16,7 +16,9 @@ use crate::evidence::Evidence;
 use crate::explanation::{self, Suggestion};
 use crate::ignored_clients::IgnoredClients;
 use crate::options::Options;
+use crate::output::{LAST_PER_KEY, Symptoms};
 use crate::runner::{Error, TestResult};
+use crate::side_effect::{SideEffect, SideEffectKind};
 use crate::text::count;
 use crate::verdict::{self, Declarations};
 
@@ -42,6 +44,8 @@ pub struct Run {
     /// The possible causes of a failure that the run without faults does not have, with the most
     /// likely first. They explain a verdict, and never decide it.
     pub(crate) diagnoses: Vec<Finding>,
+    /// A clause that states why a fault could not be carried out. The run then has no evidence.
+    pub(crate) inapplicable: Option<String>,
     /// Whether fewer tests ran than without faults.
     pub(crate) has_skipped: bool,
     pub(crate) evidence: Evidence,
@@ -49,6 +53,8 @@ pub struct Run {
     pub(crate) class: Option<Class>,
     /// The options for the comparison of outputs that would apply to this run.
     pub(crate) suggestions: Vec<Suggestion>,
+    pub(crate) side_effects: Vec<SideEffect>,
+    pub(crate) symptoms: Symptoms,
     /// The end in milliseconds since the Unix epoch.
     pub(crate) ended_ms: u64,
 }
@@ -57,6 +63,10 @@ impl Run {
     /// Reads the journals and the recordings in a run's directory.
     pub(crate) fn read(dir: &Path, result: TestResult, options: &Options) -> Result<Self, Error> {
         let ended_ms = result.ended_ms.unwrap_or_else(now_ms);
+        if let Ok(reason) = fs::read_to_string(dir.join(run_dir::INAPPLICABLE)) {
+            let result = TestResult { duration: result.duration, ..TestResult::default() };
+            return Ok(Self { result, ended_ms, inapplicable: Some(reason), ..Self::default() });
+        }
         let journals = read_journals(dir)?;
         let journal = Journal::merge(&journals);
         if let Some(reason) = &journal.death {
@@ -107,6 +117,9 @@ impl Run {
     /// Compares the run with the test's run without faults, if there is one yet, and sets the
     /// evidence, the class and the ending.
     pub(crate) fn assess(&mut self, plan: &Plan, test: Option<&Test>, options: &Options) {
+        if self.inapplicable.is_some() {
+            return;
+        }
         let usual = test.map_or(&[][..], |test| &test.reference.findings);
         let is_new = |finding: &&Finding| is_new(finding, &self.findings, usual);
         self.new_findings = self.findings.iter().filter(is_new).cloned().collect();
@@ -126,8 +139,23 @@ impl Run {
         self.class = verdict::decide_alone(&self.evidence, &Declarations::of(options)).class;
 
         let symptom = assessment.as_ref().and_then(|assessment| assessment.describe(self.class?));
-        self.suggestions = assessment.map(|assessment| assessment.suggestions()).unwrap_or_default();
+        self.side_effects = self.result.service_failures.iter().map(SideEffect::of_exit).collect();
+        if let Some(assessment) = assessment {
+            self.side_effects.extend(assessment.side_effects());
+            self.symptoms = assessment.symptoms();
+            self.suggestions = assessment.suggestions();
+        }
+        // The missing records were not merged with later ones, so this option would hide a loss.
+        if self.evidence.has_unwritten_record || self.evidence.has_lost_record {
+            self.suggestions.retain(|suggestion| suggestion.arguments[0] != LAST_PER_KEY);
+        }
         self.ending = symptom.unwrap_or_else(|| explanation::ending(self, options));
+    }
+
+    /// Returns whether the run has its class because of dead letters.
+    pub(crate) fn ends_with_dead_letters(&self) -> bool {
+        self.class == Some(Class::Duplicate)
+            && self.side_effects.iter().any(|effect| effect.kind == SideEffectKind::DeadLetters)
     }
 
     /// Returns whether all faults of the plan fired.
@@ -147,6 +175,9 @@ impl Run {
 
     /// Returns a clause that states why the next step of a plan did not fire.
     pub fn unfired_reason(&self, plan: &Plan) -> String {
+        if let Some(reason) = &self.inapplicable {
+            return reason.clone();
+        }
         if let Some(reason) = &self.journal.rejection {
             return format!("it was rejected: {reason}");
         }

@@ -6,12 +6,15 @@ use std::time::Duration;
 use klamm_explore_plan::{Plan, Step};
 use klamm_sorted::{DynSort as _, SortedSet};
 
-use crate::discovery::{self, Discovered, Test, Unexplored};
+use crate::discovery::{self, Discovered, Test, Unexplored, Untried};
 use crate::executor::{Executor, Halt};
+use crate::forking::passed_in_fork;
 use crate::options::{OptionStyle, Options};
+use crate::plans;
 use crate::run::Run;
 use crate::runner::{Error, Event, Runner};
 use crate::selection::Equivalence;
+use crate::traffic;
 use crate::trial::{Experiment, Knowledge, Trial};
 use crate::verdict::Verdict;
 use crate::workspace::Workspace;
@@ -74,6 +77,7 @@ pub fn explore(options: &Options, runner: &dyn Runner, workspace: &Workspace) ->
     let knowledge = tests.iter().map(|_| Mutex::default()).collect();
     let search = Search { executor, knowledge, harmless: Mutex::default() };
     runner.report(Event::Phase("exploring faults"));
+    let mut provisional = Vec::new();
     for depth in 1..=options.depth {
         runner.report(Event::Planned(queue.len()));
         queue.dyn_sort_by_key(|planned| {
@@ -82,7 +86,7 @@ pub fn explore(options: &Options, runner: &dyn Runner, workspace: &Workspace) ->
         let earlier_trials: Vec<_> = tests.iter().map(|test| test.trials.len()).collect();
         while !queue.is_empty() {
             let batch = next_batch(&mut queue, &tests);
-            search.try_all(&mut tests, batch)?;
+            provisional.extend(search.try_all(&mut tests, batch)?);
         }
         if depth < options.depth {
             for (index, test) in tests.iter().enumerate() {
@@ -98,6 +102,12 @@ pub fn explore(options: &Options, runner: &dyn Runner, workspace: &Workspace) ->
                 }
             }
         }
+        if depth == 1 && options.selection.is_service_alone() {
+            search.try_traffic(&mut tests)?;
+        }
+    }
+    if !search.executor.forking.is_allowed() {
+        search.repeat_without_forks(&mut tests, provisional)?;
     }
     for (test, knowledge) in tests.iter_mut().zip(search.knowledge) {
         test.failed_control = knowledge.into_inner().unwrap_or_else(PoisonError::into_inner).failed_control;
@@ -111,7 +121,7 @@ pub fn explore(options: &Options, runner: &dyn Runner, workspace: &Workspace) ->
         skipped_tests,
         stray_requests,
         first_run,
-        notes: runner.notes(),
+        notes: runner.notes().into_iter().chain(search.executor.forking.note()).collect(),
     })
 }
 
@@ -171,8 +181,25 @@ fn next_batch(queue: &mut Vec<Planned>, tests: &[Test]) -> Vec<Planned> {
 }
 
 impl Search<'_> {
-    /// Tries the plans in parallel, and adds their results to their tests.
-    fn try_all(&self, tests: &mut [Test], batch: Vec<Planned>) -> Result<(), Error> {
+    /// Tries faults under a backlog and a steady flow. The service is the only test.
+    fn try_traffic(&self, tests: &mut [Test]) -> Result<(), Error> {
+        let traffic::Planned { plans, omissions } = traffic::plan(&self.executor, &tests[0])?;
+        tests[0].omitted_traffic = omissions;
+        let mut batch = Vec::new();
+        for (rank, plan) in plans.into_iter().enumerate() {
+            batch.push(Planned { test: 0, plan, is_own: false, runs: 1, rank, equivalence: None });
+        }
+        if !batch.is_empty() {
+            self.executor.runner.report(Event::Planned(batch.len()));
+        }
+        self.try_all(tests, batch)?;
+        traffic::withdraw_unproven(&self.executor, &mut tests[0])
+    }
+
+    /// Tries the plans in parallel, and adds their results to their tests. Returns the plans that
+    /// passed in a fork, or were left out because another plan passed.
+    fn try_all(&self, tests: &mut [Test], batch: Vec<Planned>) -> Result<Vec<Planned>, Error> {
+        let mut provisional = Vec::new();
         let results = self
             .executor
             .map(&batch, |planned, worker| self.try_one(&tests[planned.test], planned, worker))?;
@@ -182,17 +209,43 @@ impl Search<'_> {
                 test.skipped.push(planned.plan);
                 continue;
             };
+            if trial.as_ref().is_none_or(passed_in_fork) {
+                provisional.push(planned);
+            }
             let Some(trial) = trial else {
                 test.equivalent += 1;
                 continue;
             };
+            if let Some(reason) = trial.run.inapplicable.clone() {
+                let plan = plans::without_stable_orders(&trial.plan, &test.reference, test);
+                test.untried.push(Untried { plan, reason });
+                continue;
+            }
             // Plans for different partitions can end as the same plan.
             let is_same = |known: &Trial| {
-                known.plan == trial.plan && known.verdict == trial.verdict && known.class == trial.class
+                known.plan == trial.plan
+                    && known.verdict == trial.verdict
+                    && known.class == trial.class
+                    && known.side_effects.len() >= trial.side_effects.len()
             };
             if !test.trials.iter().any(is_same) {
                 test.trials.push(trial);
             }
+        }
+        Ok(provisional)
+    }
+
+    /// Discards the results of the plans that [`Self::try_all`] has returned, and tries them again.
+    fn repeat_without_forks(&self, tests: &mut [Test], mut queue: Vec<Planned>) -> Result<(), Error> {
+        *self.harmless() = SortedSet::new();
+        for test in &mut *tests {
+            test.trials.retain(|trial| !passed_in_fork(trial));
+            test.equivalent = 0;
+        }
+        self.executor.runner.report(Event::Planned(queue.len()));
+        while !queue.is_empty() {
+            let batch = next_batch(&mut queue, tests);
+            self.try_all(tests, batch)?;
         }
         Ok(())
     }
@@ -209,7 +262,10 @@ impl Search<'_> {
             Experiment { executor: &self.executor, test, knowledge: &self.knowledge[planned.test], worker };
         let trial = experiment.try_plan(&planned.plan, planned.is_own, planned.runs)?;
         // A fault that left a finding is not harmless: a test with other assertions may notice it.
-        if trial.verdict == Verdict::Passed && trial.run.new_warnings().next().is_none() {
+        if trial.verdict == Verdict::Passed
+            && trial.side_effects.is_empty()
+            && trial.run.new_warnings().next().is_none()
+        {
             self.harmless().extend(planned.equivalence.clone());
         }
         self.executor.runner.report(Event::Tried(test, &planned.plan, &trial));

@@ -205,12 +205,16 @@ impl<'a> Planner<'a> {
 
     /// Returns the steps that inject an action before the service starts.
     fn at_start(&self, action: Action) -> Vec<Candidate> {
-        if !self.selection.has_service {
+        let is_fed = action == Action::AbortedRecord;
+        if !self.selection.has_service || (is_fed && self.selection.inputs.is_empty()) {
             return Vec::new();
         }
         let inputs = self.consumed.keys().filter(|topic| self.is_input(topic));
-        let topics =
-            if action.changes_topic() { inputs.map(|topic| &*topic.text).collect() } else { vec![""] };
+        let topics = if action.changes_topic() || is_fed {
+            inputs.map(|topic| &*topic.text).collect()
+        } else {
+            vec![""]
+        };
         let candidate = |topic| Candidate {
             step: Step { action, point: Point::start(topic) },
             is_own: false,

@@ -13,6 +13,7 @@ use crate::evidence::names_error;
 use crate::executor::{Executor, Halt, Setup};
 use crate::run::Run;
 use crate::runner::Event;
+use crate::side_effect::{self, SideEffect};
 use crate::verdict::{Conclusion, Decision, Declarations, Facts, Rerun, Verdict, decide};
 use crate::{baseline, plans, text};
 
@@ -29,6 +30,8 @@ pub struct Trial {
     pub class: Option<Class>,
     /// The run that shows the verdict best.
     pub run: Run,
+    /// The side effects in all runs, from the most serious.
+    pub side_effects: Vec<SideEffect>,
     /// The number of runs in which the faults fired.
     pub fired_runs: usize,
     /// The number of those that failed.
@@ -170,12 +173,14 @@ impl Experiment<'_> {
         if let Some(class) = class.filter(|_| is_repeated) {
             self.knowledge().confirmed.push(Confirmed { steps: step_classes(planned), class });
         }
+        let side_effects = side_effect::of_runs(&progress.runs);
         let run = progress.runs.swap_remove(run);
         Trial {
             plan: plans::without_stable_orders(&progress.plan, &run, self.test),
             verdict,
             class,
             run,
+            side_effects,
             fired_runs,
             failed_runs,
             controls: if is_repeated { progress.facts.passes_without_faults } else { 0 },

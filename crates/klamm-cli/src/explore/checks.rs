@@ -62,6 +62,10 @@ impl Arguments {
         let (service, dependency) = (&step.point.service, &step.point.dependency);
         let missing = if step.needs_service() && self.service.is_empty() {
             "--service COMMAND".to_owned()
+        } else if step.point.traffic.is_some() && !self.is_service_alone() {
+            "--records instead of a test command, because its token has a traffic".to_owned()
+        } else if step.action == Action::AbortedRecord && !self.writes_input() {
+            "--records TOPIC=FILE, and neither a test command nor --feed".to_owned()
         } else if !service.is_empty() && self.service.iter().all(|known| known.name != *service) {
             format!("--service '{service}: COMMAND'")
         } else if !dependency.is_empty() && self.dependency.iter().all(|known| known.name != *dependency) {

@@ -10,7 +10,8 @@ use super::{Delivery, Output, ServiceEvidence, ServiceState, Timing};
 use crate::class::Class;
 use crate::explanation::Suggestion;
 use crate::options::Options;
-use crate::output::{Comparison, Difference, ExpectedOutput};
+use crate::output::{Comparison, Difference, ExpectedOutput, Symptoms};
+use crate::side_effect::SideEffect;
 use crate::verdict::Declarations;
 
 /// The time that a client waits before it reconnects or retries, with a margin.
@@ -33,7 +34,7 @@ pub struct Expectation {
     pub(crate) output: ExpectedOutput,
     pub(super) declarations: Declarations,
     reading: Reading,
-    comparison: Comparison,
+    pub(super) comparison: Comparison,
     max_delay: Duration,
 }
 
@@ -75,9 +76,25 @@ impl Expectation {
         self.timing.lag + BACKOFF
     }
 
+    /// Returns the number of records that klamm feeds in each run.
+    pub const fn record_count(&self) -> usize {
+        self.states[1].inputs.len()
+    }
+
+    /// Returns whether the service commits every record that it reads.
+    pub fn commits(&self) -> bool {
+        self.reading.commits()
+    }
+
+    /// Returns whether commits show that every stage has moved past its records.
+    pub fn is_committed(&self, state: &ServiceState) -> bool {
+        self.commits() && state.partitions.iter().all(|partition| self.reading.lag(partition, true).is_none())
+    }
+
     pub(crate) fn assess<'a>(&self, state: &'a ServiceState) -> Assessment<'a> {
         let missing_earlier = self.count_missing(state.earlier_output.as_ref());
-        self.assess_with(state, self.output.compare(&state.output), missing_earlier)
+        let difference = self.output.compare_in_detail(&state.output, &state.inputs);
+        self.assess_with(state, difference, missing_earlier)
     }
 
     pub(super) fn count_missing(&self, output: Option<&Output>) -> usize {
@@ -137,6 +154,14 @@ impl Assessment<'_> {
             Class::Duplicate => self.difference.describe_duplicates(),
             Class::Error => None,
         }
+    }
+
+    pub(crate) fn side_effects(&self) -> Vec<SideEffect> {
+        self.difference.side_effects()
+    }
+
+    pub(crate) fn symptoms(&self) -> Symptoms {
+        self.difference.symptoms(&self.state.inputs)
     }
 
     fn describe_stuck(&self) -> String {

@@ -2,12 +2,15 @@
 //!
 //! - `expectation.rs` learns from two runs without faults, and assesses the state of later ones.
 //! - `progress.rs` finds the records that the service has yet to fetch or commit.
+//! - `timeline.rs` relates the commits of a run to its output, and `rhythm.rs` times a steady flow.
 //! - `watch.rs` follows a run, and tells its runner when the verdict needs no further wait.
 
 mod expectation;
 mod progress;
+mod rhythm;
 #[cfg(test)]
 mod tests;
+mod timeline;
 mod watch;
 
 use std::time::Duration;
@@ -16,16 +19,42 @@ use klamm_sorted::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 
 pub use self::expectation::Expectation;
+pub use self::rhythm::Rhythm;
+pub use self::timeline::Timeline;
 pub use self::watch::{Silence, Watch};
 
 /// The name of the lines of `--observe` in an [`Output`]. No topic can have it.
 pub const OBSERVED: &str = "the output of --observe";
 
-/// A record's key and value, as text.
+/// A record's contents, as text.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     pub key: Option<String>,
     pub value: Option<String>,
+    pub headers: Vec<Header>,
+    /// `None` if the record has no defined order, like a line of `--observe`.
+    pub position: Option<Position>,
+}
+
+/// A header of a record, as text.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Header {
+    pub name: String,
+    pub value: Option<String>,
+}
+
+/// The position of a record. The lines of `--feed` count as one partition of a topic with no name.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Position {
+    pub topic: String,
+    pub partition: i32,
+    pub offset: i64,
+}
+
+impl Position {
+    pub(crate) fn is_in_partition_of(&self, other: &Self) -> bool {
+        self.partition == other.partition && self.topic == other.topic
+    }
 }
 
 /// A record that klamm has fed to the service.
@@ -96,7 +125,7 @@ pub struct Timing {
     pub listens: bool,
     /// The time that it needs to start fetching.
     pub startup: Duration,
-    /// The longest time from feeding records to its last reaction.
+    /// The time from feeding records to its last reaction, summed over the parts of the input.
     pub lag: Duration,
     /// The time at which it had handled the first part, in milliseconds since the Unix epoch.
     pub first_part_end_ms: u64,
@@ -148,6 +177,10 @@ pub struct ServiceState {
     pub silence: Duration,
     /// The timing of a run without faults.
     pub timing: Timing,
+    /// The start of a backlog or a steady flow, in milliseconds since the Unix epoch.
+    pub traffic_start_ms: u64,
+    /// The approximate time at which each line of `--observe` appeared under that traffic.
+    pub observed_ms: Vec<u64>,
 }
 
 /// The facts about a service's state that a verdict can depend on.

@@ -84,7 +84,7 @@ pub(super) fn routes() -> Vec<Route> {
             Some("token"),
             |hosted, _, NewExploration { token }| {
                 let plan = token.as_deref().map(parse).transpose()?.unwrap_or_default();
-                if plan.0.iter().any(|step| step.action.needs_service()) {
+                if plan.0.iter().any(|step| step.action.needs_service() || step.point.traffic.is_some()) {
                     return Err(ApiError::invalid("only klamm explore --service can stop the application"));
                 }
                 hosted.running_server()?.explore(plan);

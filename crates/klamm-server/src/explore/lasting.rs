@@ -6,6 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, Entry, Step};
 use klamm_world::fault::{ClusterFault, Link, NetworkFault, Peer};
 use klamm_world::{Fault, FaultId, World};
@@ -68,7 +69,8 @@ async fn wait(driver: &Arc<Driver>, lasting: &Lasting) -> Result<(), StartError>
             // The records that are deleted before they are consumed would count as lost.
             sleep(PAUSE).await;
             let consumed = driver.wait_for("explore", |state| is_committed(&state.world, name).then_some(()));
-            let _ = timeout(klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION, consumed).await;
+            let lag = driver.inspect("explore", |state| state.explored_dir().map(|dir| dir.lag));
+            let _ = timeout(DEFAULT_FAULT_DURATION + lag.unwrap_or_default(), consumed).await;
             topics::delete(driver, name, OPERATION_TIMEOUT).await?;
             sleep(PAUSE).await;
         }
@@ -99,8 +101,10 @@ fn end(state: &mut State, lasting: &Lasting, result: Result<(), StartError>) {
     }
     if let Some(progress) = explorer.plans.get_mut(&lasting.source) {
         let entry = match result {
-            Ok(()) => progress.tracker.ended(real_time_ms()),
-            Err(error) => Entry::Died(format!("the fault {} failed: {error}", lasting.step.action)),
+            Err(error) if !progress.dir.as_ref().is_some_and(|dir| dir.report_inapplicable(&error)) => {
+                Entry::Died(format!("the fault {} failed: {error}", lasting.step.action))
+            }
+            _ => progress.tracker.ended(real_time_ms()),
         };
         progress.log(entry);
     }

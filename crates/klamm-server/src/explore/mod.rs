@@ -165,10 +165,11 @@ pub(crate) async fn before_service(driver: &Arc<Driver>, deadline: Duration) -> 
         explorer.fire_at_start(state);
         state.explorer.insert(explorer).missing_topic.clone()
     });
-    match missing_topic {
-        Some(topic) => topics::delete(driver, &topic, deadline).await,
-        None => Ok(()),
-    }
+    let Some(topic) = missing_topic else { return Ok(()) };
+    let Err(error) = topics::delete(driver, &topic, deadline).await else { return Ok(()) };
+    let is_reported = driver
+        .inspect("explore", |state| state.explored_dir().is_some_and(|dir| dir.report_inapplicable(&error)));
+    if is_reported { Ok(()) } else { Err(error) }
 }
 
 /// Starts a lasting fault, and passes it to the task that ends it. Returns the topic that it
@@ -210,6 +211,11 @@ impl Explorer {
         let first = progress.tracker.next().cloned();
         let Some(Step { action, point }) = first.filter(|step| step.point.api == Api::Start) else { return };
         let sighting = Sighting { at_ms: real_time_ms(), ..Sighting::new(point, 0) };
+        if action == Action::AbortedRecord {
+            // `klamm explore` writes it, like the other records.
+            let entry = progress.tracker.fired(action, &sighting);
+            return progress.log(entry);
+        }
         let entry =
             match begin(state, Source::Command, (action, progress.duration(action, Api::Start)), &sighting) {
                 Ok(deleted) => {
@@ -282,9 +288,18 @@ impl Explorer {
             state.command(Command::Start(broker));
         }
     }
+
+    /// Returns whether [`State::explored_tick`] has brokers to restart.
+    pub(crate) fn needs_ticks(&self) -> bool {
+        !self.crashed.is_empty()
+    }
 }
 
 impl State {
+    fn explored_dir(&self) -> Option<&RunDir> {
+        self.explorer.as_ref()?.plans.get(&Source::Command)?.dir.as_ref()
+    }
+
     /// Passes a request from a socket to the explorer, if there is one, and then to the world.
     pub(crate) fn explored_request(&mut self, connection: ConnectionId, mut request: ClientRequest) {
         let Some(mut explorer) = self.explorer.take() else { return self.request(connection, request) };

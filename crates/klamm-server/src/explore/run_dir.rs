@@ -24,6 +24,8 @@ pub(crate) struct RunDir {
     pub(super) fault_duration: Duration,
     /// The time that the service needs to start.
     pub(super) startup: Duration,
+    /// The time that it needs to handle its records.
+    pub(super) lag: Duration,
     pub(super) has_service_on_main_listener: bool,
 }
 
@@ -76,6 +78,7 @@ impl RunDir {
                         enlargement: None,
                         fault_duration: durations.next().unwrap_or(run_dir::DEFAULT_FAULT_DURATION),
                         startup: durations.next().unwrap_or_default(),
+                        lag: durations.next().unwrap_or_default(),
                         has_service_on_main_listener: path.join(run_dir::SERVICE_ON_MAIN_LISTENER).exists(),
                     });
                 }
@@ -109,6 +112,11 @@ impl RunDir {
         // Services that share an address count as one, and are killed together.
         let starts = processes.iter().map(|process| process.starts).min()?;
         Some(ServiceProcess { name: String::new(), starts })
+    }
+
+    /// Reports that a fault could not be carried out. Returns whether that succeeded.
+    pub(super) fn report_inapplicable(&self, error: &StartError) -> bool {
+        fs::write(self.path.join(run_dir::INAPPLICABLE), error.to_string()).is_ok()
     }
 
     pub(super) fn has_service(&self) -> bool {

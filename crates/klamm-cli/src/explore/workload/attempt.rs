@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use klamm_explore::service::{Expectation, Timing, Watch};
-use klamm_explore_plan::{Action, Api, Plan};
+use klamm_explore_plan::{Action, Api, Plan, Traffic};
 
-use super::Startup;
 use super::session::{JOIN_TIME, Session, Stop};
 use super::status::STEPS;
+use super::{Startup, pacer};
 
 /// The interval for checking whether a service that is starting has used up its time.
 const STARTUP_INTERVAL: Duration = Duration::from_secs(1);
@@ -16,6 +16,7 @@ pub(super) fn run(
     session: &mut Session<'_>,
     mut startup: Option<Startup<'_>>,
     plan: &Plan,
+    traffic: Option<&Traffic>,
     expectation: &Expectation,
 ) -> Result<(), Stop> {
     let first = plan.0.first().filter(|step| step.point.api != Api::Start).map(|step| step.action);
@@ -28,11 +29,18 @@ pub(super) fn run(
     // A fetch session does not repeat an offset that stays the same, so a service can listen to a
     // recreated topic without a sign of it. Only the next records show whether it is stuck.
     let may_listen_unseen = |session: &Session<'_>| deletes && session.has_fired();
+    session.is_precise = traffic.is_some();
     let has_started = wait_for_start(session, &mut startup, expectation, is_started)?;
     if !has_started && !may_listen_unseen(session) {
         return Ok(());
     }
     session.observe_initial_state()?;
+    if let Some(traffic) = traffic {
+        drop(startup);
+        pacer::feed(session, traffic, expectation, plan.0.is_empty())?;
+        session.is_precise = false;
+        return wait_for_verdict(session, expectation);
+    }
 
     // The records that are in a topic when it is deleted are lost through no fault of the service.
     session.feed(0, |session, _| (!deletes || !session.has_fired()).then_some(Duration::ZERO))?;
@@ -62,6 +70,32 @@ pub(super) fn run(
     session.observe();
     session.state.earlier_output = Some(session.state.output.clone());
     session.feed(2, |_, _| Some(Duration::ZERO))?;
+    wait_for_verdict(session, expectation)?;
+    match plan.0.first().filter(|step| step.action == Action::AbortedRecord) {
+        Some(step) => feed_aborted_copy(session, &step.point.topic.text, expectation),
+        None => Ok(()),
+    }
+}
+
+/// Writes an aborted record, and waits for any output that it causes. It comes last so that the
+/// other records keep their offsets, which the output may contain.
+fn feed_aborted_copy(session: &mut Session<'_>, topic: &str, expectation: &Expectation) -> Result<(), Stop> {
+    // The service need not commit the aborted record or its marker.
+    let (partitions, was_overdue) = (session.state.partitions.clone(), session.state.is_overdue);
+    session.target.aborted = Some(topic.to_owned());
+    while !session.has_aborted && !session.state.is_overdue {
+        session.tick(expectation.reaction_time())?;
+    }
+    session.wait_until(expectation.reaction_time(), |_| false)?;
+    if session.state.is_overdue && !was_overdue {
+        session.deployment.report_inapplicable("--timeout ended the wait for the service's reaction")?;
+    }
+    session.observe_now();
+    session.state.partitions = partitions;
+    session.check_observed()
+}
+
+fn wait_for_verdict(session: &mut Session<'_>, expectation: &Expectation) -> Result<(), Stop> {
     let (mut watch, mut wait) = (Watch::new(expectation, &session.state), Some(Duration::ZERO));
     while let Some(limit) = wait {
         session.tick_and_observe(limit)?;

@@ -5,12 +5,12 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use klamm_explore::service::{Delivery, Input, Record, Refusal};
+use klamm_explore::service::{Delivery, Input, Position, Record, Refusal};
 use klamm_server::records::file::RecordsOption;
 use klamm_sorted::DynSort as _;
 
 use super::PARTS;
-use super::status::STEPS;
+use super::status::{STEPS, Target};
 use crate::errors::UsageError;
 use crate::explore::deployment::{Deployment, read_tail};
 use crate::explore::excerpt;
@@ -66,6 +66,8 @@ pub(super) struct FeedCommand<'a> {
     lines: &'a [Line],
     /// The outcome for each line, once it has one.
     deliveries: Vec<Option<Delivery>>,
+    /// The lines that were tried before an earlier line had its outcome.
+    probes: Vec<usize>,
     attempt: Option<Attempt<'a>>,
     /// The line and the time of the next attempt. Without one, the first open line is next.
     next: Option<(usize, Instant)>,
@@ -86,6 +88,7 @@ impl<'a> FeedCommand<'a> {
             script,
             lines,
             deliveries: vec![None; lines.len()],
+            probes: Vec::new(),
             attempt: None,
             next: None,
             failures: 0,
@@ -96,8 +99,8 @@ impl<'a> FeedCommand<'a> {
         }
     }
 
-    /// Notices the end of an attempt, and starts the next one for the steps before `target`.
-    pub(super) fn poll(&mut self, deployment: &Deployment<'a>, target: usize) -> anyhow::Result<()> {
+    /// Notices the end of an attempt, and starts the next one for the lines of `target`.
+    pub(super) fn poll(&mut self, deployment: &Deployment<'a>, target: &Target) -> anyhow::Result<()> {
         let now = Instant::now();
         if deployment.has_active_fault() == self.healthy_since.is_some() {
             self.healthy_since = (!deployment.has_active_fault()).then_some(now);
@@ -123,6 +126,7 @@ impl<'a> FeedCommand<'a> {
         }
         let next = self.next.or_else(|| Some((*self.open_lines(target).first()?, now)));
         if let Some((line, _)) = next.filter(|(_, at)| *at <= Instant::now()) {
+            self.probes.extend(self.deliveries[..line].contains(&None).then_some(line));
             let input = deployment.home.join(INPUT_FILE);
             fs::write(&input, [&self.lines[line].bytes[..], b"\n"].concat())?;
             let process = deployment.spawn_with_files(self.script, &input, &output);
@@ -141,7 +145,7 @@ impl<'a> FeedCommand<'a> {
         }
     }
 
-    fn on_failure(&mut self, line: usize, failure: String, target: usize) {
+    fn on_failure(&mut self, line: usize, failure: String, target: &Target) {
         let open = self.open_lines(target);
         if open[0] == line {
             let refusal = Refusal { place: self.lines[line].place.clone(), failure };
@@ -168,14 +172,20 @@ impl<'a> FeedCommand<'a> {
         self.next = Some((open[0], Instant::now() + backoff.min(max_backoff)));
     }
 
-    /// Returns the lines of the steps before `target` that have no outcome yet.
-    fn open_lines(&self, target: usize) -> Vec<usize> {
-        let is_open = |index: &usize| self.deliveries[*index].is_none() && self.lines[*index].step < target;
-        (0..self.lines.len()).filter(is_open).collect()
+    /// Returns the lines of `target` that have no outcome yet.
+    fn open_lines(&self, target: &Target) -> Vec<usize> {
+        let due =
+            target.records.unwrap_or_else(|| self.lines.partition_point(|line| line.step < target.steps));
+        (0..due.min(self.lines.len())).filter(|index| self.deliveries[*index].is_none()).collect()
     }
 
-    /// Returns whether every line of the steps before `target` has an outcome.
-    pub(super) fn has_fed(&self, target: usize) -> bool {
+    /// Returns whether all lines have an outcome.
+    pub(super) fn is_finished(&self) -> bool {
+        !self.deliveries.contains(&None)
+    }
+
+    /// Returns whether every line of `target` has an outcome.
+    pub(super) fn has_fed(&self, target: &Target) -> bool {
         self.open_lines(target).is_empty()
     }
 
@@ -190,9 +200,15 @@ impl<'a> FeedCommand<'a> {
     /// Returns the lines before the first one without an outcome.
     pub(super) fn inputs(&self) -> Vec<Input> {
         let mut inputs = Vec::new();
-        for (line, delivery) in self.lines.iter().zip(&self.deliveries) {
-            let Some(delivery) = *delivery else { break };
-            let record = Record { key: None, value: Some(String::from_utf8_lossy(&line.bytes).into_owned()) };
+        for (index, line) in self.lines.iter().enumerate() {
+            let Some(delivery) = self.deliveries[index] else { break };
+            let is_in_order = delivery == Delivery::Accepted && !self.probes.contains(&index);
+            let offset = i64::try_from(index).ok().filter(|_| is_in_order);
+            let record = Record {
+                value: Some(String::from_utf8_lossy(&line.bytes).into_owned()),
+                position: offset.map(|offset| Position { offset, ..Position::default() }),
+                ..Record::default()
+            };
             inputs.push(Input { place: line.place.clone(), record, delivery });
         }
         inputs

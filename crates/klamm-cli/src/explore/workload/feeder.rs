@@ -1,7 +1,7 @@
 //! The workload's side in the cluster's process: writes the input, and reads the output.
 //!
-//! Each line on stdin is the number of steps to feed, and the response is a [`Status`]. An empty
-//! line on stdout means that the status may have changed.
+//! Each line on stdin is a [`Target`], and the response is a [`Status`]. An empty line on stdout
+//! means that the status may have changed.
 
 use std::sync::{Mutex, mpsc};
 use std::time::Duration;
@@ -15,9 +15,9 @@ use klamm_wire::BatchBuilder;
 use klamm_world::World;
 use tokio::sync::oneshot;
 
-use super::status::{STEPS, Status};
+use super::status::{STEPS, Status, Target};
 use super::topics::{self, Groups, Log};
-use super::{PARTS, lock};
+use super::{PARTS, aborted, lock};
 use crate::errors::UsageError;
 use crate::explore::cluster::announce_change;
 use crate::output;
@@ -26,6 +26,8 @@ use crate::output;
 const WRITE_TIMEOUT: Duration = Duration::from_hours(25);
 /// The first producer id of the records. The controller's never get this high.
 const FIRST_PRODUCER_ID: i64 = 1 << 50;
+/// The default of `batch.size`, in bytes.
+const BATCH_SIZE: usize = 16_384;
 
 /// The records of one run.
 pub(in crate::explore) struct Feeder<'a> {
@@ -36,11 +38,20 @@ pub(in crate::explore) struct Feeder<'a> {
     fed: Mutex<Fed>,
 }
 
+/// A record and its partition.
+struct Routed<'a> {
+    entry: &'a Entry<'a>,
+    partition: TopicPartition,
+}
+
 /// What has been written so far.
 #[derive(Default)]
 struct Fed {
     steps: usize,
     error: Option<String>,
+    has_aborted: bool,
+    /// Whether the steps are unused, so that no record belongs to the last part.
+    has_traffic: bool,
     inputs: Vec<Input>,
     /// The partitions with records of the last part.
     late: SortedSet<TopicPartition>,
@@ -90,14 +101,14 @@ impl<'a> Feeder<'a> {
                 });
             });
             scope.spawn(move || {
-                let result = wanted.into_iter().try_for_each(|target| self.feed(server, target));
+                let result = wanted.into_iter().try_for_each(|target| self.feed(server, &target));
                 lock(&self.fed).error = result.err();
                 announce_change();
             });
             let mut reported = Reported::default();
             for line in std::io::stdin().lines().map_while(Result::ok) {
                 // The status has the reason that the thread has ended.
-                let _ = targets.send(line.parse().unwrap_or(0));
+                let _ = targets.send(serde_json::from_str::<Target>(&line).unwrap_or_default());
                 let status = self.status(server, &mut reported);
                 if serde_json::to_string(&status).map(|line| output::line(&line)).is_err() {
                     break;
@@ -110,35 +121,110 @@ impl<'a> Feeder<'a> {
         });
     }
 
-    /// Writes the records of the steps before `target`.
-    fn feed(&self, server: &Server, target: usize) -> Result<(), String> {
+    fn feed(&self, server: &Server, target: &Target) -> Result<(), String> {
+        match target.records {
+            Some(records) => self.feed_together(server, records)?,
+            None => self.feed_steps(server, target.steps)?,
+        }
+        let Some(topic) = target.aborted.as_ref().filter(|_| !lock(&self.fed).has_aborted) else {
+            return Ok(());
+        };
+        let last = self.steps.iter().flatten().rfind(|(_, entry)| entry.file.topic == *topic);
+        let (number, entry) = last.ok_or_else(|| format!("--records has no file for the topic {topic}"))?;
+        aborted::write(server, entry, &self.route(server, *number, entry, false)?.partition)?;
+        lock(&self.fed).has_aborted = true;
+        announce_change();
+        Ok(())
+    }
+
+    /// Writes the records of the steps before `target`, one at a time.
+    fn feed_steps(&self, server: &Server, target: usize) -> Result<(), String> {
         let done = lock(&self.fed).steps;
         for (step, entries) in self.steps.iter().enumerate().take(target).skip(done) {
             let is_late = step >= (PARTS - 1) * STEPS;
             for (number, entry) in entries {
-                let (topic, known) = (&*entry.file.topic, lock(&self.fed).inputs.len());
-                let count = partition_count(server, topic).max(self.topics[topic]);
-                let newest = TopicPartition::new(topic.to_owned(), count - 1);
-                // A partition that a fault has added must get a record, whatever the keys are.
-                let is_unused =
-                    count > self.topics[topic] && is_late && !lock(&self.fed).late.contains(&newest);
-                let partition = if is_unused { newest } else { entry.partition(*number, count)? };
-                // With a producer id, a retry writes no duplicate.
-                let producer_id = FIRST_PRODUCER_ID + i64::try_from(known).unwrap_or(0);
-                let mut batch = BatchBuilder::new().producer(producer_id, 0, 0);
-                entry.record.push_to(&mut batch, &[]);
-                let batch = entry.build(partition.clone(), batch)?;
-                let offset =
-                    block_on(server.append(&batch, WRITE_TIMEOUT)).map_err(|error| error.to_string())?;
-                let record =
-                    topics::record(server, entry.record.key.as_deref(), entry.record.value.as_deref());
-                let mut fed = lock(&self.fed);
-                let place = format!("{partition} offset {offset}");
-                fed.inputs.push(Input { place, record, delivery: Delivery::Written });
-                fed.late.extend(is_late.then_some(partition));
+                self.write(server, &[self.route(server, *number, entry, is_late)?], is_late)?;
             }
             lock(&self.fed).steps = step + 1;
             announce_change();
+        }
+        Ok(())
+    }
+
+    /// Writes the records that are left of the first `target`, so that one fetch returns them.
+    fn feed_together(&self, server: &Server, target: usize) -> Result<(), String> {
+        let (done, mut records) = (lock(&self.fed).inputs.len(), Vec::new());
+        for (number, entry) in self.steps.iter().flatten().take(target).skip(done) {
+            records.push(self.route(server, *number, entry, false)?);
+        }
+        self.write(server, &records, false)?;
+        let mut fed = lock(&self.fed);
+        fed.has_traffic = true;
+        if target >= self.steps.iter().flatten().count() {
+            fed.steps = self.steps.len();
+        }
+        if !records.is_empty() {
+            announce_change();
+        }
+        Ok(())
+    }
+
+    /// Chooses the partition of the record with this number in its file.
+    fn route<'e>(
+        &self,
+        server: &Server,
+        number: u64,
+        entry: &'e Entry<'e>,
+        is_late: bool,
+    ) -> Result<Routed<'e>, String> {
+        let topic = &*entry.file.topic;
+        let (initial, count) = (self.topics[topic], partition_count(server, topic));
+        let newest = TopicPartition::new(topic.to_owned(), count - 1);
+        // A partition that a fault has added must get a record, whatever the keys are.
+        if count > initial && is_late && !lock(&self.fed).late.contains(&newest) {
+            return Ok(Routed { entry, partition: newest });
+        }
+        // Only `late-topic` leaves an input without partitions at the start.
+        if let Some(index) = entry.record.partition.filter(|index| initial == 0 && *index >= count) {
+            return Err(format!(
+                "the service created the topic {topic} itself, without the partition {index} that {} needs",
+                entry.source()
+            ));
+        }
+        Ok(Routed { entry, partition: entry.partition(number, count.max(initial))? })
+    }
+
+    /// Writes records in as few batches as a producer would, and adds them to the inputs.
+    fn write(&self, server: &Server, records: &[Routed<'_>], is_late: bool) -> Result<(), String> {
+        let (known, mut offsets) = (lock(&self.fed).inputs.len(), SortedMap::<usize, i64>::new());
+        for (first, Routed { entry, partition }) in records.iter().enumerate() {
+            if offsets.contains_key(&first) {
+                continue;
+            }
+            // With a producer id, a retry writes no duplicate.
+            let producer_id = FIRST_PRODUCER_ID + i64::try_from(known + first).unwrap_or(0);
+            let (mut batch, mut members) = (BatchBuilder::new().producer(producer_id, 0, 0), Vec::new());
+            for index in (first..records.len()).filter(|index| records[*index].partition == *partition) {
+                let record = &records[index].entry.record;
+                if index > first && batch.size() + record.value.as_deref().map_or(0, <[u8]>::len) > BATCH_SIZE
+                {
+                    break;
+                }
+                record.push_to(&mut batch, &[]);
+                members.push(index);
+            }
+            let batch = entry.build(partition.clone(), batch)?;
+            let offset = block_on(server.append(&batch, WRITE_TIMEOUT)).map_err(|error| error.to_string())?;
+            offsets.extend(members.into_iter().zip(offset..));
+        }
+        for (Routed { entry, partition }, offset) in records.iter().zip(offsets.values()) {
+            let mut record =
+                topics::record(server, entry.record.key.as_deref(), entry.record.value.as_deref());
+            record.position = Some(topics::position(partition, *offset));
+            let mut fed = lock(&self.fed);
+            let place = format!("{partition} offset {offset}");
+            fed.inputs.push(Input { place, record, delivery: Delivery::Written });
+            fed.late.extend(is_late.then(|| partition.clone()));
         }
         Ok(())
     }
@@ -150,6 +236,7 @@ impl<'a> Feeder<'a> {
         let has_new_inputs = std::mem::replace(&mut reported.inputs, fed.inputs.len()) != fed.inputs.len();
         let mut status = Status {
             steps: fed.steps,
+            has_aborted: fed.has_aborted,
             error: fed.error.clone(),
             is_rebalancing: topics::is_rebalancing(&groups),
             inputs: has_new_inputs.then(|| fed.inputs.clone()),
@@ -162,7 +249,7 @@ impl<'a> Feeder<'a> {
         // With `--feed`, the steps have no records here.
         let has_late_input =
             if self.topics.is_empty() { fed.steps > (PARTS - 1) * STEPS } else { !fed.late.is_empty() };
-        if !has_late_input {
+        if !has_late_input || fed.has_traffic {
             reported.earlier_ends.clone_from(&reported.ends);
         }
         for Log { partition, high_watermark, .. } in &inputs {

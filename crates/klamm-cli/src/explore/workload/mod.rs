@@ -8,10 +8,14 @@
 //! - `feed_command.rs` passes the records to the command of `--feed` instead.
 //! - `session.rs` follows one run, which `reference.rs` drives without faults, and `attempt.rs`
 //!   with them.
+//! - `pacer.rs` feeds a backlog or a steady flow instead of the three parts.
+//! - `aborted.rs` writes the record of the fault `aborted-record`.
 
+mod aborted;
 mod attempt;
 mod feed_command;
 mod feeder;
+mod pacer;
 mod reference;
 mod session;
 mod status;
@@ -23,7 +27,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
 use klamm_explore::service::{OBSERVED, Refusal};
 use klamm_explore::{Ending, Error, Job, TestResult};
-use klamm_explore_plan::{Api, Plan, run_dir};
+use klamm_explore_plan::{Api, Plan, Traffic, run_dir};
 use klamm_server::records::record::now;
 
 use self::feed_command::Line;
@@ -112,12 +116,13 @@ impl<'a> WorkloadRunner<'a> {
     pub(super) fn execute(&self, job: &Job<'_>) -> anyhow::Result<TestResult> {
         fs::write(job.dir.join(run_dir::SERVICE_ON_MAIN_LISTENER), "")?;
         let plan: Plan = fs::read_to_string(job.dir.join(run_dir::PLAN))?.parse().unwrap_or_default();
+        let traffic = Traffic::parse(&fs::read_to_string(job.dir.join(run_dir::TRAFFIC)).unwrap_or_default());
         let startup = self.startups.begin();
         let mut session = Session::start(self.context, job, &self.lines)?;
         // A service that starts during an outage cannot connect.
         let startup = plan.0.first().is_none_or(|step| step.point.api != Api::Start).then_some(startup);
         let result = match job.expectation {
-            Some(expectation) => attempt::run(&mut session, startup, &plan, expectation),
+            Some(expectation) => attempt::run(&mut session, startup, &plan, traffic.as_ref(), expectation),
             None => reference::run(&mut session, startup),
         };
         for Service { name, second, .. } in &session.deployment.services {
@@ -145,6 +150,7 @@ impl<'a> WorkloadRunner<'a> {
                 session.deployment.finish(result)
             }
             Err(Stop::Cancelled) => Ok(TestResult { ending: Ending::Cancelled, ..TestResult::default() }),
+            Err(Stop::Inapplicable) => session.deployment.finish(TestResult::default()),
             Err(Stop::Broken(error)) => Err(error),
             Err(Stop::Unusable(problem)) => {
                 let has_failed_to_start = !session.state.has_connected && !session.state.restarted.is_empty();

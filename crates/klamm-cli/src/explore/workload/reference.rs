@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_explore::service::{OBSERVED, Refusal, ServiceState, Silence, Timing};
+use klamm_explore_plan::matches_glob;
 use klamm_server::records::record::now;
 
 use super::session::{JOIN_TIME, Session, Stop};
@@ -13,9 +14,14 @@ use crate::explore::service::Service;
 const STARTUP_INTERVAL: Duration = Duration::from_secs(2);
 /// The silence after which a service that has written and committed is taken to be done.
 const SHORT_SILENCE: Duration = Duration::from_secs(2);
-/// The silence after which any service is. It exceeds the usual intervals for commits and flushes.
+/// The same for one that has not, if nothing shows that it will.
 const LONG_SILENCE: Duration = Duration::from_secs(12);
-/// The time after which a service that never falls silent is taken to be done.
+/// The longest interval of a timer for commits or flushes that klamm waits for, with a margin.
+const MAX_INTERVAL: Duration = Duration::from_secs(35);
+/// The default of `max.poll.interval.ms`, within which a consumer must process a batch.
+const MAX_BATCH_TIME: Duration = Duration::from_mins(5);
+/// The time without progress on the input after which a service that keeps writing is taken to be
+/// done.
 const MAX_PART_TIME: Duration = Duration::from_secs(60);
 
 /// Feeds all records, and adds the service's timing to the session's state.
@@ -42,7 +48,7 @@ pub(super) fn run(session: &mut Session<'_>, startup: Option<Startup<'_>>) -> Re
     drop(startup);
     let first_lag = feed_and_wait(session, 0)?;
     let first_part_end_ms = now().unsigned_abs();
-    let lag = feed_and_wait(session, PARTS - 1)?.max(first_lag);
+    let lag = feed_and_wait(session, PARTS - 1)? + first_lag;
     session.check_observed()?;
     if session.state.output.get(OBSERVED).is_some_and(|observed| observed.records.is_empty()) {
         return Err(Stop::Unusable(
@@ -118,11 +124,12 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
     session.feed(part, |_, _| Some(Duration::ZERO))?;
     let (mut silence, mut last_progress) = (Silence::new(&session.state), None);
     let mut wait = Duration::ZERO;
+    let (mut handled, mut handled_at) = (0, started);
     loop {
         session.tick_and_observe(wait)?;
         check_running(session)?;
         let state = &session.state;
-        let progress = Some(progress(state));
+        let progress = Some(progress(session));
         let silent = silence.update(state, std::mem::replace(&mut last_progress, progress) != progress);
         let has_written = output_size(state) > 0 && state.output != earlier_output;
         // No commit shows that a service has handled what a feed command gave it.
@@ -136,8 +143,13 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
             (false, true) => LONG_SILENCE.max(session.arguments.startup_limit().duration),
             (false, false) => LONG_SILENCE,
         };
+        let limit = limit.max(time_for_outstanding_work(session, has_written, part));
+        if handled < handled_input(session) {
+            (handled, handled_at) = (handled_input(session), state.elapsed);
+        }
+        let is_endless = state.elapsed - handled_at > MAX_PART_TIME.max(limit) && !may_be_starting;
         let taken = state.elapsed - started;
-        if silent >= limit || (taken > MAX_PART_TIME && !may_be_starting) || state.is_overdue {
+        if silent >= limit || is_endless || state.is_overdue {
             check_accepted(state, "without faults")?;
             if part == PARTS - 1 && !state.has_connected {
                 return Err(not_connected(session));
@@ -149,9 +161,59 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
     }
 }
 
+/// Returns the silence that timers and slow workers explain, given what the service has yet to do.
+fn time_for_outstanding_work(session: &Session<'_>, has_written: bool, part: usize) -> Duration {
+    let (state, arguments) = (&session.state, session.arguments);
+    if !state.has_connected || state.refusal.is_some() {
+        return Duration::ZERO;
+    }
+    let assigned =
+        || state.partitions.iter().filter(|partition| partition.end > 0 && partition.assigned_groups > 0);
+    let awaits_commit = assigned().any(|partition| partition.finished_groups() < partition.assigned_groups);
+    let has_output =
+        arguments.observe.is_some() || !arguments.ignore_topic.iter().any(|pattern| pattern == "*");
+    let awaits_output = has_output && !has_written;
+    // A filter writes fewer records too, so this is worth a wait only if waiting is cheap.
+    let may_have_buffer = compared_sizes(session).iter().any(|size| *size < state.inputs.len())
+        || assigned().any(|partition| !partition.is_input);
+    let is_virtual = klamm_virtual_time::skipped().is_some_and(|skipped| !skipped.is_zero());
+    if awaits_commit && (awaits_output || may_have_buffer) {
+        if is_virtual { MAX_BATCH_TIME } else { MAX_INTERVAL * 2 }
+    } else if awaits_output {
+        // A record can wait in a buffer, and then in a worker.
+        MAX_INTERVAL * 2
+    } else if awaits_commit || (may_have_buffer && is_virtual && part == PARTS - 1) {
+        MAX_INTERVAL
+    } else {
+        Duration::ZERO
+    }
+}
+
+/// Returns the number of records in each output that the user does not ignore.
+fn compared_sizes(session: &Session<'_>) -> Vec<usize> {
+    let mut sizes = Vec::new();
+    for (name, topic) in &session.state.output {
+        if name == OBSERVED
+            || !session.arguments.ignore_topic.iter().any(|pattern| matches_glob(pattern, name))
+        {
+            sizes.push(topic.records.len());
+        }
+    }
+    sizes
+}
+
+/// Like [`progress`], but stops growing even if the service never stops writing.
+fn handled_input(session: &Session<'_>) -> i64 {
+    let state = &session.state;
+    let written: usize = compared_sizes(session).into_iter().map(|size| size.min(state.inputs.len())).sum();
+    let inputs = state.partitions.iter().filter(|partition| partition.is_input);
+    i64::try_from(written).unwrap_or(0) + inputs.flat_map(|partition| &partition.committed).sum::<i64>()
+}
+
 /// Returns a number that changes when the service fetches, commits or writes further records.
-fn progress(state: &ServiceState) -> i64 {
-    let mut sum = i64::try_from(state.inputs.len() + output_size(state)).unwrap_or(0);
+fn progress(session: &Session<'_>) -> i64 {
+    let (state, written) = (&session.state, compared_sizes(session).iter().sum::<usize>());
+    let mut sum = i64::try_from(state.inputs.len() + written).unwrap_or(0);
     for partition in &state.partitions {
         sum += partition.position + partition.committed.iter().sum::<i64>();
     }

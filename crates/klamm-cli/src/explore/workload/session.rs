@@ -11,14 +11,16 @@ use klamm_sorted::SortedSet;
 
 use super::PARTS;
 use super::feed_command::{FeedCommand, Line};
-use super::status::{STEPS, Status};
+use super::status::{STEPS, Status, Target};
 use crate::explore::Arguments;
 use crate::explore::context::Context;
 use crate::explore::deployment::Deployment;
 
 /// The least time between two requests for the cluster's status.
 const MIN_TICK: Duration = Duration::from_millis(100);
-const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
+/// The same while klamm times the records by the service's requests.
+const PRECISE_TICK: Duration = Duration::from_millis(2);
+pub(super) const OBSERVE_INTERVAL: Duration = Duration::from_secs(1);
 /// The time in which a connected service starts to fetch, unless it first waits for records.
 pub(super) const JOIN_TIME: Duration = Duration::from_secs(20);
 
@@ -27,6 +29,8 @@ pub(super) enum Stop {
     Cancelled,
     /// The service cannot be explored, for the reason in this clause.
     Unusable(String),
+    /// The fault or the traffic cannot be applied. The run's directory has the reason.
+    Inapplicable,
     Broken(anyhow::Error),
 }
 
@@ -43,9 +47,13 @@ pub(super) struct Session<'a> {
     pub(super) arguments: &'a Arguments,
     feed_command: Option<FeedCommand<'a>>,
     started: Instant,
-    /// The number of steps to feed.
-    target_steps: usize,
-    /// The number of those that have been written.
+    pub(super) target: Target,
+    /// Whether a tick ends as soon as something changes, which takes more CPU time.
+    pub(super) is_precise: bool,
+    pub(super) has_aborted: bool,
+    /// Whether this is one of the first two runs, in which every record must be writable.
+    is_reference: bool,
+    /// The number of steps that have been written.
     fed_steps: usize,
     /// The lines that `--observe` printed at the end of the first run.
     earlier_lines: Vec<Record>,
@@ -69,7 +77,10 @@ impl<'a> Session<'a> {
             arguments: context.arguments,
             feed_command: context.arguments.feed.as_deref().map(|script| FeedCommand::new(script, lines)),
             started: Instant::now(),
-            target_steps: 0,
+            target: Target::default(),
+            is_precise: false,
+            has_aborted: false,
+            is_reference: job.expectation.is_none(),
             fed_steps: 0,
             earlier_lines,
             initial_lines: Vec::new(),
@@ -83,25 +94,30 @@ impl<'a> Session<'a> {
         let until_overdue =
             self.arguments.timeout.map_or(limit, |timeout| timeout.saturating_sub(self.started.elapsed()));
         let started = Instant::now();
-        let mut deadline = started + limit.min(until_overdue).max(MIN_TICK);
+        let min_tick = if self.is_precise { PRECISE_TICK } else { MIN_TICK };
+        let mut deadline = started + limit.min(until_overdue).max(min_tick);
         while Instant::now() < deadline {
             let for_feed = self.poll_feed_command()?;
             if self.deployment.wait(for_feed.map_or(deadline, |at| at.min(deadline))) {
-                deadline = started + MIN_TICK;
+                deadline = started + min_tick;
             }
             if !self.deployment.poll()? {
                 return Err(Stop::Cancelled);
             }
         }
         self.poll_feed_command()?;
-        let line = self.deployment.cluster.request(&self.target_steps.to_string())?;
+        let target = serde_json::to_string(&self.target).context("cannot encode a request to the cluster")?;
+        let line = self.deployment.cluster.request(&target)?;
         let status: Status = serde_json::from_str(&line).context("the cluster's status is invalid")?;
         self.apply_status(status)?;
+        if self.deployment.is_inapplicable() {
+            return Err(Stop::Inapplicable);
+        }
         self.apply_journal();
         let state = &mut self.state;
         if let Some(command) = &self.feed_command {
             (state.inputs, state.refusal) = (command.inputs(), command.refusal());
-            state.is_fed &= command.has_fed(self.target_steps);
+            state.is_fed &= command.is_finished();
         }
         state.is_starting = self.deployment.is_starting();
         state.elapsed = self.started.elapsed();
@@ -112,7 +128,7 @@ impl<'a> Session<'a> {
     /// Returns the time at which the command of `--feed` must be polled again.
     fn poll_feed_command(&mut self) -> anyhow::Result<Option<Instant>> {
         let Some(command) = &mut self.feed_command else { return Ok(None) };
-        command.poll(&self.deployment, self.target_steps)?;
+        command.poll(&self.deployment, &self.target)?;
         Ok(command.next_poll())
     }
 
@@ -125,7 +141,11 @@ impl<'a> Session<'a> {
 
     fn apply_status(&mut self, status: Status) -> anyhow::Result<()> {
         if let Some(error) = status.error {
-            return Err(anyhow::Error::msg(error));
+            return if self.is_reference {
+                Err(anyhow::Error::msg(error))
+            } else {
+                self.deployment.report_inapplicable(&error)
+            };
         }
         let state = &mut self.state;
         if let Some(inputs) = status.inputs {
@@ -136,6 +156,7 @@ impl<'a> Session<'a> {
             state.output = output;
         }
         self.fed_steps = status.steps;
+        self.has_aborted = status.has_aborted;
         state.is_fed = status.steps == PARTS * STEPS && !status.partitions.is_empty();
         state.is_rebalancing = status.is_rebalancing;
         state.partitions = status.partitions;
@@ -183,11 +204,11 @@ impl<'a> Session<'a> {
         part: usize,
         mut delay: impl FnMut(&Self, u32) -> Option<Duration>,
     ) -> Result<(), Stop> {
-        while self.target_steps < (part + 1) * STEPS {
-            let step = u32::try_from(self.target_steps.saturating_sub(part * STEPS)).unwrap_or(0);
+        while self.target.steps < (part + 1) * STEPS {
+            let step = u32::try_from(self.target.steps.saturating_sub(part * STEPS)).unwrap_or(0);
             let Some(delay) = delay(self, step) else { break };
             if delay.is_zero() || self.state.is_overdue {
-                self.target_steps += 1;
+                self.target.steps += 1;
             }
             self.tick(delay)?;
         }
@@ -215,8 +236,14 @@ impl<'a> Session<'a> {
 
     /// Runs `--observe` unless it has just run, and keeps the lines that are new.
     pub(super) fn observe(&mut self) {
-        let is_due = self.observed_at.is_none_or(|at| at.elapsed() >= OBSERVE_INTERVAL);
-        let Some(script) = self.arguments.observe.as_deref().filter(|_| is_due) else { return };
+        if self.observed_at.is_none_or(|at| at.elapsed() >= OBSERVE_INTERVAL) {
+            self.observe_now();
+        }
+    }
+
+    /// Like [`Self::observe`], even if the command has just run.
+    pub(super) fn observe_now(&mut self) {
+        let Some(script) = self.arguments.observe.as_deref() else { return };
         match self.lines_of(script) {
             Ok(mut records) => {
                 for initial in &self.initial_lines {
@@ -241,7 +268,7 @@ impl<'a> Session<'a> {
         let bytes = fs::read(self.deployment.run("--observe", script)?)?;
         let text = String::from_utf8_lossy(&bytes);
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-        Ok(lines.map(|line| Record { key: None, value: Some(line.to_owned()) }).collect())
+        Ok(lines.map(|line| Record { value: Some(line.to_owned()), ..Record::default() }).collect())
     }
 
     pub(super) const fn has_fired(&self) -> bool {
@@ -250,9 +277,9 @@ impl<'a> Session<'a> {
 
     /// Returns whether every record that was to be fed so far is in a partition that has a leader.
     pub(super) fn has_fed_target(&self) -> bool {
-        self.fed_steps == self.target_steps
+        self.fed_steps == self.target.steps
             && !self.state.partitions.is_empty()
-            && self.feed_command.as_ref().is_none_or(|command| command.has_fed(self.target_steps))
+            && self.feed_command.as_ref().is_none_or(|command| command.has_fed(&self.target))
     }
 
     /// Returns the names of the partitions that a service has fetched.

@@ -7,8 +7,20 @@ use serde::{Deserialize, Serialize};
 /// them.
 pub(super) const STEPS: usize = 8;
 
+/// What the cluster's process is to have written. It responds with a [`Status`].
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct Target {
+    pub(super) steps: usize,
+    /// The number of records, in a run whose traffic replaces the steps.
+    pub(super) records: Option<usize>,
+    /// The topic whose last record gets an aborted copy.
+    pub(super) aborted: Option<String>,
+}
+
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Status {
+    /// Whether the aborted copy has been written.
+    pub(super) has_aborted: bool,
     /// The number of steps whose records have been written.
     pub(super) steps: usize,
     /// The reason that a record could not be written.

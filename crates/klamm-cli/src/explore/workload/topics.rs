@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use klamm_common::{NodeId, TopicPartition};
-use klamm_explore::service::{Output, PartitionState, Record};
+use klamm_explore::service::{Header, Output, PartitionState, Position, Record};
 use klamm_server::Server;
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::record::control::EndTxnMarker;
@@ -42,6 +42,7 @@ struct StoredRecord {
     offset: i64,
     key: Option<Vec<u8>>,
     value: Option<Vec<u8>>,
+    headers: Vec<Header>,
 }
 
 /// Returns the logs of all topics but Kafka's own, or `None` if a partition has no leader.
@@ -106,8 +107,13 @@ pub(super) fn read(server: &Server, logs: &[Log]) -> Contents {
         contents.ends.insert(log.partition.clone(), last_offset + 1);
         let output = contents.output.entry(topic.to_string()).or_default();
         output.is_compacted = is_compacted;
-        for StoredRecord { key, value, .. } in records {
-            output.records.push(record(server, key.as_deref(), value.as_deref()));
+        for StoredRecord { offset, key, value, headers } in records {
+            let record = record(server, key.as_deref(), value.as_deref());
+            output.records.push(Record {
+                headers,
+                position: Some(position(&log.partition, offset)),
+                ..record
+            });
         }
     }
     contents
@@ -144,7 +150,10 @@ fn read_committed(world: &World, log: &Log) -> Vec<StoredRecord> {
             };
             let (key, value) = (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec));
             let offset = header.base_offset + i64::from(record.offset_delta);
-            records.push(StoredRecord { offset, key, value });
+            let headers = record.headers.iter();
+            let headers =
+                headers.map(|header| Header { name: to_text(header.key), value: header.value.map(to_text) });
+            records.push(StoredRecord { offset, key, value, headers: headers.collect() });
         }
     }
     committed.dyn_sort_by_key(|record| record.offset);
@@ -158,9 +167,16 @@ pub(super) fn record(server: &Server, key: Option<&[u8]>, value: Option<&[u8]>) 
         let decoded = registry.and_then(|hosted| {
             hosted.inspect(|registry| registry.decode_for_display(bytes, None, None)?.json)
         });
-        decoded.unwrap_or_else(|| {
-            str::from_utf8(bytes).map_or_else(|_| BASE64_STANDARD.encode(bytes), str::to_owned)
-        })
+        decoded.unwrap_or_else(|| to_text(bytes))
     };
-    Record { key: key.map(text), value: value.map(text) }
+    Record { key: key.map(text), value: value.map(text), ..Record::default() }
+}
+
+pub(super) fn position(partition: &TopicPartition, offset: i64) -> Position {
+    Position { topic: partition.topic.to_string(), partition: partition.partition, offset }
+}
+
+/// Returns UTF-8 unchanged, and other bytes in Base64.
+fn to_text(bytes: &[u8]) -> String {
+    str::from_utf8(bytes).map_or_else(|_| BASE64_STANDARD.encode(bytes), str::to_owned)
 }

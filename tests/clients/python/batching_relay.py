@@ -1,0 +1,73 @@
+"""Relays batches from `in` to `out`. It is correct unless an option gives it a bug."""
+
+import argparse
+import os
+import time
+from concurrent.futures import ThreadPoolExecutor, as_completed
+
+from confluent_kafka import Consumer, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+parser = argparse.ArgumentParser(description=__doc__)
+parser.add_argument("--linger", type=float, default=0.3, help="the age at which a batch is sent")
+parser.add_argument("--auto-commit-ms", type=int, help="bug: commit buffered records")
+parser.add_argument("--eager", action="store_true", help="bug: commit past unfinished records")
+parser.add_argument("--isolation", default="read_committed")
+parser.add_argument("--slow", default="", help="the value of a record that takes two seconds")
+parser.add_argument("--create", action="store_true", help="create `in` if it is missing")
+parser.add_argument("--file", action="store_true", help="write to a file instead of `out`")
+parser.add_argument("--source", default="in")
+parser.add_argument("--target", default="out")
+options = parser.parse_args()
+
+kafka = {"bootstrap.servers": os.environ["KLAMM_BOOTSTRAP_SERVERS"]}
+if options.create:
+    admin = AdminClient(kafka)
+    admin.create_topics([NewTopic("in", 1, 3)])["in"].exception()
+settings = {
+    "group.id": f"from-{options.source}",
+    "auto.offset.reset": "earliest",
+    "enable.auto.commit": options.auto_commit_ms is not None,
+    "auto.commit.interval.ms": options.auto_commit_ms or 5000,
+    "isolation.level": options.isolation,
+}
+consumer, producer, pool = Consumer(kafka | settings), Producer(kafka), ThreadPoolExecutor(4)
+
+
+def next_batch():
+    batch, due = [], float("inf")
+    while (left := due - time.monotonic()) > 0:
+        record = consumer.poll(min(left, 1))
+        if record is not None and record.error() is None:
+            batch.append(record)
+            due = min(due, time.monotonic() + options.linger)
+    return batch
+
+
+def work(record):
+    time.sleep(2 if record.value().decode() == options.slow else 0)
+    return record
+
+
+def exit_on_error(error, _record):
+    if error:
+        os._exit(1)
+
+
+def write(record):
+    if options.file:
+        with open(f"{os.environ['KLAMM_RUN_DIR']}/rows", "ab") as rows:
+            rows.write(record.value() + b"\n")
+    else:
+        producer.produce(options.target, record.value(), on_delivery=exit_on_error)
+        producer.flush()
+
+
+consumer.subscribe([options.source])
+while True:
+    for done in as_completed([pool.submit(work, record) for record in next_batch()]):
+        write(done.result())
+        if options.eager:
+            consumer.commit(done.result(), asynchronous=False)
+    if options.auto_commit_ms is None:
+        consumer.commit(asynchronous=False)

@@ -15,7 +15,7 @@ fn explore(name: &str, relay: &str, options: &[&str], expected: &[&str]) {
         return;
     }
     let dir = tempfile::tempdir().unwrap();
-    let line = |order| format!(r#"{{"key": "k", "partition": {}, "payload": "order-{order}"}}"#, order % 2);
+    let line = |order| format!(r#"{{"key": "{order}", "partition": {}, "payload": "order-{order}"}}"#, order % 2);
     std::fs::write(dir.path().join("orders"), Vec::from_iter((1..=12_u8).map(line)).join("\n")).unwrap();
     let program = clients::extra_command("confluent-kafka", "batching_relay.py", "--source=in").unwrap();
     let words = std::iter::once(program.get_program()).chain(program.get_args());

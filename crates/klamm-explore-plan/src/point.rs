@@ -103,7 +103,7 @@ pub struct Point {
     pub service: String,
     /// The name of the dependency that a fault at this point stops, or an empty string.
     pub dependency: String,
-    /// The timing of the input under which a service reaches this point, if it is not the usual one.
+    /// The timing of the input under which a service reaches this point, unless it is the default.
     pub traffic: Option<Traffic>,
 }
 

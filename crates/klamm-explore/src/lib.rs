@@ -7,7 +7,7 @@
 //! 2. `selection.rs` chooses the faults for a test. `ignored_clients.rs` has the clients that the
 //!    user has excluded, and `own_clients.rs` guesses which others are the test's.
 //! 3. `search.rs` schedules the trials, and `executor.rs` executes their runs. `forking.rs`
-//!    confirms the failures of forked runs. `traffic/` adds trials under a backlog and a steady flow.
+//!    confirms the failures of forked runs. `traffic/` adds backlogs and steady flows.
 //! 4. `evidence.rs` reduces a run to the facts that matter. For a service without a test,
 //!    `service/` adds its progress, and `output/` compares its output.
 //! 5. `verdict/` decides, and `trial.rs` executes the further runs that it requests.

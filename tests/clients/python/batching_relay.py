@@ -65,9 +65,11 @@ def write(record):
 
 consumer.subscribe([options.source])
 while True:
-    for done in as_completed([pool.submit(work, record) for record in next_batch()]):
+    records = next_batch()
+    for done in as_completed([pool.submit(work, record) for record in records]):
         write(done.result())
         if options.eager:
             consumer.commit(done.result(), asynchronous=False)
     if options.auto_commit_ms is None:
-        consumer.commit(asynchronous=False)
+        for last in {record.partition(): record for record in records}.values():
+            consumer.commit(last, asynchronous=False)

@@ -9,8 +9,8 @@ use super::Timeline;
 
 /// The time by which a commit can miss its expected time on an idle machine.
 const JITTER_MS: u64 = 30;
-/// The time between the records beyond [`Rhythm::RECORDS`]. It is half of the shortest interval that
-/// klamm aims for.
+/// The time between the records beyond [`Rhythm::RECORDS`]. It is half of the shortest interval
+/// that klamm aims for.
 const DENSE_SPACING_MS: u64 = 50;
 
 /// How a stage has handled two single records.
@@ -48,8 +48,8 @@ impl Rhythm {
         rhythm
     }
 
-    /// Returns, for each of the next commits, the times at which to feed a record. They are relative
-    /// to the previous commit. Three of the `records` have been fed.
+    /// Returns, for each of the next commits, the times at which to feed a record. They are
+    /// relative to the previous commit. Three of the `records` have been fed.
     pub fn cycles(&self, records: usize) -> [Vec<u64>; 3] {
         let (commit_ms, latency_ms) = (self.interval_ms - self.transit_ms, self.latency_ms);
         let near_ms = JITTER_MS.min(latency_ms / 4);

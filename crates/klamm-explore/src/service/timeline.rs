@@ -73,7 +73,7 @@ impl<'a> Timeline<'a> {
         self.commits().iter().map(|commit| commit.sighting.at_ms).find(|at_ms| *at_ms > since_ms)
     }
 
-    /// Returns the first time from `since_ms` on at which an earlier stage wrote to this one's topic.
+    /// Returns the first time from `since_ms` on at which an earlier stage wrote to the topic.
     pub(super) fn arrival_after(&self, since_ms: u64) -> Option<u64> {
         let arrival = self.sightings.iter().find(|Sighting { point, at_ms, .. }| {
             point.api == Api::Produce && point.topic.text == self.stage.topic && *at_ms >= since_ms

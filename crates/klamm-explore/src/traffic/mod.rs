@@ -77,7 +77,7 @@ pub(crate) fn plan(executor: &Executor<'_>, test: &Test) -> Result<Planned, Erro
         planner.timed_backlogs.retain(|stage, _| !planner.exposed.contains(stage));
         traffics = planner.timed_backlogs.values_mut().filter_map(Iterator::next).collect();
     }
-    if !planner.concurrent.is_subset(&planner.exposed) {
+    if !planner.concurrent.is_empty() {
         let subject = "The service finishes records out of order, and commits on a timer. Keeping its workers busy at each commit";
         planner.require(Rhythm::DENSE_RECORDS, subject);
     }

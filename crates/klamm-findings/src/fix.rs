@@ -73,10 +73,11 @@ fixes! {
 
     // Commits
     CommitAfterSends "commit an offset only after the sends for its record have succeeded",
-    CommitAfterSendsLibrdkafka "set enable.auto.offset.store=false, and store or commit an offset only after the sends for its record have succeeded",
-    CommitAfterSendsJava "set enable.auto.commit=false, and commit an offset only after the sends for its record have succeeded",
-    CommitAfterSendsPython "set enable_auto_commit=False, and commit an offset only after the sends for its record have succeeded",
-    CommitAfterSendsFranz "use kgo.DisableAutoCommit, and commit an offset only after the sends for its record have succeeded",
+    // A request does not show whether a commit is automatic.
+    CommitAfterSendsLibrdkafka "commit an offset only after the sends for its record have succeeded; if commits are automatic, set enable.auto.offset.store=false and store the offsets yourself",
+    CommitAfterSendsJava "commit an offset only after the sends for its record have succeeded; if commits are automatic, set enable.auto.commit=false",
+    CommitAfterSendsPython "commit an offset only after the sends for its record have succeeded; if commits are automatic, set enable_auto_commit=False",
+    CommitAfterSendsFranz "commit an offset only after the sends for its record have succeeded; if commits are automatic, use kgo.DisableAutoCommit",
     CommitNextOffset "commit the offset of the last processed record plus one",
     RetryCommit "retry a commit that fails",
     IdempotentProcessing "make processing idempotent, so that a repeated record has no effect",

@@ -36,6 +36,8 @@ struct LastRequest {
     ended: Moment,
     /// Whether a transaction is open after it.
     is_in_transaction: bool,
+    /// Whether the producer has sent AddOffsetsToTxn, but not the TxnOffsetCommit that must follow.
+    owes_offsets: bool,
 }
 
 /// The latest request of each producer, by `client.id`.
@@ -48,11 +50,20 @@ impl Senders {
         let is_transactional = transactional_id(&sent.request).is_some();
         if is_transactional || matches!(sent.request, Request::Produce(_)) {
             let ends_transaction = matches!(sent.request, Request::EndTxn(_) | Request::InitProducerId(_));
+            let owes_offsets = match sent.request {
+                Request::AddOffsetsToTxn(_) => true,
+                // The client sends the transaction's records in the background.
+                Request::Produce(_) | Request::AddPartitionsToTxn(_) => {
+                    self.0.get(&sent.client).is_some_and(|last| last.owes_offsets)
+                }
+                _ => false,
+            };
             let request = LastRequest {
                 api: api_of(&sent.request).name,
                 connection: sent.connection,
                 ended: now,
                 is_in_transaction: is_transactional && !ends_transaction,
+                owes_offsets,
             };
             self.0.insert(sent.client.clone(), request);
         }
@@ -134,13 +145,14 @@ impl Case<'_> {
         let failed = attempts.last().filter(|attempt| !attempt.has_succeeded() && !last.is_in_transaction);
         let (rank, fault, cause) = if last.is_in_transaction {
             let (fault, _) = model.faults.latest_between(started, end)?;
-            let is_known_hang =
-                last.api == "AddOffsetsToTxn" && model.connections.library(client) == Library::Librdkafka;
+            let is_known_hang = last.owes_offsets && model.connections.library(client) == Library::Librdkafka;
             let cause = if is_known_hang {
                 "its transaction is open, and it never sent the offsets; librdkafka can block in \
-                 send_offsets_to_transaction when the group coordinator moves (its issues 5511 and 5456)"
+                 send_offsets_to_transaction when the group coordinator moves (its issues 5511 and 5456), \
+                 so possibly this is a defect of the client library"
             } else {
-                "its transaction is open, so possibly it is blocked, or it has failed without aborting"
+                "its transaction is open, so possibly it is blocked in the client library, or it has failed \
+                 without aborting"
             };
             (Rank::Likely, fault, cause.to_owned())
         } else if let Some(attempt) = failed {

@@ -75,9 +75,14 @@ impl Unwritten<'_> {
         self.last.attempt.error().is_none_or(ErrorCode::is_retriable)
     }
 
+    /// Returns `true` if the send has failed for good, even if the producer keeps running.
+    pub(super) fn is_final(&self) -> bool {
+        !self.is_retriable() || self.has_moved_on
+    }
+
     /// Returns `true` unless the producer may be about to retry.
     pub(super) fn is_abandoned(&self) -> bool {
-        !self.is_retriable() || self.has_moved_on || self.has_exited || self.has_disconnected
+        self.is_final() || self.has_exited || self.has_disconnected
     }
 
     /// Returns what the producer did after its first attempt, as the end of a sentence.
@@ -93,7 +98,7 @@ impl Unwritten<'_> {
 
     /// Returns the fix if the application may have ignored a temporary error. A producer that
     /// disconnected during its retries may have been killed instead.
-    fn fix(&self) -> Option<Fix> {
+    pub(super) fn fix(&self) -> Option<Fix> {
         let attempt = self.last.attempt;
         let was_ignored = match attempt.error() {
             _ if attempt.is_transactional() || is_managed_by_streams(&attempt.client) => false,
@@ -323,7 +328,7 @@ fn not_retried<'a>(record: &Unwritten<'a>, input: Option<CommittedInput<'_>>) ->
     // A transaction cannot commit, so the application receives an error. Without a fault, a record
     // that is not retriable is invalid.
     let is_expected = attempt.is_transactional() || (!record.is_retriable() && attempt.fault.is_none());
-    let is_final = !record.is_retriable() || record.has_moved_on;
+    let is_final = record.is_final();
     let failed_send = (!is_expected).then_some(FailedSend { error: attempt.error(), is_final });
     // Otherwise, the producer may be about to retry.
     let is_serious = !is_expected && (is_final || record.has_exited);

@@ -133,8 +133,15 @@ impl Producers {
             sources.retain(|source| source.commit.is_some_and(|commit| commit.at > since));
         }
         let consumer = sources.first()?.read.client;
-        let fix = (!is_managed_by_streams(&attempt.client))
-            .then(|| model.connections.library(consumer).commit_after_sends());
+        // An application that commits after the final failure has waited, but ignored the result.
+        // A record from a retry topic has several sources, of which only the last one shows that.
+        let has_waited =
+            sources.iter().any(|source| source.commit.is_some_and(|commit| commit.at > attempt.ended));
+        let fix = match output.fix() {
+            Some(fix) if has_waited && output.is_final() => Some(fix),
+            _ if is_managed_by_streams(&attempt.client) => None,
+            _ => Some(model.connections.library(consumer).commit_after_sends()),
+        };
         Some(CommittedInput { group, link, sources, fix })
     }
 

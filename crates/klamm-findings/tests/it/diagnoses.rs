@@ -331,6 +331,25 @@ fn commit_before_the_acknowledgement_comes_before_the_failed_send() {
 }
 
 #[test]
+fn commit_after_the_last_attempt_means_that_the_result_was_ignored() {
+    for (is_still_retrying, fix) in
+        [(false, "wait for the result of every send"), (true, "commit an offset only")]
+    {
+        let (mut cluster, member, producer) = failing_relay("checker", "tea");
+        cluster.commit(&member, 1);
+        cluster.topic = TOPIC;
+        if is_still_retrying {
+            cluster.produce(producer, -1, &["tea"]);
+        }
+        cluster.command(Command::HealAll);
+        cluster.produce(producer, -1, &["cake"]);
+        let analysis = cluster.analyze();
+        assert_eq!(analysis.diagnoses[0].kind, CommittedBeforeAck, "{analysis}");
+        assert!(analysis.diagnoses[0].fix.starts_with(fix), "{analysis}");
+    }
+}
+
+#[test]
 fn kafka_streams_gets_no_advice_about_its_commits() {
     let (mut cluster, member, producer) = failing_relay("app-StreamThread-1-producer", "tea");
     cluster.commit(&member, 1);

@@ -1,14 +1,16 @@
 //! Findings about transactions.
 
-use klamm_findings::FindingKind::{AbortedRecordsRead, ProducerFenced, TransactionLeftOpen};
+use klamm_findings::FindingKind::{AbortedRecordsRead, ProducerFenced, ProducerStopped, TransactionLeftOpen};
 use klamm_findings::Severity::{Note, Warning};
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::{
-    AddPartitionsToTxnRequest, EndTxnRequest, ProduceRequest, ProducerId, TransactionalId,
+    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, ApiVersionsRequest, EndTxnRequest, GroupId,
+    ProduceRequest, ProducerId, TransactionalId,
 };
 use klamm_wire::{BatchBuilder, Request};
+use klamm_world::FaultSpec;
 
-use crate::harness::{Client, Harness, body, topic};
+use crate::harness::{Client, Harness, TOPIC, body, topic};
 
 /// A producer with an open transaction that has one record.
 struct Transaction {
@@ -109,4 +111,34 @@ fn read_committed_consumer_and_committed_records_are_no_findings() {
     cluster.fetch_with(committed, 0, 1);
     cluster.fetch_with(uncommitted, 2, 0);
     cluster.expect([]);
+}
+
+#[test]
+fn librdkafka_that_never_sends_its_offsets_is_suspected_even_after_a_further_write() {
+    for adds_offsets in [true, false] {
+        let mut cluster = Harness::new();
+        let leader = cluster.connect("shop", 1);
+        let versions = ApiVersionsRequest::default()
+            .with_client_software_name("librdkafka".into())
+            .with_client_software_version("2.16.2".into());
+        cluster.call(leader, 3, Request::ApiVersions(versions));
+        let Transaction { coordinator, producer_id, epoch } = begin(&mut cluster, "a");
+        if adds_offsets {
+            let request = AddOffsetsToTxnRequest::default()
+                .with_transactional_id(id())
+                .with_producer_id(ProducerId(producer_id))
+                .with_producer_epoch(epoch)
+                .with_group_id(GroupId("billing".into()));
+            cluster.call(coordinator, 3, Request::AddOffsetsToTxn(request));
+        }
+        cluster.inject(FaultSpec::not_enough_replicas(TOPIC));
+        let request = ProduceRequest::default().with_acks(-1).with_transactional_id(Some(id()));
+        let batch = BatchBuilder::new().producer(producer_id, epoch, 1).transactional();
+        cluster.produce_batch(leader, request, batch, &["b"]);
+        cluster.advance(20_000);
+        let analysis = cluster.analyze();
+        let stopped = analysis.diagnoses.iter().find(|diagnosis| diagnosis.kind == ProducerStopped).unwrap();
+        let names_call = stopped.cause.as_ref().unwrap().contains("send_offsets_to_transaction");
+        assert_eq!(names_call, adds_offsets, "{analysis}");
+    }
 }

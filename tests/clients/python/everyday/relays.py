@@ -26,7 +26,8 @@ from support import (
 )
 
 TOPICS = "--topic in:1:3 --topic out:1:3 --fast"
-AFTER_SENDS = "an offset only after the sends for its record have succeeded"
+AFTER_SENDS = "commit an offset only after the sends for its record have succeeded"
+IF_AUTOMATIC = f"{AFTER_SENDS}; if commits are automatic,"
 CERTAIN = [
     "group relay committed offset 2 of in-0, before the output of 2 records at offsets 0 and 1",
     "disconnected",
@@ -118,7 +119,7 @@ def copy_with_kafka_python(fixed):
 
 # With the fix, the second process reads the uncommitted input again.
 relay_case = partial(case, TOPICS, "committed-before-ack", remaining=["records-redelivered"])
-LIBRDKAFKA_FIX = f"set enable.auto.offset.store=false, and store or commit {AFTER_SENDS}"
+LIBRDKAFKA_FIX = f"{IF_AUTOMATIC} set enable.auto.offset.store=false and store the offsets yourself"
 
 
 @relay_case(CERTAIN, LIBRDKAFKA_FIX)
@@ -136,7 +137,7 @@ def converting_relay(fixed):
 
 @relay_case(
     CERTAIN,
-    f"set enable_auto_commit=False, and commit {AFTER_SENDS}",
+    f"{IF_AUTOMATIC} set enable_auto_commit=False",
 )
 def kafka_python_relay(fixed):
     expect(kill_while_writes_fail(child_command(copy_with_kafka_python, fixed)), ["tea", "cake"])
@@ -144,19 +145,19 @@ def kafka_python_relay(fixed):
 
 @relay_case(
     CERTAIN,
-    f"set enable.auto.commit=false, and commit {AFTER_SENDS}",
+    f"{IF_AUTOMATIC} set enable.auto.commit=false",
     name="java-relay",
     needs="java",
 )
 @relay_case(
     CERTAIN,
-    f"use kgo.DisableAutoCommit, and commit {AFTER_SENDS}",
+    f"{IF_AUTOMATIC} use kgo.DisableAutoCommit",
     name="franz-go-relay",
     needs="franz-go",
 )
 @relay_case(
     CERTAIN,
-    f"commit {AFTER_SENDS}",
+    AFTER_SENDS,
     name="kafkajs-relay",
     needs="kafkajs",
 )

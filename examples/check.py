@@ -66,7 +66,8 @@ FIXES = {
     "stores-last-offset": "commit or store the offset after the last record",
     "exits-without-flushing": "commit or store the offset after the last record",
     "stops-after-failed-commit": "continue to poll after an error",
-    "stops-after-outage": "continue after an error",
+    # The cluster cannot distinguish this from a client library that hangs.
+    "stops-after-outage": None,
     "keeps-buffer-after-revocation": "discard the unfinished work of a revoked partition",
     "exceeds-poll-interval": "take less time between polls",
     "resets-to-latest": "set auto.offset.reset=earliest",
@@ -74,13 +75,16 @@ FIXES = {
     "loops-on-poison-record": "skip a record that cannot be decoded",
     "fails-on-tombstone": "handle a record whose value is null",
     "assumes-no-offset-gaps": "do not expect a record at every offset",
-    "drops-expired-writes": "set enable.auto.offset.store=false, and store or commit an offset",
-    "commits-unsent-records": "set enable.auto.offset.store=false, and store or commit an offset",
+    "drops-expired-writes": "wait for the result of every send",
+    "commits-unsent-records": "commit an offset only after the sends for its record",
     "responds-before-delivery": "accept or commit a record, or mark it as sent, only after",
     "deletes-row-first": "accept or commit a record, or mark it as sent, only after",
     "skips-failed-writes": "retry every call to the dependency",
     "relay-dies-with-database": "retry every call to the dependency",
 }
+# A test that fails after a kill at a commit may have missed a record, or got one twice. If the
+# recording does not show which, klamm prints both causes instead of a fix.
+BOTH_CAUSES = "Either the commit included a record that was not processed yet, or"
 GROUPS = ["python", "service", "java", "go"]
 SERVICES = sorted({f"{name.split('/')[0]}/{service}" for name, (service, _) in BUGS.items()})
 # The faults that a correct Python service must survive, if not all. The relays copy records without
@@ -135,10 +139,7 @@ def explore_test(service: str, bug: str, faults: str) -> Result:
 
 
 def explore_service(service: str, bug: str, faults: str) -> Result:
-    # Only a later write to the same partition shows that the producer gave up an expired record.
-    # The partitioner is random, so with two partitions a run may have none, and a more general fix.
-    partitions = 1 if bug == "drops-expired-writes" else 2
-    options = [f"--faults={faults}", "--topic=in:2:3", f"--topic=out:{partitions}:3"]
+    options = [f"--faults={faults}", "--topic=in:2:3", "--topic=out:2:3"]
     options += SERVICE_OPTIONS[service]
     return explore([*options, "--service", shlex.join([sys.executable, f"{service}.py"])], bug)
 
@@ -164,6 +165,13 @@ def explore_in_framework(language: str, service: str, bug: str) -> Result:
     return Result(ended.returncode == 0 and evidence in output, tokens, output)
 
 
+def has_advice(bug: str, fault: str, output: str) -> bool:
+    if FIXES[bug] is None:
+        return "Usual fix: " not in output
+    is_ambiguous = fault == "crash-after" and BOTH_CAUSES in output
+    return is_ambiguous or f"Usual fix: {FIXES[bug]}" in output
+
+
 def check(name: str) -> bool:
     """Explores a bug or a correct service, and returns whether the result is the expected one."""
     language, subject = name.split("/")
@@ -176,8 +184,7 @@ def check(name: str) -> bool:
     else:
         result = explore_in_framework(language, service, bug)
     is_caught = any(re.match(f"{fault}[@.]", token) for token in result.failures)
-    has_fix = bool(bug) and f"Usual fix: {FIXES[bug]}" in result.output
-    is_expected = is_caught and has_fix if bug else result.has_passed
+    is_expected = is_caught and has_advice(bug, fault, result.output) if bug else result.has_passed
     if is_expected:
         print(f"{name}: {'caught by ' + fault if bug else 'passed'}", flush=True)
     else:

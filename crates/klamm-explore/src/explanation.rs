@@ -11,7 +11,7 @@ use crate::options::{OptionStyle, Options};
 use crate::root_cause::RootCause;
 use crate::run::Run;
 use crate::runner::Ending;
-use crate::runner::ServiceFailure;
+use crate::side_effect::{SideEffect, SideEffectKind};
 use crate::text::one_line;
 use crate::trial::Trial;
 use crate::verdict::Verdict;
@@ -24,7 +24,7 @@ pub(crate) const FIX_LABEL: &str = "Usual fix: ";
 /// Options that declare something that only the user can know.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Suggestion {
-    /// A clause that states when the options apply.
+    /// The claim that the user makes with the options, as a clause.
     pub condition: String,
     /// The options and their values, as words of a command.
     pub arguments: Vec<String>,
@@ -109,7 +109,13 @@ pub(crate) fn shows(finding: &Finding, class: Class) -> bool {
 
 /// Returns a finding's message, with its cause if the fault does not imply that.
 fn sentence(finding: &Finding) -> String {
-    let has_own_cause = matches!(finding.kind, FindingKind::RecordsReordered | FindingKind::RecordsSkipped);
+    let has_own_cause = matches!(
+        finding.kind,
+        FindingKind::RecordsReordered
+            | FindingKind::RecordsSkipped
+            | FindingKind::ConsumerStopped
+            | FindingKind::ProducerStopped
+    );
     let mut message = finding.message.clone();
     // Other messages start with the name of a client.
     if ["the ", "group ", "retention "].iter().any(|word| message.starts_with(word)) {
@@ -131,8 +137,13 @@ pub(crate) fn of_run(run: &Run, class: Option<Class>, qualification: Option<Stri
 
     let mut lines = run.journal.describe_faults();
     lines.extend(cause.evidence.into_iter().chain(findings).take(MAX_FINDINGS).map(sentence));
-    lines.extend(run.result.service_failures.iter().map(ServiceFailure::sentence));
+    let is_exit = |effect: &&SideEffect| effect.kind == SideEffectKind::Exit;
+    lines.extend(run.side_effects.iter().filter(is_exit).map(SideEffect::sentence));
     lines.push(format!("{} {}", if lines.is_empty() { "Without a fault," } else { "Then" }, run.ending));
+    lines.extend(cause.remark.map(str::to_owned));
+    for effect in run.side_effects.iter().filter(|effect| !is_exit(effect) && effect.clause != run.ending) {
+        lines.push(format!("In the same run, {}", effect.clause));
+    }
     lines.extend(qualification);
     lines.extend(cause.fix.map(|fix| format!("{FIX_LABEL}{fix}.")));
     lines

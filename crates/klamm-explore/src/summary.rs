@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_explore_plan::Plan;
-use klamm_findings::{Finding, FindingKind};
+use klamm_findings::{Finding, FindingKind, Guarantee};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use crate::class::{Allowance, Class};
@@ -12,8 +12,9 @@ use crate::coverage::{self, Coverage};
 use crate::discovery::{Test, Unexplored};
 use crate::explanation::{self, Suggestion};
 use crate::options::{OptionStyle, Options};
-use crate::root_cause::RootCause;
+use crate::root_cause::{COMMIT_IN_TRANSACTION, RootCause};
 use crate::search::Results;
+use crate::side_effect::{self, SideEffectGroup, SideEffectKind};
 use crate::trial::Trial;
 use crate::verdict::Verdict;
 use crate::{baseline, notes, own_clients};
@@ -74,6 +75,8 @@ pub struct Failure<'a> {
     /// The caller writes them.
     pub files: Files,
     pub(crate) style: OptionStyle,
+    /// Whether the user has declared that no record may be duplicated.
+    pub(crate) needs_exactly_once: bool,
 }
 
 /// A finding in runs that passed.
@@ -92,6 +95,9 @@ pub struct Summary<'a> {
     /// The failures by exit code, and then by class.
     pub failures: Vec<Failure<'a>>,
     pub warnings: Vec<Warning<'a>>,
+    pub side_effects: Vec<SideEffectGroup<'a>>,
+    /// Whether the user has declared the test's clients, so that every fault hits the application.
+    pub(crate) knows_own_clients: bool,
     /// The entries of the baseline file that no failure needs.
     pub stale: Vec<String>,
     /// What was not tried, with the option that tries it.
@@ -109,6 +115,7 @@ struct Cause<'a> {
     verdict: Verdict,
     acceptance: Option<String>,
     class: Class,
+    has_dead_letters: bool,
     /// The test, if each has a verdict of its own.
     test: Option<&'a str>,
     finding: Option<FindingKind>,
@@ -157,6 +164,8 @@ impl<'a> Summary<'a> {
             coverage: Coverage::new(options, tests, unexplored, results.cancellation),
             failures: failures(options, tests, language),
             warnings: warnings(tests),
+            side_effects: side_effect::group(tests),
+            knows_own_clients: options.selection.knows_own_clients(),
             stale: Vec::new(),
             not_tried: notes::not_tried(options, tests, results.cancellation),
             notes: [notes::notes(options, tests), results.notes.clone()].concat(),
@@ -208,7 +217,7 @@ fn failures<'a>(options: &Options, tests: &'a [Test], language: Option<Language>
             }
         }
     }
-    failures.dyn_sort_by_key(|failure| (failure.verdict, failure.class));
+    failures.dyn_sort_by_key(|failure| (failure.verdict, failure.class, failure.has_dead_letters()));
     failures
 }
 
@@ -221,7 +230,7 @@ impl<'a> Failure<'a> {
             trials: vec![(test, trial)],
             verdict: trial.verdict,
             class,
-            acceptance: acceptance(options, trial.verdict, class, &key),
+            acceptance: acceptance(options, trial, class, &key),
             explanation: explanation::of_run(&trial.run, trial.class, explanation::qualification(trial)),
             suggestions: suggestions(options, test, trial),
             baseline_entries: SortedSet::from([format!("{class} {key}")]),
@@ -232,7 +241,12 @@ impl<'a> Failure<'a> {
             command: None,
             files: Files::default(),
             style: options.style,
+            needs_exactly_once: options.guarantee == Some(Guarantee::ExactlyOnce),
         })
+    }
+
+    pub(crate) fn has_dead_letters(&self) -> bool {
+        self.trials[0].1.run.ends_with_dead_letters()
     }
 
     fn merge(&mut self, other: Self) {
@@ -250,7 +264,7 @@ impl<'a> Failure<'a> {
     /// same fix there. The topic and the test do not matter.
     fn cause(&self, options: &Options) -> Cause<'a> {
         let (test, trial) = self.trials[0];
-        let RootCause { evidence, fix } = RootCause::of(&trial.run, self.class);
+        let RootCause { evidence, fix, .. } = RootCause::of(&trial.run, self.class);
         let mut places = Vec::new();
         if let Some(finding) = evidence {
             // The messages about one group can name any of its clients.
@@ -269,6 +283,7 @@ impl<'a> Failure<'a> {
             verdict: self.verdict,
             acceptance: self.acceptance.clone(),
             class: self.class,
+            has_dead_letters: self.has_dead_letters(),
             test: if options.each_test { test.name() } else { None },
             finding: evidence.map(|finding| finding.kind),
             fix,
@@ -278,7 +293,7 @@ impl<'a> Failure<'a> {
 }
 
 /// Returns the words of a name that have no digit. Each test's instance of a client has the same.
-fn without_generated_parts(name: &str) -> String {
+pub(crate) fn without_generated_parts(name: &str) -> String {
     let is_generated = |word: &&str| {
         word.contains(|character: char| character.is_ascii_digit())
             || word.chars().all(|character| character.is_ascii_hexdigit())
@@ -288,16 +303,22 @@ fn without_generated_parts(name: &str) -> String {
 }
 
 /// Returns the reason that a failure with this baseline key has been accepted, if it has.
-fn acceptance(options: &Options, verdict: Verdict, class: Class, key: &str) -> Option<String> {
-    if !verdict.is_accepted() {
+fn acceptance(options: &Options, trial: &Trial, class: Class, key: &str) -> Option<String> {
+    if !trial.verdict.is_accepted() {
         return None;
     }
-    Some(if verdict == Verdict::AcceptedShortWait {
+    Some(if trial.verdict == Verdict::AcceptedShortWait {
         options.style.with_value("--allow", "short-wait")
     } else if let Some(reason) = options.baseline.reason(class, key) {
         reason.to_owned()
     } else if options.allowed.contains(&Allowance::Class(class)) {
         options.style.with_value("--allow", &class.to_string())
+    } else if trial.run.ends_with_dead_letters() {
+        "A record in a dead letter topic is not lost.".to_owned()
+    } else if RootCause::of(&trial.run, class).fix == Some(COMMIT_IN_TRANSACTION) {
+        format!(
+            "Duplicates despite transactions, which --guarantee exactly-once rejects. To avoid them, {COMMIT_IN_TRANSACTION}."
+        )
     } else {
         "Kafka permits duplicates; --guarantee exactly-once rejects them.".to_owned()
     })
@@ -328,7 +349,7 @@ fn warnings(tests: &[Test]) -> Vec<Warning<'_>> {
     let without_faults: SortedSet<_> = warnings.keys().copied().collect();
     for test in tests {
         for trial in test.trials.iter().filter(|trial| trial.verdict == Verdict::Passed && !trial.is_own) {
-            for finding in trial.run.warnings() {
+            for finding in trial.run.warnings().filter(|finding| !is_resent(trial, finding)) {
                 let key = warning_key(test, finding);
                 let warning = warnings.entry(key).or_insert(Warning { finding, plans: Vec::new() });
                 if !without_faults.contains(&key) && warning.plans.last() != Some(&&trial.plan) {
@@ -338,6 +359,13 @@ fn warnings(tests: &[Test]) -> Vec<Warning<'_>> {
         }
     }
     warnings.into_values().collect()
+}
+
+/// Returns whether a finding of a trial that passed has missed a retry with other headers.
+fn is_resent(trial: &Trial, finding: &Finding) -> bool {
+    let key = (SideEffectKind::ChangedHeaders, finding.topic.as_deref().unwrap_or_default());
+    finding.kind == FindingKind::RecordNotRetried
+        && trial.side_effects.iter().any(|effect| effect.key() == key)
 }
 
 /// Returns a finding's kind and client. A generated client id would make each run's a new one.
@@ -358,6 +386,9 @@ fn stale_entries(options: &Options, results: &Results) -> Vec<String> {
     }
     let mut stale = options.baseline.0.clone();
     for test in &results.tests {
+        for untried in &test.untried {
+            stale.retain(|entry| entry.key != baseline::key(test, &untried.plan));
+        }
         for trial in &test.trials {
             let key = baseline::key(test, &trial.plan);
             let is_inconclusive = matches!(trial.verdict, Verdict::NeverFired | Verdict::Flaky);

@@ -3,13 +3,17 @@
 use std::path::Path;
 
 pub(crate) use klamm_common::trace::phrases::count;
-use klamm_explore_plan::Plan;
+use klamm_explore_plan::{Plan, Step};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::class::Class;
 use crate::discovery::Test;
 use crate::explanation::{self, FIX_LABEL};
+use crate::ignored_clients::Subject;
 use crate::line::{Line, Style};
+use crate::side_effect::{SideEffectGroup, SideEffectKind};
 use crate::summary::{Failure, Files, Summary, Warning};
+use crate::trial::Trial;
 use crate::verdict::Verdict;
 
 /// The maximum number of entries in a list.
@@ -33,9 +37,9 @@ pub fn headline(summary: &Summary<'_>) -> String {
     if undecided > 0 {
         line += &format!(", with {}", count(undecided, "undecided failure"));
     }
-    let accepted = summary.count(Verdict::is_accepted);
-    if accepted > 0 && summary.exit_code() == 0 {
-        line += &format!(", with {}", count(accepted, "accepted failure"));
+    let tolerated = tolerated(summary);
+    if !tolerated.is_empty() && summary.exit_code() == 0 {
+        line += &format!(", with {}", tolerated.join(", "));
     }
     let tests = match coverage.tests {
         0 => String::new(),
@@ -48,17 +52,78 @@ pub fn headline(summary: &Summary<'_>) -> String {
     format!("{line} ({} of {} planned faults fired{tests}; {time})", coverage.fired, coverage.planned)
 }
 
+/// Returns a noun phrase for the accepted failures, and one for each kind of side effect.
+fn tolerated(summary: &Summary<'_>) -> Vec<String> {
+    let accepted = count_plain(summary, Verdict::is_accepted);
+    let mut phrases = Vec::from_iter((accepted > 0).then(|| count(accepted, "accepted failure")));
+    for kind in SideEffectKind::ALL {
+        let has_kind = |trial: &Trial| trial.side_effects.iter().any(|effect| effect.kind == kind);
+        let runs = summary.trials().filter(|(_, trial)| has_kind(trial)).count();
+        phrases.extend((runs > 0).then(|| format!("{} in {}", kind.noun(), count(runs, "run"))));
+    }
+    phrases
+}
+
+/// Returns the side effect under which a trial is counted, instead of under its verdict.
+fn counted_side_effect(trial: &Trial) -> Option<SideEffectKind> {
+    let is_tolerated = trial.verdict == Verdict::Passed
+        || (trial.verdict.is_accepted() && trial.run.ends_with_dead_letters());
+    trial.side_effects.first().filter(|_| is_tolerated).map(|effect| effect.kind)
+}
+
+/// Returns the number of trials with such a verdict that are not counted under a side effect.
+fn count_plain(summary: &Summary<'_>, is_wanted: fn(Verdict) -> bool) -> usize {
+    summary
+        .trials()
+        .filter(|(_, trial)| is_wanted(trial.verdict) && counted_side_effect(trial).is_none())
+        .count()
+}
+
+/// Returns a predicate for the faults that fail the exploration. If a client may be the test's own,
+/// it names the clients instead of blaming the application.
+fn damage(summary: &Summary<'_>) -> String {
+    if summary.knows_own_clients {
+        return "broke the application".to_owned();
+    }
+    let mut clients = SortedSet::new();
+    for (_, trial) in summary.trials().filter(|(_, trial)| trial.verdict.is_failed()) {
+        clients.extend(trial.run.journal.fired.iter().map(target));
+    }
+    if clients.is_empty() {
+        return "caused a failure".to_owned();
+    }
+    format!("caused a failure (by hitting {})", shorten(Vec::from_iter(clients)).join(", "))
+}
+
+/// Returns a noun phrase for the client that a fault has hit.
+fn target(step: &Step) -> String {
+    match Subject::of_point(&step.point) {
+        Subject { topic: Some(topic), .. } if step.action.inserts() => {
+            format!("the consumers of {}", topic.text)
+        }
+        Subject { role: Some(role), topic: Some(topic), client, .. } => role.describe(&client, &topic),
+        Subject { client, .. } if client.is_empty() => "a client without an id".to_owned(),
+        Subject { client, .. } => format!("the client {client}"),
+    }
+}
+
 /// Returns the last line, which repeats the verdict, and states what became of every fault.
 fn conclusion(summary: &Summary<'_>) -> String {
-    let outcomes = [
-        (summary.count(Verdict::is_failed), "broke the application"),
+    let damage = damage(summary);
+    let side_effects = SideEffectKind::ALL.map(|kind| (kind, format!("caused {}", kind.noun())));
+    let mut outcomes = vec![
+        (summary.count(Verdict::is_failed), damage.as_str()),
         (summary.count(Verdict::is_undecided), "caused a failure that you must judge"),
         (summary.count(|verdict| verdict == Verdict::Flaky), "had a flaky failure"),
         (summary.count(|verdict| verdict == Verdict::OwnClient), "broke only the test's own client"),
-        (summary.count(Verdict::is_accepted), "caused an accepted failure"),
+        (count_plain(summary, Verdict::is_accepted), "caused an accepted failure"),
         (summary.count(|verdict| verdict == Verdict::NeverFired), "never fired"),
-        (summary.count(|verdict| verdict == Verdict::Passed), "did no harm"),
     ];
+    for (kind, outcome) in &side_effects {
+        let faults = summary.trials().filter(|(_, trial)| counted_side_effect(trial) == Some(*kind));
+        outcomes.push((faults.count(), outcome));
+    }
+    outcomes.push((count_plain(summary, |verdict| verdict == Verdict::Passed), "did no harm"));
     let mut parts = Vec::new();
     for (faults, outcome) in outcomes {
         match faults {
@@ -68,7 +133,7 @@ fn conclusion(summary: &Summary<'_>) -> String {
         }
     }
     let coverage = &summary.coverage;
-    let untried: usize = summary.tests.iter().map(|test| test.skipped.len()).sum();
+    let untried: usize = summary.tests.iter().map(|test| test.skipped.len() + test.untried.len()).sum();
     parts.extend((untried > 0).then(|| format!("{} not tried", count(untried, "fault"))));
     if parts.is_empty() {
         parts.push("no fault was tried".to_owned());
@@ -123,17 +188,22 @@ pub fn render(summary: &Summary<'_>) -> Vec<String> {
 }
 
 fn problems(summary: &Summary<'_>) -> Vec<Line> {
-    let (mut lines, mut previous_heading) = (Vec::new(), "");
-    for (number, failure) in (1..).zip(summary.failures_with(|verdict| verdict.exit_code() != 0)) {
-        let (heading, advice) = heading(failure);
-        if std::mem::replace(&mut previous_heading, heading) != heading {
-            lines.extend([Line::blank(), Line::new(Style::Heading(failure.verdict.exit_code()), heading)]);
-            lines.extend(advice.map(|advice| Line::new(Style::Prose, advice)));
+    let (mut lines, mut number) = (Vec::new(), 0);
+    let failures = Vec::from_iter(summary.failures_with(|verdict| verdict.exit_code() != 0));
+    for section in failures.chunk_by(|first, second| heading(first) == heading(second)) {
+        let style = Style::Heading(section[0].verdict.exit_code());
+        lines.extend([Line::blank(), Line::new(style, heading(section[0]))]);
+        for failure in section {
+            number += 1;
+            let label = format!("{number}. ");
+            lines.push(Line::blank());
+            for (index, line) in describe(failure).into_iter().enumerate() {
+                lines.push(if index == 0 { line.with_label(&label) } else { line.indented(label.len()) });
+            }
         }
-        lines.push(Line::blank());
-        let number = format!("{number}. ");
-        for (index, line) in describe(failure).into_iter().enumerate() {
-            lines.push(if index == 0 { line.with_label(&number) } else { line.indented(number.len()) });
+        // The causes come before the option that would accept them.
+        if let Some(advice) = advice(section[0]) {
+            lines.extend([Line::blank(), Line::new(Style::Prose, advice)]);
         }
     }
     lines.extend(section("Not covered:", 2, prose(&shorten(summary.coverage.gaps.clone()))));
@@ -141,7 +211,7 @@ fn problems(summary: &Summary<'_>) -> Vec<Line> {
 }
 
 fn context(summary: &Summary<'_>) -> Vec<Line> {
-    let mut lines = accepted(summary).map(|line| vec![Line::blank(), line]).unwrap_or_default();
+    let mut lines = accepted(summary);
     let failures = |wanted: Verdict| {
         let mut failures = summary.failures.iter().filter(|failure| failure.verdict == wanted);
         let mut lines: Vec<_> = failures.by_ref().take(MAX_LISTED).flat_map(briefly).collect();
@@ -155,6 +225,10 @@ fn context(summary: &Summary<'_>) -> Vec<Line> {
     }
     let stale = summary.stale.iter().map(|entry| Line::new(Style::Verbatim, entry));
     for (heading, entries) in [
+        (
+            "Side effects, which did not fail the exploration:",
+            summary.side_effects.iter().flat_map(side_effect).collect(),
+        ),
         ("Caused by the test, not the application:", failures(Verdict::OwnClient)),
         ("Flaky (the failure did not repeat, or the fault did not cause it):", failures(Verdict::Flaky)),
         ("Warnings from runs that passed:", summary.warnings.iter().flat_map(warning).collect()),
@@ -168,19 +242,20 @@ fn context(summary: &Summary<'_>) -> Vec<Line> {
     lines
 }
 
-/// Returns one line for all accepted failures, with the reasons.
-fn accepted(summary: &Summary<'_>) -> Option<Line> {
-    let mut reasons: Vec<String> = Vec::new();
-    for reason in summary.failures.iter().filter_map(|failure| failure.acceptance.as_deref()) {
-        let reason = reason.trim_end_matches('.').to_owned();
-        if !reasons.contains(&reason) {
-            reasons.push(reason);
+/// Returns a line for each reason for which failures are accepted.
+fn accepted(summary: &Summary<'_>) -> Vec<Line> {
+    let mut faults: SortedMap<&str, usize> = SortedMap::new();
+    for failure in &summary.failures {
+        if let Some(reason) = &failure.acceptance {
+            *faults.entry(reason.trim_end_matches('.')).or_default() += failure.trials.len();
         }
     }
-    reasons.first()?;
-    let text =
-        format!("{} ({}).", shorten(reasons).join("; "), count(summary.count(Verdict::is_accepted), "fault"));
-    Some(Line::new(Style::Prose, text).with_label("Accepted: "))
+    let reasons = faults.iter().map(|(reason, faults)| format!("{reason} ({}).", count(*faults, "fault")));
+    let mut lines = Vec::from_iter((!faults.is_empty()).then(Line::blank));
+    for reason in shorten(reasons.collect()) {
+        lines.push(Line::new(Style::Prose, reason).with_label("Accepted: "));
+    }
+    lines
 }
 
 fn prose(sentences: &[String]) -> Vec<Line> {
@@ -196,30 +271,34 @@ fn section(heading: &str, exit_code: u8, entries: Vec<Line>) -> Vec<Line> {
     start.into_iter().chain(entries.into_iter().map(|line| line.indented(2))).collect()
 }
 
-/// Returns the heading above a failure, and what the user must decide about it.
-fn heading(failure: &Failure<'_>) -> (&'static str, Option<String>) {
+/// Returns the heading above a failure.
+fn heading(failure: &Failure<'_>) -> &'static str {
+    match failure.class {
+        _ if !failure.verdict.is_failed() => "Undecided:",
+        Class::Lost => "Lost records:",
+        Class::Stuck => "Stuck (a hang, or no recovery):",
+        Class::Changed => "Changed or unexpected records:",
+        Class::Duplicate if failure.has_dead_letters() => "Dead letters:",
+        Class::Duplicate => "Duplicate or reordered records:",
+        Class::Error => "Errors, and failures that the recording does not explain:",
+    }
+}
+
+/// Returns what the user must decide about the failures under a heading.
+fn advice(failure: &Failure<'_>) -> Option<String> {
     let (allow, baseline) = (failure.style.allow(failure.class), failure.style.name("--baseline"));
     match failure.class {
-        _ if !failure.verdict.is_failed() => (
-            "Undecided:",
-            Some(format!(
-                "These may be failures of the application. Fix the cause, pass the suggested option, or add \
-                 the Baseline line to the file of {baseline}."
-            )),
-        ),
-        Class::Lost => ("Lost records:", None),
-        Class::Stuck => ("Stuck (a hang, or no recovery):", None),
-        Class::Changed => ("Changed or unexpected records:", None),
-        Class::Duplicate => (
-            "Duplicate or reordered records:",
-            Some(format!("Kafka permits these. If the application may handle a record twice, {allow}.")),
-        ),
-        Class::Error => (
-            "Errors, and failures that the recording does not explain:",
-            Some(format!(
-                "Errors are normal in Kafka. If the caller retries or restarts the application, {allow}."
-            )),
-        ),
+        _ if !failure.verdict.is_failed() => Some(format!(
+            "These may be failures of the application. Fix the cause, pass the suggested option, or add the \
+             Baseline line to the file of {baseline}."
+        )),
+        Class::Duplicate if !failure.needs_exactly_once => {
+            Some(format!("Kafka permits duplicates. If it is harmless to handle a record twice, {allow}."))
+        }
+        Class::Error => Some(format!(
+            "Errors are normal in Kafka. If the caller retries or restarts the application, {allow}."
+        )),
+        Class::Lost | Class::Stuck | Class::Changed | Class::Duplicate => None,
     }
 }
 
@@ -287,12 +366,23 @@ pub fn label(test: &Test, plan: &Plan) -> String {
 }
 
 fn warning(Warning { finding, plans }: &Warning<'_>) -> [Line; 2] {
-    let when = match &plans[..] {
+    [Line::new(Style::Prose, &finding.message), Line::new(Style::Prose, occasion(plans)).indented(2)]
+}
+
+fn side_effect(SideEffectGroup { effect, plans }: &SideEffectGroup<'_>) -> Vec<Line> {
+    let option = effect.kind.strict_option().map(|option| format!("{option} makes this a failure."));
+    let details = [occasion(plans)].into_iter().chain(option);
+    let details = details.map(|text| Line::new(Style::Prose, text).indented(2));
+    [Line::new(Style::Prose, effect.sentence())].into_iter().chain(details).collect()
+}
+
+/// Returns a phrase that names the first of some faults.
+fn occasion(plans: &[&Plan]) -> String {
+    match plans {
         [] => "Without any fault".to_owned(),
         [plan] => format!("With {plan}"),
         [plan, others @ ..] => format!("With {plan} and {} more", others.len()),
-    };
-    [Line::new(Style::Prose, &finding.message), Line::new(Style::Prose, when).indented(2)]
+    }
 }
 
 /// Returns the lines that name a run's files.

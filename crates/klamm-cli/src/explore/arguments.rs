@@ -6,7 +6,7 @@ use std::num::NonZero;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use klamm_explore::{Allowance, Baseline, Comparison, FieldPattern, Language, Options, Selection};
+use klamm_explore::{Allowance, Baseline, Comparison, Detail, FieldPattern, Language, Options, Selection};
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, ActionSet, Plan};
 use klamm_findings::Guarantee;
@@ -65,11 +65,27 @@ const OPTION_GROUPS: &[Group] = &[
     Group { heading: "Verdict", members: &["guarantee", "allow", "baseline", "each-test"] },
     Group {
         heading: "Output of a service without a test",
-        members: &["id_field", "ignore_field", "last_per_key", "ignore_topic"],
+        members: &[
+            "id_field",
+            "ignore_field",
+            "last_per_key",
+            "ignore_topic",
+            "require_same",
+            "ignore_header",
+        ],
     },
     Group {
         heading: "Time and parallelism",
-        members: &["budget", "timeout", "startup_timeout", "max_delay", "real_time", "jobs", "shard"],
+        members: &[
+            "budget",
+            "timeout",
+            "startup_timeout",
+            "max_delay",
+            "real_time",
+            "ignore_udp",
+            "jobs",
+            "shard",
+        ],
     },
     Group { heading: "Results", members: &["replay", "test", "junit", "json", "name"] },
 ];
@@ -177,7 +193,22 @@ pub(crate) struct Arguments {
     last_per_key: Vec<String>,
     /// Do not compare the topics that match, such as 'metrics-*'; can be repeated
     #[arg(long, value_name = "TOPIC", requires = "service", conflicts_with = "command")]
-    ignore_topic: Vec<String>,
+    pub(super) ignore_topic: Vec<String>,
+    /// Fail if these details of the output differ, separated by commas: headers, order
+    ///
+    /// The order is that of the records with the same key. Without this option, klamm only reports
+    /// such a difference.
+    #[arg(
+        long,
+        value_name = "DETAILS",
+        value_delimiter = ',',
+        requires = "service",
+        conflicts_with = "command"
+    )]
+    require_same: Vec<Detail>,
+    /// Do not compare the headers that match, such as 'retry-*'; can be repeated
+    #[arg(long, value_name = "NAME", requires = "service", conflicts_with = "command")]
+    ignore_header: Vec<String>,
     /// Accept the failures that this file lists, and report its entries that are no longer needed
     #[arg(long, value_name = "FILE")]
     pub(super) baseline: Option<PathBuf>,
@@ -208,6 +239,9 @@ pub(crate) struct Arguments {
     /// Do not skip the time in which all processes of a run wait
     #[arg(long, conflicts_with = "runner")]
     pub(super) real_time: bool,
+    /// Also skip time while a process waits on a UDP socket, as Gradle always does
+    #[arg(long, conflicts_with = "runner")]
+    pub(super) ignore_udp: bool,
     /// Explore only part I of N, such as 2/4
     #[arg(long, value_name = "I/N")]
     shard: Option<Shard>,
@@ -332,6 +366,9 @@ impl Arguments {
         } else {
             |action| matches!(action, Action::Custom | Action::DependencyDown)
         });
+        if self.guarantee == Some(Guarantee::ExactlyOnce) {
+            actions.extend_defaults(|action| action == Action::AbortedRecord);
+        }
         if self.inject.is_none() {
             actions.remove(Action::Custom);
         }
@@ -370,6 +407,8 @@ impl Arguments {
                 ignored_fields: self.ignore_field.clone(),
                 last_per_key: self.last_per_key.clone(),
                 ignored_topics: self.ignore_topic.clone(),
+                ignored_headers: self.ignore_header.clone(),
+                required: self.require_same.clone(),
             },
         })
     }

@@ -207,7 +207,9 @@ impl<'a> Deployment<'a> {
         self.dependencies.iter_mut().for_each(|dependency| dependency.begin(step));
         if let (Action::Custom, Some(script)) = (step.action.base(), &self.context.arguments.inject) {
             self.needs_healing = true;
-            self.run("--inject", script)?;
+            if let Err(error) = self.run("--inject", script) {
+                self.report_inapplicable(&format!("{error:#}"))?;
+            }
         }
         Ok(true)
     }
@@ -254,6 +256,15 @@ impl<'a> Deployment<'a> {
         Ok(self.context.guard.spawn(&mut command, self.wakeup)?)
     }
 
+    /// Leaves the run without a result, for the reason in this clause.
+    pub(super) fn report_inapplicable(&self, reason: &str) -> anyhow::Result<()> {
+        Ok(fs::write(self.job.dir.join(run_dir::INAPPLICABLE), reason)?)
+    }
+
+    pub(super) fn is_inapplicable(&self) -> bool {
+        self.job.dir.join(run_dir::INAPPLICABLE).exists()
+    }
+
     /// Returns whether the run's plan has a fault.
     pub(super) fn has_faults(&self) -> io::Result<bool> {
         Ok(fs::metadata(self.job.dir.join(run_dir::PLAN))?.len() > 0)
@@ -266,6 +277,13 @@ impl<'a> Deployment<'a> {
 
     fn heal(&mut self) -> anyhow::Result<()> {
         match (std::mem::take(&mut self.needs_healing), &self.context.arguments.heal) {
+            // After --inject has failed, there may be nothing to heal.
+            (true, Some(script)) if self.is_inapplicable() => {
+                if let Err(error) = self.run("--heal", script) {
+                    note(&format!("{error:#}"));
+                }
+                Ok(())
+            }
             (true, Some(script)) => self.run("--heal", script).map(drop),
             _ => Ok(()),
         }
@@ -353,7 +371,7 @@ impl<'a> Deployment<'a> {
     /// Stops the processes, and adds the services' failures and output to a result.
     pub(super) fn finish(mut self, mut result: TestResult) -> anyhow::Result<TestResult> {
         self.cluster.stop();
-        result.service_failures = self.services.iter().filter_map(Service::failure).collect();
+        result.service_failures = self.services.iter().flat_map(Service::failures).collect();
         for instance in self.instances() {
             result.output += &instance.output()?;
         }
@@ -372,8 +390,13 @@ impl Drop for Deployment<'_> {
 
 /// Returns the end of a log.
 pub(super) fn read_tail(path: &Path) -> io::Result<String> {
+    read_tail_after(path, 0)
+}
+
+/// Like [`read_tail`], but omits the first `start` bytes of the log.
+pub(super) fn read_tail_after(path: &Path, start: u64) -> io::Result<String> {
     let mut file = File::open(path)?;
-    file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(MAX_OUTPUT)))?;
+    file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(MAX_OUTPUT).max(start)))?;
     let mut bytes = Vec::new();
     file.read_to_end(&mut bytes)?;
     Ok(String::from_utf8_lossy(&bytes).into_owned())

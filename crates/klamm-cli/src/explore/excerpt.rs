@@ -6,6 +6,8 @@ use klamm_explore::text::truncate;
 const MAX_LEN: usize = 200;
 /// The maximum number of lines that a message is taken from.
 const MAX_LINES: usize = 4;
+/// The number of log lines that a process may print between its fatal error and its exit.
+const MAX_SHUTDOWN_LINES: usize = 5;
 
 /// Returns the first failure that pytest, `cargo test`, `go test`, Jest, Vitest, Maven or Gradle
 /// prints, or else the first assertion error, or else Python's last exception, or else the last
@@ -110,9 +112,45 @@ pub(super) fn last_line(output: &str) -> Option<String> {
     output.lines().map(str::trim).rfind(|line| !line.is_empty()).map(|line| truncate(line, MAX_LEN))
 }
 
+/// Returns the error with which a process has exited: its panic or its exception, or else its last
+/// line. Most runtimes print a stack trace after the message.
+pub(super) fn last_error(output: &str) -> Option<String> {
+    let output = without_colors(output);
+    let lines =
+        Vec::from_iter(output.lines().filter(|line| line.starts_with(|first: char| !first.is_whitespace())));
+    let is_exception = |line: &&&str| {
+        let name = line.split([':', ' ']).next().unwrap_or_default();
+        name.ends_with("Error") || name.ends_with("Exception") || line.starts_with("Caused by: ")
+    };
+    let go_panic =
+        lines.iter().rfind(|line| line.starts_with("panic: ") || line.starts_with("fatal error: "));
+    let rust_panic = lines.windows(2).rfind(|pair| is_rust_panic(pair[0])).map(|pair| &pair[1]);
+    let exception = lines.iter().rev().take(MAX_SHUTDOWN_LINES + 1).find(is_exception);
+    last_line(go_panic.or(rust_panic).or(exception).copied().unwrap_or(&output))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn last_error_skips_the_stack_trace_of_each_runtime() {
+        for (before, error, after) in [
+            ("Traceback (most recent call last):\n  File a.py", "NameError: loger", "%4|TERMINATE|rdkafka"),
+            ("started", "Exception in thread \"main\" java.lang.Error: full", "\tat A.main(A.java:3)"),
+            ("a.BException: x\n\tat A", "Caused by: java.io.IOException: full", "\tat B\n\t... 3 more"),
+            (
+                "a.js:1\nthrow e\n^",
+                "TypeError: x is null",
+                "    at a.js:1 {\n  code: 1\n}\n\nNode.js v20.19.0",
+            ),
+            ("started", "panic: full", "\ngoroutine 1 [running]:\nmain.main()\n\t/a.go:3\nexit status 2"),
+            ("thread 'main' panicked at a.rs:1:1:", "full", "note: run with `RUST_BACKTRACE=1`"),
+            ("KeyError: handled\n1\n2\n3\n4\n5", "giving up", ""),
+        ] {
+            assert_eq!(last_error(&format!("{before}\n{error}\n{after}\n")).as_deref(), Some(error));
+        }
+    }
 
     #[test]
     fn finds_the_assertion_of_each_runner() {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use klamm_server::records::record::now;
 
-use super::deployment::read_tail;
+use super::deployment::{read_tail, read_tail_after};
 use super::excerpt;
 use super::guard::{Guard, Guarded};
 use super::service_log;
@@ -54,8 +54,11 @@ pub(super) struct Instance<'a> {
     state: State<'a>,
     /// How it ended each time that it failed by itself.
     exits: Vec<Exit>,
-    /// The last line of its log at the first of those exits.
+    /// The last error in its log at the first of those exits, and at the latest one.
     first_error: Option<String>,
+    last_error: Option<String>,
+    /// The size of its log at the last start.
+    log_start: u64,
     started: Instant,
     /// The CPU time that it had used at `sampled`.
     cpu_time: Duration,
@@ -75,6 +78,8 @@ impl<'a> Instance<'a> {
             state: State::Stopped,
             exits: Vec::new(),
             first_error: None,
+            last_error: None,
+            log_start: 0,
             started: Instant::now(),
             cpu_time: Duration::ZERO,
             sampled: Instant::now(),
@@ -122,6 +127,7 @@ impl<'a> Instance<'a> {
         self.record(if self.started_ms == 0 { "was started" } else { "was restarted" });
         (self.started, self.started_ms) = (Instant::now(), now().unsigned_abs());
         (self.cpu_time, self.sampled) = (Duration::ZERO, self.started);
+        self.log_start = std::fs::metadata(&self.log).map_or(0, |metadata| metadata.len());
         let tree = guard.spawn(&mut self.command, wakeup);
         self.state = State::Running(tree.with_context(|| format!("cannot start {}", self.title))?);
         Ok(())
@@ -152,8 +158,10 @@ impl<'a> Instance<'a> {
                 Some(exit) => {
                     let backoff = RESTART_BACKOFF * (1 << (self.exits.len() / 2).min(8));
                     self.record(&exit.to_string());
+                    let output = read_tail_after(&self.log, self.log_start).unwrap_or_default();
+                    self.last_error = excerpt::last_error(&output);
                     if self.exits.is_empty() {
-                        self.first_error = excerpt::last_line(&read_tail(&self.log).unwrap_or_default());
+                        self.first_error.clone_from(&self.last_error);
                     }
                     self.exits.push(exit);
                     self.state = State::Starting(now + backoff.min(MAX_RESTART_BACKOFF));
@@ -186,11 +194,21 @@ impl<'a> Instance<'a> {
 
     /// Returns how it has failed by itself, as a predicate.
     pub(super) fn failure(&self) -> Option<String> {
-        let exit = self.exits.first()?;
-        let times =
-            if self.exits.len() == 1 { String::new() } else { format!(" {} times", self.exits.len()) };
-        let error = self.first_error.as_ref();
-        Some(format!("{exit}{times}{}", error.map(|line| format!(": {line}")).unwrap_or_default()))
+        let mut predicate = self.exits.last()?.to_string();
+        if self.exits.len() > 1 {
+            predicate += &format!(" (the last of {} exits)", self.exits.len());
+        }
+        if let Some(error) = &self.last_error {
+            predicate += &format!(": {error}");
+        }
+        // The first error may have caused the later ones. Times and offsets differ anyway.
+        let words = |error: &Option<String>| error.as_ref().map(|error| error.replace(char::is_numeric, ""));
+        if let Some(first) = &self.first_error
+            && words(&self.first_error) != words(&self.last_error)
+        {
+            predicate += &format!(" (at its first exit: {first})");
+        }
+        Some(predicate)
     }
 
     /// Returns the end of its log under a heading, unless that is empty.

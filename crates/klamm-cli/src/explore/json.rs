@@ -2,7 +2,10 @@
 
 use std::path::PathBuf;
 
-use klamm_explore::{Class, Ending, Failure, Summary, Test, Trial, Unexplored, Verdict, Warning, text};
+use klamm_explore::{
+    Class, Ending, Failure, SideEffect, SideEffectGroup, Summary, Test, Trial, Unexplored, Verdict, Warning,
+    text,
+};
 use klamm_findings::Finding;
 use serde_json::{Value, json};
 
@@ -30,6 +33,7 @@ pub(super) fn render(summary: &Summary<'_>) -> Value {
         "caused_by_test": failures(|verdict| verdict == Verdict::OwnClient),
         "flaky": Vec::from_iter(summary.failures_with(|verdict| verdict == Verdict::Flaky).map(flaky)),
         "warnings": Vec::from_iter(summary.warnings.iter().map(warning)),
+        "side_effects": Vec::from_iter(summary.side_effects.iter().map(side_effect_group)),
         "stale": summary.stale,
         "not_tried": summary.not_tried,
         "notes": ([&summary.not_tried[..], &summary.notes[..]].concat()),
@@ -78,6 +82,7 @@ fn trial(test: &Test, trial: &Trial, is_virtual: bool) -> Value {
         "fired_runs": fired_runs,
         "faults": run.journal.describe_faults(),
         "ending": run.ending,
+        "side_effects": Vec::from_iter(trial.side_effects.iter().map(side_effect)),
         "findings": Vec::from_iter(run.warnings().map(finding)),
         "seconds": run.real_duration.as_secs_f64(),
         "virtual_seconds": is_virtual.then_some(run.result.duration.as_secs_f64()),
@@ -113,6 +118,16 @@ fn path(file: Option<&PathBuf>) -> Option<String> {
 
 fn warning(warning: &Warning<'_>) -> Value {
     json!({ "finding": finding(warning.finding), "tokens": Vec::from_iter(warning.plans.iter().map(ToString::to_string)) })
+}
+
+fn side_effect(effect: &SideEffect) -> Value {
+    json!({ "kind": effect.kind.name(), "message": effect.sentence() })
+}
+
+fn side_effect_group(group: &SideEffectGroup<'_>) -> Value {
+    let mut value = side_effect(group.effect);
+    value["tokens"] = group.plans.iter().map(ToString::to_string).collect();
+    value
 }
 
 fn finding(finding: &Finding) -> Value {

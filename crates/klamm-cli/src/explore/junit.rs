@@ -10,7 +10,7 @@ pub(super) fn render(summary: &Summary<'_>) -> String {
             test.name(),
             &trial.plan.to_string(),
             trial.run.real_duration.as_secs_f64(),
-            &result(summary, trial),
+            &(result(summary, trial) + &side_effects(trial)),
         )
     });
     let untried = |test: &Test| {
@@ -70,6 +70,11 @@ fn result(summary: &Summary<'_>, trial: &Trial) -> String {
             )
         }
     }
+}
+
+fn side_effects(trial: &Trial) -> String {
+    let lines = Vec::from_iter(trial.side_effects.iter().map(|effect| escape(&effect.sentence())));
+    if lines.is_empty() { String::new() } else { format!("<system-out>{}</system-out>", lines.join("\n")) }
 }
 
 fn skip(reason: &str) -> String {

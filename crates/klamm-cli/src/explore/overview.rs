@@ -49,6 +49,13 @@ pub(super) fn write(
         })
     });
     data["skipped"] = skipped.collect();
+    // The overview lists the side effects as the first warnings.
+    let mut warnings = Vec::new();
+    for effect in data["side_effects"].as_array().into_iter().flatten() {
+        warnings.push(json!({ "finding": { "message": effect["message"] }, "tokens": effect["tokens"] }));
+    }
+    warnings.extend(data["warnings"].as_array().into_iter().flatten().cloned());
+    data["warnings"] = json!(warnings);
     data["command"] = json!(title);
     data["headline"] = json!(text::headline(summary));
     let page = Page::load()?.render(&StartData::Exploration { exploration: &data });

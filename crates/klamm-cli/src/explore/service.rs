@@ -70,6 +70,15 @@ impl<'a> Service<'a> {
     pub(super) fn failure(&self) -> Option<ServiceFailure> {
         Some(ServiceFailure { name: self.name.to_owned(), predicate: self.first.failure()? })
     }
+
+    /// Returns how each instance has failed by itself.
+    pub(super) fn failures(&self) -> impl Iterator<Item = ServiceFailure> + use<> {
+        let of_second = self.second.failure().map(|predicate| ServiceFailure {
+            name: self.name.to_owned(),
+            predicate: format!("had a second instance, which {predicate}"),
+        });
+        self.failure().into_iter().chain(of_second)
+    }
 }
 
 /// Marks a run's directory as having these services. Call this before its cluster starts.

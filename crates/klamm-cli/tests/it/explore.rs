@@ -275,7 +275,7 @@ fn service_output_is_compared_whatever_its_topic_is_called() {
         let ignored = scope.spawn(explore(&["--ignore-field", "value#2", "--json"]));
         (explore(&[])(), ignored.join().unwrap())
     });
-    let expected = "_out-changelog had a 2 instead of a 1 and 2 more.\n   Pass --ignore-field '_out-changelog=value#2' if";
+    let expected = "_out-changelog had a 2 instead of a 1, and 2 more changed records.\n   Pass --ignore-field '_out-changelog=value#2' if";
     assert!(changed.0 == Some(1) && changed.1.contains(expected), "{}", changed.1);
     assert!(ignored.0 == Some(0) && ignored.1.contains("had a 2 once too often"), "{}", ignored.1);
 }
@@ -405,8 +405,9 @@ fn loss_of_the_seeding_producer_is_undecided_until_the_user_declares_it() {
 #[test]
 fn failure_names_the_option_for_a_producer_that_may_be_the_tests() {
     let script = "produce --acks 1; check";
-    explore(&["--faults", "lose-response"], script)
-        .assert(1, "Pass --ignore-client producer=t if the producer");
+    let explored = explore(&["--faults", "lose-response"], script);
+    explored.assert(1, "Pass --ignore-client producer=t if the producer");
+    explored.assert(1, "FAILED: 1 fault caused a failure (by hitting the producer klamm of t)");
     explore(&["--faults", "lose-response", "--ignore-client", "producer=t"], script)
         .assert(0, "PASSED under 1 fault");
 }
@@ -562,7 +563,9 @@ fn progress_bar_is_shown_on_a_terminal() {
     assert!(has_line("Exploring [================] 2/2 faults, 1 failed, "), "{lines:#?}");
     assert!(lines.iter().any(|line| line.contains(" s; lose-response@")), "{lines:#?}");
     assert!(has_line("FAILED under 1 of 2 faults") && !terminal.contains('\x1b'), "{lines:#?}");
-    assert_eq!(lines.last(), Some(&"FAILED: 1 fault broke the application, 1 did no harm."));
+    // The last line is wrapped.
+    let conclusion = "FAILED: 1 fault caused a failure (by hitting the producer klamm of t), 1 did no harm.";
+    assert_eq!(lines[lines.len() - 2..].join(" "), conclusion);
 }
 
 #[test]

@@ -28,6 +28,7 @@ mod schema_registry_server;
 mod security_settings;
 mod serve;
 mod services;
+mod side_effects;
 mod sim;
 mod studio;
 mod studio_engine;

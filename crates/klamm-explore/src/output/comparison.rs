@@ -20,9 +20,37 @@ pub struct Comparison {
     /// The topics in which only the last record of each key counts.
     pub last_per_key: Vec<String>,
     pub ignored_topics: Vec<String>,
+    /// Glob patterns for the names of the headers that are not compared.
+    pub ignored_headers: Vec<String>,
+    /// The details in which a difference is a failure, instead of a side effect.
+    pub required: Vec<Detail>,
+}
+
+/// What is compared besides the keys and the values of the records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Detail {
+    /// The order of each key's records.
+    Order,
+    Headers,
+}
+
+impl FromStr for Detail {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        match text {
+            "order" => Ok(Self::Order),
+            "headers" => Ok(Self::Headers),
+            _ => Err(Error::new("expected headers or order")),
+        }
+    }
 }
 
 impl Comparison {
+    pub(super) fn ignores_header(&self, name: &str) -> bool {
+        self.ignored_headers.iter().any(|pattern| matches_glob(pattern, name))
+    }
+
     pub(crate) fn ignores_topic(&self, topic: &str) -> bool {
         topic != OBSERVED && self.ignored_topics.iter().any(|pattern| matches_glob(pattern, topic))
     }

@@ -2,9 +2,12 @@
 
 use klamm_sorted::SortedSet;
 
+use super::comparison::Detail;
+use super::topic::list;
 use crate::explanation::Suggestion;
-use crate::service::{Delivery, Input, Record};
-use crate::text::truncate;
+use crate::service::{Delivery, Input, OBSERVED, Position, Record};
+use crate::side_effect::{SideEffect, SideEffectKind};
+use crate::text::{count, truncate};
 
 /// The maximum number of characters of a record in a message.
 pub(super) const MAX_SHOWN: usize = 100;
@@ -14,7 +17,7 @@ pub(super) const MAX_SHOWN: usize = 100;
 pub(super) struct Shown {
     pub(super) topic: String,
     pub(super) text: String,
-    /// The index of the input that an expected record is from, if that is known.
+    /// The index of the input that an expected record or a dead letter is from, if known.
     pub(super) input: Option<usize>,
 }
 
@@ -37,6 +40,32 @@ impl Shown {
 pub(super) struct Change {
     pub(super) expected: String,
     pub(super) found: Shown,
+    /// Whether only numbers differ, and each has a greater magnitude than expected.
+    pub(super) has_grown: bool,
+}
+
+/// A difference in the headers or the order of a topic's records.
+#[derive(Debug, Clone)]
+pub(super) struct ChangedDetail {
+    pub(super) detail: Detail,
+    pub(super) topic: String,
+    pub(super) clause: String,
+    /// Whether `--require-same` makes it a failure.
+    pub(super) is_failure: bool,
+}
+
+/// The facts about an output that select a cause and a fix. They never decide a verdict.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Symptoms {
+    /// The position of each missing record's input, where that is known.
+    pub(crate) missing_inputs: Vec<Option<Position>>,
+    pub(crate) has_changed_values: bool,
+    /// Records differ only in numbers that are too large, as if something was counted twice.
+    pub(crate) has_only_grown: bool,
+    /// The run fails because of the order of its records.
+    pub(crate) has_changed_order: bool,
+    /// A line of `--observe` is duplicated or changed. Kafka's transactions do not cover those.
+    pub(crate) is_outside_kafka: bool,
 }
 
 /// The records in which an output differs from the expected one.
@@ -52,6 +81,9 @@ pub(crate) struct Difference {
     pub(super) duplicates: Vec<Shown>,
     /// The records that contain a whole input, in topics that are empty without faults.
     pub(super) dead_letters: Vec<Shown>,
+    /// The expected records that are absent, because their input became a dead letter.
+    pub(super) replaced: Vec<Shown>,
+    pub(super) details: Vec<ChangedDetail>,
     /// The options that would apply.
     pub(crate) suggestions: Vec<Suggestion>,
 }
@@ -83,8 +115,58 @@ impl Difference {
         !self.missing.is_empty() && self.missing.iter().all(|record| record.input.is_none())
     }
 
-    pub(crate) const fn has_changes(&self) -> bool {
-        !self.changed.is_empty() || !self.unexpected.is_empty()
+    pub(crate) fn has_changes(&self) -> bool {
+        !self.changed.is_empty() || !self.unexpected.is_empty() || self.failed_detail().is_some()
+    }
+
+    fn failed_detail(&self) -> Option<&ChangedDetail> {
+        self.details.iter().find(|change| change.is_failure)
+    }
+
+    pub(crate) fn symptoms(&self, inputs: &[Input]) -> Symptoms {
+        let input_position = |record: &Shown| inputs.get(record.input?)?.record.position.clone();
+        let mut repeated = self.changed.iter().map(|change| &change.found).chain(&self.duplicates);
+        Symptoms {
+            missing_inputs: self.missing.iter().map(input_position).collect(),
+            has_changed_values: !self.changed.is_empty(),
+            has_only_grown: !self.changed.is_empty() && self.changed.iter().all(|change| change.has_grown),
+            has_changed_order: self.failed_detail().is_some_and(|change| change.detail == Detail::Order),
+            is_outside_kafka: repeated.any(|record| record.topic == OBSERVED),
+        }
+    }
+
+    /// Returns the dead letters of each topic, and the differences in headers and order.
+    pub(crate) fn side_effects(&self) -> Vec<SideEffect> {
+        let mut effects = Vec::new();
+        for letters in self.dead_letters.chunk_by(|first, second| first.topic == second.topic) {
+            let clause = self.describe_dead_letters(letters);
+            effects.push(SideEffect::new(SideEffectKind::DeadLetters, &letters[0].topic, clause));
+        }
+        for ChangedDetail { detail, topic, clause, .. } in &self.details {
+            let kind = match detail {
+                Detail::Order => SideEffectKind::Reordering,
+                Detail::Headers => SideEffectKind::ChangedHeaders,
+            };
+            effects.push(SideEffect::new(kind, topic, clause.clone()));
+        }
+        effects
+    }
+
+    /// Returns a clause about the dead letters of one topic, and the output that they replace.
+    fn describe_dead_letters(&self, letters: &[Shown]) -> String {
+        let mut topics = SortedSet::new();
+        for record in &self.replaced {
+            if letters.iter().any(|letter| letter.input == record.input) {
+                topics.insert(record.topic.clone());
+            }
+        }
+        let Shown { topic, text, .. } = &letters[0];
+        let place = if topics.is_empty() {
+            format!("{topic}, in addition to the usual output")
+        } else {
+            format!("{topic} instead of {}", list(&topics))
+        };
+        format!("{} went to {place}: {}.", count(letters.len(), "dead letter"), and_more(text, letters.len()))
     }
 
     pub(crate) const fn has_duplicates(&self) -> bool {
@@ -98,7 +180,7 @@ impl Difference {
     }
 
     /// Returns whether the output differs in duplicates at most.
-    pub(super) const fn is_complete(&self) -> bool {
+    pub(super) fn is_complete(&self) -> bool {
         self.missing.is_empty() && !self.has_changes()
     }
 
@@ -130,11 +212,16 @@ impl Difference {
 
     /// Returns a clause about the changed or unexpected records, if there are any.
     pub(crate) fn describe_changes(&self) -> Option<String> {
-        if let Some(Change { expected, found }) = self.changed.first() {
-            let expected = and_more(expected, self.changed.len());
-            return Some(format!("{} had {} instead of {expected}.", found.topic, found.text));
+        if let Some(Change { expected, found, .. }) = self.changed.first() {
+            let others = match self.changed.len() - 1 {
+                0 => String::new(),
+                others => format!(", and {}", count(others, "more changed record")),
+            };
+            return Some(format!("{} had {} instead of {expected}{others}.", found.topic, found.text));
         }
-        let Shown { topic, text, .. } = self.unexpected.first()?;
+        let Some(Shown { topic, text, .. }) = self.unexpected.first() else {
+            return self.failed_detail().map(|change| change.clause.clone());
+        };
         Some(format!(
             "{topic} had {}, which no run without faults wrote.",
             and_more(text, self.unexpected.len())
@@ -143,8 +230,9 @@ impl Difference {
 
     /// Returns a clause about the duplicates or the dead letters, if there are any.
     pub(crate) fn describe_duplicates(&self) -> Option<String> {
-        if let Some(Shown { topic, text, .. }) = self.dead_letters.first() {
-            return Some(format!("{topic} had the dead letter {}.", and_more(text, self.dead_letters.len())));
+        if let Some(letters) = self.dead_letters.chunk_by(|first, second| first.topic == second.topic).next()
+        {
+            return Some(self.describe_dead_letters(letters));
         }
         let Shown { topic, text, .. } = self.duplicates.first()?;
         Some(format!("{topic} had {} once too often.", and_more(text, self.duplicates.len())))

@@ -5,32 +5,51 @@
 //!
 //! - `fields.rs` splits a record into fields, and `identity.rs` finds those that identify it.
 //! - `topic.rs` learns and compares the records of one topic.
+//! - `headers.rs` and `order.rs` compare the headers and the order of the records that are equal.
 //! - `difference.rs` has the result, and describes it.
 
 mod comparison;
+#[cfg(test)]
+mod detail_properties;
 mod difference;
 mod fields;
+mod headers;
 mod identity;
+mod order;
+mod overtaking;
 #[cfg(test)]
 mod properties;
 #[cfg(test)]
 pub(crate) mod tests;
 mod topic;
 
-pub use self::comparison::{Comparison, FieldPattern};
-pub(crate) use self::difference::Difference;
+pub use self::comparison::{Comparison, Detail, FieldPattern};
+pub(crate) use self::difference::{Difference, Symptoms};
 use klamm_sorted::{SortedMap, SortedSet};
 
-use self::difference::Shown;
+use self::difference::{ChangedDetail, Shown};
 use self::fields::{Fields, contains_input, fields};
+use self::headers::ExpectedHeaders;
+use self::order::ExpectedOrder;
 use self::topic::{ExpectedTopic, TopicSample};
 use crate::explanation::Suggestion;
 use crate::service::{Input, OBSERVED, Output, Record};
+
+/// The option that accepts missing records if later ones have the same keys.
+pub(crate) const LAST_PER_KEY: &str = "--last-per-key";
+
+/// The headers and the order of a topic's records.
+#[derive(Debug, Clone)]
+struct ExpectedDetails {
+    headers: ExpectedHeaders,
+    order: ExpectedOrder,
+}
 
 /// The output that each run must have.
 #[derive(Debug, Clone)]
 pub(crate) struct ExpectedOutput {
     topics: SortedMap<String, ExpectedTopic>,
+    details: SortedMap<String, ExpectedDetails>,
     /// For a topic with repeated keys, what `--last-per-key` would expect.
     last_per_key: SortedMap<String, ExpectedTopic>,
     /// The topics that differ between the runs without faults.
@@ -48,6 +67,7 @@ impl ExpectedOutput {
     pub(crate) fn learn(runs: [&Output; 2], inputs: &[Input], comparison: &Comparison) -> Self {
         let mut expected = Self {
             topics: SortedMap::new(),
+            details: SortedMap::new(),
             last_per_key: SortedMap::new(),
             incomparable: SortedSet::new(),
             inputs: inputs.to_vec(),
@@ -78,6 +98,18 @@ impl ExpectedOutput {
                     .to_owned(),
             );
         }
+        let has_order = expected.details.values().any(|details| details.order.compared > 0);
+        if comparison.required.contains(&Detail::Order) && !has_order {
+            expected.gaps.push(
+                "--require-same order checked nothing. It needs two different output records that have the same \
+                 key, come from the same input partition, and have the same order in both runs without faults."
+                    .to_owned(),
+            );
+        }
+        if !comparison.ignored_headers.is_empty() {
+            let names = comparison.ignored_headers.join(", ");
+            expected.notes.push(format!("Not compared, because of --ignore-header: {names}."));
+        }
         expected
     }
 
@@ -91,7 +123,12 @@ impl ExpectedOutput {
         }
         match ExpectedTopic::learn(sample) {
             Ok(topic) => {
-                self.notes.push(topic.describe());
+                let [first, second] = sample.runs.map(|records| topic.arrivals(records));
+                let headers = ExpectedHeaders::learn([&first, &second]);
+                let order = ExpectedOrder::learn([&first, &second], &topic.origins(), &self.inputs);
+                let sentences = [topic.describe()].into_iter().chain(headers.limits()).chain(order.limit());
+                self.notes.push(Vec::from_iter(sentences).join(" "));
+                self.details.insert(name.to_owned(), ExpectedDetails { headers, order });
                 self.gaps.extend(topic.blind_spot());
                 self.topics.insert(name.to_owned(), topic);
             }
@@ -118,7 +155,9 @@ impl ExpectedOutput {
         for (name, topic) in &self.topics {
             let records = records(output, name);
             let mut of_topic = topic.compare(records);
-            of_topic.missing.retain(|record| !record.input.is_some_and(|input| dead_inputs.contains(&input)));
+            let is_replaced =
+                |record: &mut Shown| record.input.is_some_and(|input| dead_inputs.contains(&input));
+            difference.replaced.extend(of_topic.missing.extract_if(.., is_replaced));
             let is_equal_per_key = self
                 .last_per_key
                 .get(name)
@@ -134,6 +173,23 @@ impl ExpectedOutput {
         let changed_topics = difference.changed_topics();
         if difference.missing.is_empty() && self.topics.keys().any(|name| !changed_topics.contains(name)) {
             difference.suggestions.extend(changed_topics.iter().filter_map(|name| suggest_ignoring(name)));
+        }
+        difference
+    }
+
+    /// Like [`Self::compare`], and also compares the headers and the order. `inputs` are the run's.
+    pub(crate) fn compare_in_detail(&self, output: &Output, inputs: &[Input]) -> Difference {
+        let mut difference = self.compare(output);
+        for (name, ExpectedDetails { headers, order }) in &self.details {
+            let arrivals = self.topics[name].arrivals(records(output, name));
+            for (detail, clause) in [
+                (Detail::Order, order.compare(name, &arrivals, inputs)),
+                (Detail::Headers, headers.compare(name, &arrivals, &self.comparison)),
+            ] {
+                let Some(clause) = clause else { continue };
+                let is_failure = self.comparison.required.contains(&detail);
+                difference.details.push(ChangedDetail { detail, topic: name.clone(), clause, is_failure });
+            }
         }
         difference
     }
@@ -154,7 +210,9 @@ impl ExpectedOutput {
                 match contained.min_by_key(|index| dead_inputs.contains(index)) {
                     Some(input) => {
                         dead_inputs.insert(input);
-                        difference.dead_letters.push(Shown::new(name, record));
+                        difference
+                            .dead_letters
+                            .push(Shown { input: Some(input), ..Shown::new(name, record) });
                     }
                     None => difference.unexpected.push(Shown::new(name, record)),
                 }
@@ -169,9 +227,12 @@ fn records<'a>(output: &'a Output, topic: &str) -> &'a [Record] {
 }
 
 fn suggest_last_per_key(topic: &str) -> Suggestion {
-    Suggestion::new(format!("only the last record of each key in {topic} matters"), "--last-per-key", topic)
+    let claim =
+        format!("each record in {topic} replaces the earlier ones with its key, so that they may be lost");
+    Suggestion::new(claim, LAST_PER_KEY, topic)
 }
 
 fn suggest_ignoring(topic: &str) -> Option<Suggestion> {
-    (topic != OBSERVED).then(|| Suggestion::new(format!("{topic} does not matter"), "--ignore-topic", topic))
+    let claim = format!("records in {topic} may be lost or incorrect");
+    (topic != OBSERVED).then(|| Suggestion::new(claim, "--ignore-topic", topic))
 }

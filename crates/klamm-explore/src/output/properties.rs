@@ -52,8 +52,8 @@ impl Service {
             place: format!("in-0 offset {offset}"),
             delivery: crate::service::Delivery::Written,
             record: Record {
-                key: None,
                 value: Some(format!(r#"{{"order": {order}, "count": {}}}"#, offset % 2 + 1)),
+                ..Record::default()
             },
         };
         self.orders.iter().enumerate().map(input).collect()
@@ -84,7 +84,7 @@ impl Service {
                 Vec::from_iter(fields.iter().map(|(name, value)| format!("{name}={value}"))).join(" ")
             }
         };
-        Record { key: None, value: Some(value) }
+        Record { value: Some(value), ..Record::default() }
     }
 
     fn records(&self, items: &[Item], run: usize) -> Vec<Record> {

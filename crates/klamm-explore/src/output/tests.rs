@@ -7,7 +7,7 @@ use crate::service::{Delivery, TopicOutput};
 fn record(text: &str) -> Record {
     let (key, value) =
         text.split_once('>').map_or((None, text), |(key, value)| (Some(key.to_owned()), value));
-    Record { key, value: (value != "null").then(|| value.replace('\'', "\"")) }
+    Record { key, value: (value != "null").then(|| value.replace('\'', "\"")), ..Record::default() }
 }
 
 pub(crate) fn output(topics: &[(&str, &[&str])]) -> Output {
@@ -99,7 +99,7 @@ fn counter_with_the_values_of_the_id_does_not_hide_which_record_is_lost() {
     let renumbered = ["{'order':1,'n':1}", "{'order':1,'n':2}", "{'order':2,'n':3}", "{'order':3,'n':4}"];
     assert_eq!(
         compare(&expected, &renumbered),
-        "out had {'order':1,'n':2} instead of {'order':1,'n':1} and 2 more. --ignore-field out=value.n"
+        "out had {'order':1,'n':2} instead of {'order':1,'n':1}, and 2 more changed records. --ignore-field out=value.n"
     );
     for option in ["--ignore-field n", "--ignore-field o*=value.n"] {
         let expected = learn(&ORDERS, &numbered, &numbered, option);
@@ -207,7 +207,7 @@ fn counter_that_moves_between_records_must_keep_its_values() {
     );
     assert_eq!(
         compare_all(&expected, &[("out", &["1|a", "2|b"]), ("dead", &["c"])]),
-        "dead had the dead letter c."
+        "1 dead letter went to dead instead of out: c."
     );
 }
 
@@ -222,7 +222,7 @@ fn only_a_record_with_the_whole_input_is_a_dead_letter() {
         "{'error':'timeout','record':{'item':'y', 'order':2}}",
         r"{'record':'{\'item\':\'y\', \'order\':2}'}",
     ] {
-        assert_eq!(with_letter(letter), format!("dead had the dead letter {letter}."));
+        assert_eq!(with_letter(letter), format!("1 dead letter went to dead instead of out: {letter}."));
     }
     for letter in
         [fed[0], "{'order':2}", "{'attempts':2,'item':'y'}", "{'order':2,'old':{'item':'y'}}", "null"]
@@ -232,7 +232,7 @@ fn only_a_record_with_the_whole_input_is_a_dead_letter() {
 
     let expected = expect(&["7", "9"], &["7", "9"]);
     let with_letter = |letter| compare_all(&expected, &[("out", &["7"]), ("dead", &[letter])]);
-    assert!(with_letter("{'record':'9'}").starts_with("dead had the dead letter"));
+    assert!(with_letter("{'record':'9'}").starts_with("1 dead letter went to dead"));
     assert!(with_letter("{'attempts':9}").starts_with("9 never reached"));
 }
 
@@ -330,4 +330,32 @@ fn change_of_a_long_record_names_the_fields_that_differ() {
         difference.describe_changes().unwrap(),
         "out had a record with value.total = 6 instead of value.total = 5."
     );
+}
+
+#[test]
+fn changed_key_is_shown_with_the_expected_one() {
+    let expected = expect(&LETTERS, &["k>a 1", "k>b 1"]);
+    for (second, clause) in [
+        ("b 1", "out had b 1 with no key instead of the key k."),
+        ("l>b 2", "out had b 2 with the key l instead of b 1 with the key k."),
+    ] {
+        let actual = compare(&expected, &["k>a 1", second]);
+        assert!(actual.starts_with(clause), "{actual}");
+    }
+}
+
+#[test]
+fn dead_letter_whose_output_has_arrived_replaces_nothing() {
+    assert_eq!(
+        compare_all(&expect(&LETTERS, &LETTERS), &[("out", &LETTERS), ("retry", &["a", "b"])]),
+        "2 dead letters went to retry, in addition to the usual output: a and 1 more."
+    );
+}
+
+#[test]
+fn required_order_that_cannot_be_compared_is_a_gap() {
+    let usual = output(&[("out", &LETTERS)]);
+    let comparison = Comparison { required: vec![Detail::Order], ..Comparison::default() };
+    let gaps = ExpectedOutput::learn([&usual, &usual], &inputs(&LETTERS), &comparison).gaps;
+    assert!(gaps[0].starts_with("--require-same order checked nothing."), "{gaps:?}");
 }

@@ -46,7 +46,44 @@ pub(super) struct ExpectedTopic {
 struct Expected {
     /// The fields that are neither volatile nor unattached.
     fields: Fields,
+    key: Option<String>,
     shown: Shown,
+}
+
+impl Expected {
+    /// Describes how a record with these fields differs from this one.
+    fn change(&self, record: &Record, fields: &Fields) -> Change {
+        let differing = differing_fields(fields, &self.fields);
+        let number = |fields: &Fields, name: &String| fields.get(name)?.text.parse::<f64>().ok();
+        let has_grown = differing.iter().all(|name| {
+            let numbers = number(fields, name).zip(number(&self.fields, name));
+            numbers.is_some_and(|(found, expected)| found.abs() > expected.abs())
+        });
+        let (mut found, mut expected) = (Shown::new(&self.shown.topic, record), self.shown.text.clone());
+        if found.is_truncated() {
+            // The start of a long record may not show what differs.
+            found.text = format!("a record with {}", values_of(&differing, fields));
+            expected = values_of(&differing, &self.fields);
+        } else if differing.iter().any(|name| name.starts_with("key")) {
+            let usual_value =
+                if found.text == expected { String::new() } else { format!("{expected} with ") };
+            expected = usual_value + &describe_key(self.key.as_deref());
+            found.text += &format!(" with {}", describe_key(record.key.as_deref()));
+        }
+        Change { expected, found, has_grown }
+    }
+}
+
+fn describe_key(key: Option<&str>) -> String {
+    key.map_or_else(|| "no key".to_owned(), |key| format!("the key {}", truncate(key, MAX_SHOWN)))
+}
+
+/// A record of a run that is equal to an expected one.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Arrival<'a> {
+    /// The index of the first expected record that it is equal to.
+    pub(super) expected: usize,
+    pub(super) record: &'a Record,
 }
 
 /// The number of records with each value of a field.
@@ -112,7 +149,11 @@ impl ExpectedTopic {
         let origins = topic.identity.origins(&stable, &first, sample.inputs);
         for (index, record) in records.into_iter().enumerate() {
             let shown = Shown { input: origins[index], ..Shown::new(sample.name, record) };
-            topic.records.push(Expected { fields: topic.attached(&first[index]), shown });
+            topic.records.push(Expected {
+                fields: topic.attached(&first[index]),
+                key: record.key.clone(),
+                shown,
+            });
         }
         Ok(topic)
     }
@@ -169,6 +210,26 @@ impl ExpectedTopic {
         })
     }
 
+    /// Returns the records that are equal to expected ones, including duplicates.
+    pub(super) fn arrivals<'a>(&self, records: &'a [Record]) -> Vec<Arrival<'a>> {
+        let mut indexes = SortedMap::new();
+        for (index, expected) in self.records.iter().enumerate() {
+            indexes.entry(&expected.fields).or_insert(index);
+        }
+        let (records, mut arrivals) = (self.relevant(records), Vec::new());
+        for (fields, record) in self.split(&records).iter().zip(records) {
+            if let Some(&expected) = indexes.get(&self.attached(fields)) {
+                arrivals.push(Arrival { expected, record });
+            }
+        }
+        arrivals
+    }
+
+    /// Returns the index of the input that each expected record is from, where that is known.
+    pub(super) fn origins(&self) -> Vec<Option<usize>> {
+        self.records.iter().map(|expected| expected.shown.input).collect()
+    }
+
     pub(super) fn compare(&self, records: &[Record]) -> Difference {
         let records = self.relevant(records);
         let all_fields = self.split(&records);
@@ -194,22 +255,14 @@ impl ExpectedTopic {
         let partners = self.identity.identify(&Vec::from_iter(unequal.iter().map(|index| &attached[*index])));
         let mut changed_fields = SortedSet::new();
         for (position, index) in unequal.into_iter().enumerate() {
-            let found = Shown::new(&self.name, records[index]);
             let Some(partner) = partners.as_ref().and_then(|partners| partners[position]) else {
-                difference.unexpected.push(found);
+                difference.unexpected.push(Shown::new(&self.name, records[index]));
                 continue;
             };
             let expected = &self.records[partner];
             absent.remove(&partner);
-            let differing = differing_fields(&attached[index], &expected.fields);
-            difference.changed.push(if found.is_truncated() {
-                // The start of a long record may not show what differs.
-                let text = format!("a record with {}", values_of(&differing, &attached[index]));
-                Change { expected: values_of(&differing, &expected.fields), found: Shown { text, ..found } }
-            } else {
-                Change { expected: expected.shown.text.clone(), found }
-            });
-            changed_fields.extend(differing);
+            difference.changed.push(expected.change(records[index], &attached[index]));
+            changed_fields.extend(differing_fields(&attached[index], &expected.fields));
         }
         difference.missing = absent.into_iter().map(|index| self.records[index].shown.clone()).collect();
         changed_fields.extend(self.add_absent_values(&all_fields, &mut difference));
@@ -217,7 +270,7 @@ impl ExpectedTopic {
         if partners.is_none() && !difference.unexpected.is_empty() {
             difference.suggestions.push(self.suggest_id_field());
         } else if difference.missing.is_empty() && !changed_fields.is_empty() {
-            let condition = format!("{} may differ, as a counter does", list(&changed_fields));
+            let condition = format!("{} may have any value, even an incorrect one", list(&changed_fields));
             difference.suggestions.push(self.suggest_ignoring(&changed_fields, &condition));
         }
         difference
@@ -237,7 +290,11 @@ impl ExpectedTopic {
             if let Some(value) = absent.get(difference.missing.len()) {
                 let value = value.as_ref().map_or("absent", |value| &value.text);
                 let found = Shown { topic: self.name.clone(), text: "other values".to_owned(), input: None };
-                difference.changed.push(Change { expected: format!("{name} = {value}"), found });
+                difference.changed.push(Change {
+                    expected: format!("{name} = {value}"),
+                    found,
+                    has_grown: false,
+                });
                 names.push(name.clone());
             }
         }
@@ -294,7 +351,7 @@ fn column(name: &str, records: &[Fields]) -> Column {
 }
 
 /// Returns how often each item occurs.
-fn tally<T: Ord>(items: impl IntoIterator<Item = T>) -> SortedMap<T, usize> {
+pub(super) fn tally<T: Ord>(items: impl IntoIterator<Item = T>) -> SortedMap<T, usize> {
     let mut counts = SortedMap::new();
     for item in items {
         *counts.entry(item).or_default() += 1;
@@ -316,6 +373,6 @@ fn values_of(names: &[String], record: &Fields) -> String {
     truncate(&values.join(", "), MAX_SHOWN)
 }
 
-fn list(names: &SortedSet<String>) -> String {
+pub(super) fn list(names: &SortedSet<String>) -> String {
     Vec::from_iter(names.iter().map(String::as_str)).join(", ")
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_explore_plan::{Action, Api, Sighting};
 use klamm_sorted::SortedSet;
 
-use crate::discovery::Test;
+use crate::discovery::{Test, Untried};
 use crate::ignored_clients::{IgnoredClients, Subject};
 use crate::options::{OptionStyle, Options};
 use crate::search::Results;
@@ -17,12 +17,20 @@ const SEND_TIMEOUT: Duration = Duration::from_mins(5);
 /// Returns a sentence for each kind of fault that was left out, with the option that tries it.
 pub(crate) fn not_tried(options: &Options, tests: &[Test], cancellation: &str) -> Vec<String> {
     let mut sentences = Vec::new();
+    for test in tests {
+        for Untried { plan, reason } in &test.untried {
+            sentences.push(format!("Left out: {}, because {reason}.", text::label(test, plan)));
+        }
+        sentences.extend(test.omitted_traffic.iter().cloned());
+    }
     sentences.extend(no_failed_send(options, tests));
     sentences.extend(no_crash(options).map(str::to_owned));
     sentences.extend(no_failover(options, tests));
     sentences.extend(no_long_outage(options, tests));
     sentences.extend(ignored_clients(options, tests));
-    let idle = tests.iter().filter(|test| test.trials.is_empty() && test.skipped.is_empty());
+    let idle = tests
+        .iter()
+        .filter(|test| test.trials.is_empty() && test.skipped.is_empty() && test.untried.is_empty());
     if let Some(places) = places(idle).filter(|_| options.shard.1 == 1) {
         let all = options.style.with_value("--faults", "all");
         sentences.push(format!("No selected fault applies to the requests{places}; {all} has more."));

@@ -23,9 +23,9 @@ const PAUSE_MARGIN: Duration = Duration::from_millis(500);
 /// The silence after a service's complete output, in which duplicates may still arrive.
 const LINGER: Duration = Duration::from_secs(1);
 /// The number of runs with the fault that decide about a failure that does not always repeat.
-const MAX_RUNS: usize = 6;
+pub(crate) const MAX_RUNS: usize = 6;
 /// The same for a hang, which usually needs a race.
-const MAX_RUNS_FOR_HANG: usize = 15;
+pub(crate) const MAX_RUNS_FOR_HANG: usize = 15;
 
 /// The conclusion about a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,7 +15,8 @@ fn explore(name: &str, relay: &str, options: &[&str], expected: &[&str]) {
         return;
     }
     let dir = tempfile::tempdir().unwrap();
-    let line = |order| format!(r#"{{"key": "{order}", "partition": {}, "payload": "order-{order}"}}"#, order % 2);
+    let line =
+        |order| format!(r#"{{"key": "{order}", "partition": {}, "payload": "order-{order}"}}"#, order % 2);
     std::fs::write(dir.path().join("orders"), Vec::from_iter((1..=12_u8).map(line)).join("\n")).unwrap();
     let program = clients::extra_command("confluent-kafka", "batching_relay.py", "--source=in").unwrap();
     let words = std::iter::once(program.get_program()).chain(program.get_args());
@@ -49,6 +50,12 @@ fn backlog_reveals_a_commit_past_a_slow_record() {
 fn correct_service_with_a_long_interval_passes() {
     let options = ["--faults=crash-after,restart,rebalance,recreate-topic"];
     explore("long", "--linger=30 --slow=order-5", &options, &["PASSED under", "12 records in out"]);
+}
+
+#[test]
+fn reordering_by_a_backlog_is_not_blamed_on_its_faults() {
+    let expected = ["PASSED under", "whether faults cause reordered records under a backlog"];
+    explore("reordering", "--key=k --slow=order-3", &["--faults=crash-after"], &expected);
 }
 
 #[test]

@@ -183,7 +183,7 @@ fn next_batch(queue: &mut Vec<Planned>, tests: &[Test]) -> Vec<Planned> {
 impl Search<'_> {
     /// Tries faults under a backlog and a steady flow. The service is the only test.
     fn try_traffic(&self, tests: &mut [Test]) -> Result<(), Error> {
-        let traffic::Planned { plans, omissions } = traffic::plan(&self.executor, &tests[0])?;
+        let traffic::Planned { plans, omissions, usual_effects } = traffic::plan(&self.executor, &tests[0])?;
         tests[0].omitted_traffic = omissions;
         let mut batch = Vec::new();
         for (rank, plan) in plans.into_iter().enumerate() {
@@ -193,6 +193,7 @@ impl Search<'_> {
             self.executor.runner.report(Event::Planned(batch.len()));
         }
         self.try_all(tests, batch)?;
+        traffic::attribute_usual_effects(&mut tests[0], &usual_effects);
         traffic::withdraw_unproven(&self.executor, &mut tests[0])
     }
 

@@ -16,6 +16,7 @@ parser.add_argument("--isolation", default="read_committed")
 parser.add_argument("--slow", default="", help="the value of a record that takes two seconds")
 parser.add_argument("--create", action="store_true", help="create `in` if it is missing")
 parser.add_argument("--file", action="store_true", help="write to a file instead of `out`")
+parser.add_argument("--key", help="the key of every record in the output")
 parser.add_argument("--source", default="in")
 parser.add_argument("--target", default="out")
 options = parser.parse_args()
@@ -59,7 +60,7 @@ def write(record):
         with open(f"{os.environ['KLAMM_RUN_DIR']}/rows", "ab") as rows:
             rows.write(record.value() + b"\n")
     else:
-        producer.produce(options.target, record.value(), on_delivery=exit_on_error)
+        producer.produce(options.target, record.value(), options.key, on_delivery=exit_on_error)
         producer.flush()
 
 

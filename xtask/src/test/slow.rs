@@ -120,6 +120,7 @@ const SLOW_TESTS: &[&str] = &[
     "traffic::backlog_reveals",
     "traffic::correct_service_with",
     "traffic::late_topic_is_not",
+    "traffic::reordering_by",
     // These run generated services under every fault, and under random kills.
     "generated_services::",
     // These explore a service with a real client, before and after its fix.

@@ -218,6 +218,7 @@ impl Runner for ProcessRunner<'_> {
                     .iter()
                     .map(|hold| format!("Time was not skipped while {hold}.")),
             );
+            notes.extend(worker::limits(self.context.root));
         }
         notes.into_iter().collect()
     }

@@ -17,6 +17,7 @@ use crate::run::Run;
 use crate::runner::Error;
 use crate::selection::Selection;
 use crate::service::{Expectation, Rhythm, Timeline};
+use crate::side_effect::SideEffect;
 use crate::verdict::Verdict;
 
 /// The number of records for each partition with which one can be overtaken and followed.
@@ -28,6 +29,8 @@ pub(crate) struct Planned {
     pub(crate) plans: Vec<Plan>,
     /// Sentences about the traffic that was left out.
     pub(crate) omissions: SortedSet<String>,
+    /// The side effects that each traffic has without faults.
+    pub(crate) usual_effects: SortedMap<Traffic, Vec<SideEffect>>,
 }
 
 struct Planner<'a> {
@@ -101,6 +104,26 @@ pub(crate) fn control(
         )),
         (None, None) => Ok(run),
     })
+}
+
+/// Reports a side effect of a traffic itself as such, and removes it from the trials under it.
+pub(crate) fn attribute_usual_effects(test: &mut Test, usual_effects: &SortedMap<Traffic, Vec<SideEffect>>) {
+    let mut reported = SortedSet::new();
+    for (traffic, effects) in usual_effects {
+        for usual in effects {
+            for trial in test.trials.iter_mut().filter(|trial| trial.plan.traffic() == Some(traffic)) {
+                trial.side_effects.retain(|effect| effect.key() != usual.key());
+            }
+            if reported.insert(usual.key()) {
+                test.omitted_traffic.insert(format!(
+                    "Left out: whether faults cause {} under {}, because that traffic does so even without faults: {}.",
+                    usual.kind.noun(),
+                    traffic.describe(),
+                    usual.clause.trim_end_matches('.')
+                ));
+            }
+        }
+    }
 }
 
 /// Counts the trials under a traffic as not tried, unless they have a conclusive result. A failure
@@ -190,6 +213,7 @@ impl Planner<'_> {
 
     /// Adds the plans and the further traffics that follow from a control.
     fn add(&mut self, traffic: &Traffic, control: &Run) {
+        self.planned.usual_effects.insert(traffic.clone(), control.side_effects.clone());
         let Some(state) = &control.result.service else { return };
         let sightings = &control.journal.sightings;
         let included = self.selection.included(sightings, sightings);

@@ -24,9 +24,11 @@ async function cannotExplain(): Promise<never> {
 export function Replication({ live, run, at, overview }: Props) {
   const [state, before] = useMemo(() => [withLastKnownLogs(run, at), withLastKnownLogs(run, at - 1)], [run, at]);
   const isLatest = at === run.steps.length - 1;
+  // Earlier entries may be for another selection, so their partitions cannot stand in for unknown ones.
+  const hasPartitions = Boolean(run.steps[at]?.state.partitions.length);
   return (
     <Card title="Replication" actions={isLatest && <PartitionSelector live={live} overview={overview} />}>
-      {state?.partitions.length ? (
+      {state && hasPartitions ? (
         <Partitions state={state} before={before} why={isLatest ? explain : cannotExplain} />
       ) : state?.controllers.every(({ up }) => !up) ? (
         <NoMetadata />

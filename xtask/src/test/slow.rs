@@ -121,6 +121,7 @@ const SLOW_TESTS: &[&str] = &[
     "traffic::correct_service_with",
     "traffic::late_topic_is_not",
     "traffic::reordering_by",
+    "traffic::steady_flow_reveals",
     // These run generated services under every fault, and under random kills.
     "generated_services::",
     // These explore a service with a real client, before and after its fix.

@@ -425,8 +425,9 @@ fn consumer_of_the_output_is_the_tests_if_the_input_is_loaded_from_a_file() {
 
 #[test]
 fn budget_ends_a_run_that_hangs() {
-    let script = r#"produce; [ ! -s "$KLAMM_EXPLORE_DIR/plan" ] || sleep 1000"#;
-    explore(&["--budget", "3s", "--timeout", "1h"], script).assert(2, "because the budget ended");
+    // The sleep must outlast the budget even in virtual time.
+    let script = r#"produce; [ ! -s "$KLAMM_EXPLORE_DIR/plan" ] || sleep 80000"#;
+    explore(&["--budget", "3s", "--timeout", "24h"], script).assert(2, "because the budget ended");
 }
 
 #[cfg(target_os = "linux")]

@@ -30,8 +30,9 @@ impl Rhythm {
     /// The same for all cycles.
     pub(crate) const RECORDS: usize = 12;
     /// The number with which each cycle has an uninterrupted flow for longer than a second, which
-    /// is the usual timeout of a poll.
-    pub(crate) const DENSE_RECORDS: usize = 100;
+    /// is the usual timeout of a poll. It is no common batch size, because a timed backlog holds
+    /// back its last records, and would then no longer fill the batch.
+    pub(crate) const DENSE_RECORDS: usize = 120;
 
     /// Measures a stage from the times at which two records were fed and committed.
     pub fn measure(timeline: &Timeline<'_>, fed_ms: [u64; 2], commits_ms: [u64; 2]) -> Self {

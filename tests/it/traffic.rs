@@ -59,6 +59,13 @@ fn reordering_by_a_backlog_is_not_blamed_on_its_faults() {
 }
 
 #[test]
+fn reordering_by_a_backlog_hides_no_loss_if_the_order_is_required() {
+    let options = ["--faults=crash-after", "--require-same=order"];
+    let expected = ["Lost records", "@backlog", "whether faults cause reordered records under a backlog"];
+    explore("ordered", "--eager --key=k --slow=order-3", &options, &expected);
+}
+
+#[test]
 fn aborted_record_fails_only_a_service_that_reads_it() {
     let options = ["--faults=aborted-record", "--guarantee=exactly-once"];
     explore("committed", "", &options, &["PASSED under 1 fault"]);

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use klamm_explore_plan::{Api, Plan};
-use klamm_sorted::SortedSet;
+use klamm_explore_plan::{Api, Plan, Traffic};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::attribution::{Attribution, Request};
 use crate::executor::{Executor, Halt, Setup};
@@ -14,6 +14,7 @@ use crate::own_clients::OwnClients;
 use crate::run::Run;
 use crate::runner::{Ending, Error, Event, TestCase};
 use crate::service::Expectation;
+use crate::side_effect::SideEffect;
 use crate::text::one_line;
 use crate::trial::Trial;
 
@@ -41,6 +42,8 @@ pub struct Test {
     pub untried: Vec<Untried>,
     /// Sentences about the traffic that was left out.
     pub(crate) omitted_traffic: SortedSet<String>,
+    /// The side effects that each traffic has without faults.
+    pub(crate) usual_effects: SortedMap<Traffic, Vec<SideEffect>>,
     /// A later run without faults that did not pass.
     pub failed_control: Option<Run>,
     /// The number of plans that were left out, because an equivalent one passed in another test.

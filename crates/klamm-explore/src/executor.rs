@@ -194,7 +194,7 @@ impl<'a> Executor<'a> {
             if self.runner.is_virtual() { self.runner.real_time() - started } else { result.duration };
         let mut run = Run::read(&dir, result, self.options)?;
         run.real_duration = real_duration;
-        run.assess(plan, setup.test, self.options);
+        run.assess(plan, setup, self.options);
         Ok(run)
     }
 

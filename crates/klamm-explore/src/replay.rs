@@ -95,7 +95,7 @@ fn replay_test(executor: &Executor<'_>, id: Option<&str>, plan: &Plan) -> Result
         executor.runner.report(Event::Phase(phase));
         return executor.run(Setup { limit: setup.limit, ..test.setup(0) }, plan);
     }
-    run.assess(plan, Some(&test), executor.options);
+    run.assess(plan, test.setup(0), executor.options);
     Ok(run)
 }
 

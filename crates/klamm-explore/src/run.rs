@@ -11,8 +11,8 @@ use klamm_findings::{Analysis, Finding, Severity};
 use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::class::Class;
-use crate::discovery::Test;
 use crate::evidence::Evidence;
+use crate::executor::Setup;
 use crate::explanation::{self, Suggestion};
 use crate::ignored_clients::IgnoredClients;
 use crate::options::Options;
@@ -20,6 +20,7 @@ use crate::output::{LAST_PER_KEY, Symptoms};
 use crate::runner::{Error, TestResult};
 use crate::side_effect::{SideEffect, SideEffectKind};
 use crate::text::count;
+use crate::traffic;
 use crate::verdict::{self, Declarations};
 
 /// One execution of a test.
@@ -116,10 +117,11 @@ impl Run {
 
     /// Compares the run with the test's run without faults, if there is one yet, and sets the
     /// evidence, the class and the ending.
-    pub(crate) fn assess(&mut self, plan: &Plan, test: Option<&Test>, options: &Options) {
+    pub(crate) fn assess(&mut self, plan: &Plan, setup: Setup<'_>, options: &Options) {
         if self.inapplicable.is_some() {
             return;
         }
+        let test = setup.test;
         let usual = test.map_or(&[][..], |test| &test.reference.findings);
         let is_new = |finding: &&Finding| is_new(finding, &self.findings, usual);
         self.new_findings = self.findings.iter().filter(is_new).cloned().collect();
@@ -134,7 +136,10 @@ impl Run {
 
         let expectation = test.and_then(|test| test.expectation.as_ref());
         let assessment = expectation.zip(self.result.service.as_ref());
-        let assessment = assessment.map(|(expectation, state)| expectation.assess(state));
+        let mut assessment = assessment.map(|(expectation, state)| expectation.assess(state));
+        if let Some(assessment) = &mut assessment {
+            assessment.excuse_details(&|effect| traffic::is_usual_effect(effect, plan, setup));
+        }
         self.evidence.service = assessment.as_ref().map(|assessment| assessment.evidence.clone());
         self.class = verdict::decide_alone(&self.evidence, &Declarations::of(options)).class;
 

@@ -185,6 +185,7 @@ impl Search<'_> {
     fn try_traffic(&self, tests: &mut [Test]) -> Result<(), Error> {
         let traffic::Planned { plans, omissions, usual_effects } = traffic::plan(&self.executor, &tests[0])?;
         tests[0].omitted_traffic = omissions;
+        tests[0].usual_effects = usual_effects;
         let mut batch = Vec::new();
         for (rank, plan) in plans.into_iter().enumerate() {
             batch.push(Planned { test: 0, plan, is_own: false, runs: 1, rank, equivalence: None });
@@ -193,7 +194,7 @@ impl Search<'_> {
             self.executor.runner.report(Event::Planned(batch.len()));
         }
         self.try_all(tests, batch)?;
-        traffic::attribute_usual_effects(&mut tests[0], &usual_effects);
+        traffic::attribute_usual_effects(&mut tests[0]);
         traffic::withdraw_unproven(&self.executor, &mut tests[0])
     }
 

@@ -54,6 +54,16 @@ pub(super) struct ChangedDetail {
     pub(super) is_failure: bool,
 }
 
+impl ChangedDetail {
+    fn side_effect(&self) -> SideEffect {
+        let kind = match self.detail {
+            Detail::Order => SideEffectKind::Reordering,
+            Detail::Headers => SideEffectKind::ChangedHeaders,
+        };
+        SideEffect::new(kind, &self.topic, self.clause.clone())
+    }
+}
+
 /// The facts about an output that select a cause and a fix. They never decide a verdict.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Symptoms {
@@ -142,14 +152,15 @@ impl Difference {
             let clause = self.describe_dead_letters(letters);
             effects.push(SideEffect::new(SideEffectKind::DeadLetters, &letters[0].topic, clause));
         }
-        for ChangedDetail { detail, topic, clause, .. } in &self.details {
-            let kind = match detail {
-                Detail::Order => SideEffectKind::Reordering,
-                Detail::Headers => SideEffectKind::ChangedHeaders,
-            };
-            effects.push(SideEffect::new(kind, topic, clause.clone()));
-        }
+        effects.extend(self.details.iter().map(ChangedDetail::side_effect));
         effects
+    }
+
+    /// Keeps the changes of headers and order for which `is_usual` is true from failing the run.
+    pub(crate) fn excuse_details(&mut self, is_usual: &dyn Fn(&SideEffect) -> bool) {
+        for change in &mut self.details {
+            change.is_failure &= !is_usual(&change.side_effect());
+        }
     }
 
     /// Returns a clause about the dead letters of one topic, and the output that they replace.

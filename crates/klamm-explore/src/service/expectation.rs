@@ -145,6 +145,12 @@ impl Expectation {
 }
 
 impl Assessment<'_> {
+    /// See [`Difference::excuse_details`].
+    pub(crate) fn excuse_details(&mut self, is_usual: &dyn Fn(&SideEffect) -> bool) {
+        self.difference.excuse_details(is_usual);
+        self.evidence.has_changed_record = self.difference.has_changes();
+    }
+
     /// Returns a clause that states how the state shows this class, if it does.
     pub(crate) fn describe(&self, class: Class) -> Option<String> {
         match class {

@@ -106,10 +106,18 @@ pub(crate) fn control(
     })
 }
 
+/// Returns whether a run has a side effect because of its traffic alone. `--require-same` does not
+/// apply then, because a failed control would end the search for losses under that traffic.
+pub(crate) fn is_usual_effect(effect: &SideEffect, plan: &Plan, setup: Setup<'_>) -> bool {
+    let Some(traffic) = plan.traffic() else { return setup.traffic.is_some() };
+    let usual_effects = setup.test.and_then(|test| test.usual_effects.get(traffic));
+    usual_effects.into_iter().flatten().any(|usual| usual.key() == effect.key())
+}
+
 /// Reports a side effect of a traffic itself as such, and removes it from the trials under it.
-pub(crate) fn attribute_usual_effects(test: &mut Test, usual_effects: &SortedMap<Traffic, Vec<SideEffect>>) {
+pub(crate) fn attribute_usual_effects(test: &mut Test) {
     let mut reported = SortedSet::new();
-    for (traffic, effects) in usual_effects {
+    for (traffic, effects) in &test.usual_effects {
         for usual in effects {
             for trial in test.trials.iter_mut().filter(|trial| trial.plan.traffic() == Some(traffic)) {
                 trial.side_effects.retain(|effect| effect.key() != usual.key());

@@ -261,6 +261,11 @@ fn power_loss_is_remembered_until_partition_has_a_leader() {
 }
 
 #[test]
+fn stale_leader_may_handle_a_fetch_from_before_a_power_loss() {
+    assert_passes_with(Exemption::FetchBeforePowerLoss, include_str!("plans/fetch-before-power-loss.kdl"));
+}
+
+#[test]
 fn epoch_with_late_start_offset_may_be_first_in_log() {
     assert_passes_with(
         Exemption::UnregisteredLeaderEpoch,

@@ -102,6 +102,13 @@ exemptions! {
     PowerLosses: "power losses of min.insync.replicas brokers",
         Partition, ["S2", "S1", "S3", "S4", "S5", "S6", "S7", "S16", "S17", "P1", "P2", "P3"], Excluded,
         scenario "storage/STO-02-power-loss-on-all-replicas";
+    /// `min.insync.replicas` followers lose power after they have sent a fetch, and one becomes the
+    /// leader. The former leader then handles those fetches, and commits the lost records. It
+    /// rejects an old broker epoch only if it knows a newer one
+    /// (`Replica.updateFetchStateOrThrow`).
+    FetchBeforePowerLoss: "a stale leader that handled a fetch from before a power loss",
+        Partition, ["S7", "S1", "S2", "S3", "S4", "S5", "S6", "S16", "S17", "P1", "P2", "P3"], Excluded,
+        scenario "storage/STO-12-fetch-from-before-a-power-loss";
     /// The lost records may include markers, decisions or offset commits. The transactions of that
     /// partition are no longer checked there, and their records are no longer counted. Their
     /// outcomes in other partitions still are, unless the loss is in `__transaction_state`. A

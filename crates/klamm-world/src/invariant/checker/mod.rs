@@ -430,6 +430,7 @@ impl Checker {
         partition.detect_returned_replica();
         let exempt = partition.loss_cause();
         partition.compare_replicas();
+        partition.detect_fetch_before_power_loss();
         let mut changes = false;
         if let Some(loss_cause) = partition.loss_cause()
             && let Some(lost) = partition.rebase()

@@ -69,6 +69,9 @@ impl Checker {
                 replica.reloaded = None;
                 if !up && lost_power {
                     partition.lost_power.insert(node);
+                    let end =
+                        partition.ends_at_power_loss.entry((node, replica.view.leader_epoch)).or_default();
+                    *end = replica.end_offset().max(*end);
                     self.touched.push((index, None));
                 }
             }

@@ -171,6 +171,33 @@ impl Partition {
         }
     }
 
+    /// Detects a stale leader that has committed records which the current leader lacks, because
+    /// that and enough other followers lost power after they had replicated them.
+    pub(crate) fn detect_fetch_before_power_loss(&mut self) {
+        if self.ends_at_power_loss.is_empty() || self.loss_cause().is_some() {
+            return;
+        }
+        let Some((current_id, current)) = self.current_leader() else { return };
+        let has_committed_lost_records = |stale: &Replica| {
+            let view = &stale.view;
+            let is_stale_leader =
+                stale.running && view.leading.is_some() && view.leader_epoch < current.view.leader_epoch;
+            let lost_power_with_them = |id: NodeId| {
+                let end = self.ends_at_power_loss.get(&(id, view.leader_epoch));
+                end.is_some_and(|end| *end >= view.high_watermark)
+            };
+            let from = view.log_start.max(current.view.log_start);
+            is_stale_leader
+                && lost_power_with_them(current_id)
+                && view.isr.iter().filter(|id| lost_power_with_them(**id)).count() >= self.durable_min_isr()
+                && from < view.high_watermark
+                && stale.differs_from(current, from, view.high_watermark, view.compacted).is_some()
+        };
+        if self.replicas.values().any(has_committed_lost_records) {
+            self.loss_exemption = Some(Exemption::FetchBeforePowerLoss);
+        }
+    }
+
     /// Detects a removed replica that was assigned again while it was down, and returns with
     /// records that an earlier election lost.
     pub(crate) fn detect_returned_replica(&mut self) {

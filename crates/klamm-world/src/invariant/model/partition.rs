@@ -84,6 +84,8 @@ pub(crate) struct Partition {
     pub(crate) absent_with_lost_records: SortedMap<NodeId, Exemption>,
     /// The brokers that lost power since they last had all committed records.
     pub(crate) lost_power: SortedSet<NodeId>,
+    /// The log end offset with which a broker lost power, by its id and its leader epoch.
+    pub(crate) ends_at_power_loss: SortedMap<(NodeId, i32), i64>,
     /// The leader and leader epoch whose log was last searched for acknowledged and consumed
     /// batches.
     pub(crate) last_checked_leader: Option<(NodeId, i32)>,
@@ -124,6 +126,7 @@ impl Partition {
             loss_exemption: None,
             absent_with_lost_records: SortedMap::new(),
             lost_power: SortedSet::new(),
+            ends_at_power_loss: SortedMap::new(),
             last_checked_leader: None,
             producers: SortedMap::new(),
             retention: Retention { deletes: false, ms: -1, bytes: -1 },

@@ -43,7 +43,30 @@ pub(crate) fn check(partition: &Partition, report: &mut Report) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{OTHER, healthy, violations};
+    use crate::invariant::fixture::{
+        FOLLOWER, LEADER, OTHER, healthy, registration, replica_mut, violations,
+    };
+
+    #[test]
+    fn stale_leader_may_commit_only_records_that_enough_power_losses_destroyed() {
+        let is_accepted = |min_isr, epoch, end_at_power_loss| {
+            let mut partition = healthy();
+            partition.min_isr = min_isr;
+            let elected = registration(&mut partition);
+            (elected.leader, elected.leader_epoch, elected.isr) = (FOLLOWER, 2, vec![FOLLOWER]);
+            let leading = replica_mut(&mut partition, LEADER).view.leading.clone();
+            let next = &mut replica_mut(&mut partition, FOLLOWER).view;
+            (next.leading, next.leader_epoch, next.high_watermark) = (leading, 2, 5);
+            partition.truncate_replica(FOLLOWER, 5);
+            partition.ends_at_power_loss.insert((FOLLOWER, epoch), end_at_power_loss);
+            partition.detect_fetch_before_power_loss();
+            violations(|report| check(&partition, report)).is_empty()
+        };
+        assert!(is_accepted(1, 0, 10));
+        assert!(!is_accepted(2, 0, 10), "one power loss must be survived");
+        assert!(!is_accepted(1, 0, 5), "the follower never had the records");
+        assert!(!is_accepted(1, 1, 10), "the follower had another leader");
+    }
 
     #[test]
     fn detects_isr_member_missing_committed_record() {

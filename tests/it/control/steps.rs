@@ -45,6 +45,25 @@ fn real_client_survives_leader_crash_step() {
 }
 
 #[test]
+fn expectation_waits_for_a_group_that_does_not_exist_yet() {
+    if toolchain::skip("control", &["kcat"]) {
+        return;
+    }
+    let api = Api::start(&["--topic", "orders:1:3", "--fast"]);
+    kcat(&api, &[], "one\n");
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            api.run_steps("create-topic started\nexpect-eventually { committed late orders-0 1; }")
+        });
+        wait_until(TIMEOUT, || api.get("/v1/topics").to_string().find("started")).unwrap();
+        assert_eq!(
+            kcat(&api, &["-G", "late", "-X", "auto.offset.reset=earliest", "-e", "-q", "orders"], ""),
+            "one\n"
+        );
+    });
+}
+
+#[test]
 fn fail_over_route_and_step_do_not_move_a_paused_clock() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let path = "/v1/topics/orders/partitions/0";

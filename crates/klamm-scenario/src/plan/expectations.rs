@@ -22,6 +22,17 @@ impl Planner<'_> {
         line.block.iter().flat_map(|child| self.expectation(child)).collect()
     }
 
+    /// Lets a block wait for a group that a client of a running cluster has yet to create. Only the
+    /// expectations that fail without the group count, so that a misspelled name cannot pass.
+    pub(super) fn declare_awaited_groups(&mut self, line: &Line) {
+        for child in line.block.iter().filter(|_| self.names.allows_name_reuse) {
+            let expects_offset = child.keyword == "committed" && child.args.len() == 3;
+            if expects_offset || child.keyword == "group" {
+                self.names.groups.insert(child.text(0));
+            }
+        }
+    }
+
     fn expectation(&mut self, line: &Line) -> Vec<Expectation> {
         self.try_expectation(line).unwrap_or_default()
     }

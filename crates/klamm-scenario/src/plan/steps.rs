@@ -174,6 +174,7 @@ impl Planner<'_> {
                         "this can never pass",
                     );
                 }
+                self.declare_awaited_groups(line);
                 Step::Expect { when: When::Eventually { within, not_before }, all: self.expectations(line) }
             }
             "expect-always" => {

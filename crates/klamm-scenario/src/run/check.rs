@@ -111,16 +111,7 @@ impl<T: Backend> Runner<T> {
             }
             Expectation::Group { group, facts } => self.check_group(group, facts),
             Expectation::Committed { group, partition, offset } => {
-                let groups = self.backend.groups();
-                let actual = groups
-                    .get(group.as_bytes())
-                    .and_then(|group| group.group.offsets.get(partition).copied());
-                let mut check = Check::new(format!("committed offset of group {group} for {partition}"));
-                let shown = |offset: Option<i64>| {
-                    offset.map_or_else(|| "none".to_owned(), |offset| offset.to_string())
-                };
-                check.text("offset", &shown(*offset), &shown(actual));
-                check.failures
+                self.check_committed(group, partition, *offset)
             }
             Expectation::Position { client, partition, offset } => {
                 let positions = self.member_id(client).map(|id| self.backend.client_positions(id));

@@ -137,6 +137,7 @@ fn duplicated(world: &World, partition: &TopicPartition) -> Vec<String> {
 fn list(records: &[String], if_empty: &str) -> String {
     match records.len() {
         0 => if_empty.to_owned(),
+        1 if records[0] == "none" => "a record with the name \"none\"".to_owned(),
         1..=MAX_LISTED => records.join(" "),
         len => format!("{} and {} more", records[..MAX_LISTED].join(" "), len - MAX_LISTED),
     }

@@ -1,6 +1,8 @@
 //! Checks expectations about groups and their members.
 
+use klamm_common::TopicPartition;
 use klamm_sorted::DynSort as _;
+use klamm_world::FaultError;
 
 use super::Runner;
 use super::check::{Check, node, or_empty};
@@ -36,6 +38,33 @@ impl<T: Backend> Runner<T> {
             }
         }
         check.failures
+    }
+
+    pub(super) fn check_committed(
+        &self,
+        group: &str,
+        partition: &TopicPartition,
+        expected: Option<i64>,
+    ) -> Vec<Failure> {
+        let shown =
+            |offset: Option<i64>| offset.map_or_else(|| "none".to_owned(), |offset| offset.to_string());
+        let actual = match self.backend.groups().get(group.as_bytes()) {
+            Some(status) => shown(status.group.offsets.get(partition).copied()),
+            None => self
+                .coordinator_error(group)
+                .map_or_else(|| shown(None), |error| format!("unknown ({error})")),
+        };
+        let mut check = Check::new(format!("committed offset of group {group} for {partition}"));
+        check.text("offset", &shown(expected), &actual);
+        check.failures
+    }
+
+    /// Returns the reason that a group has no coordinator, if any offsets can have been committed.
+    fn coordinator_error(&self, group: &str) -> Option<FaultError> {
+        self.backend.with_world(|world| {
+            world.partition("__consumer_offsets", 0)?;
+            world.group_coordinator(group).err()
+        })?
     }
 
     pub(super) fn check_group(&self, group: &str, facts: &[GroupFact]) -> Vec<Failure> {

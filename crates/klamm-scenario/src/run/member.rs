@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_world::scripted::{
-    ClientError, ClientSettings, ConsumerOp, OpId, OpResult, OpValue, ScriptedConsumerSpec,
+    ClientError, ClientSettings, ConsumerOp, HistoryEvent, OpId, OpResult, OpValue, ScriptedConsumerSpec,
 };
 use klamm_world::{ClientId, ClientSpec};
 
@@ -81,6 +81,7 @@ impl<T: Backend> Runner<T> {
         }
         let is_complete = |runner: &Self| runner.op_result(client, id).is_some();
         self.wait(timeout, is_complete);
+        self.report_position_changes(name, client, id);
         self.report_op(name, client, id);
         let actual = self.op_error(client, id);
         if actual == error {
@@ -100,6 +101,21 @@ impl<T: Backend> Runner<T> {
             Some(Ok(_)) => "NONE".to_owned(),
             Some(Err(error)) => error.name().to_owned(),
         }
+    }
+
+    /// Reports each position that a reset or a truncation has moved during an operation.
+    fn report_position_changes(&mut self, name: &str, client: ClientId, id: OpId) {
+        self.backend.with_world(|world| {
+            for entry in world.client_history().entries() {
+                if let HistoryEvent::Positioned { partition, from: Some(from), to, cause } = &entry.event
+                    && entry.client == client
+                    && entry.op == Some(id)
+                {
+                    let line = format!("{name}: position in {partition} moved from {from} to {to} ({cause})");
+                    self.client_results.push(line.into());
+                }
+            }
+        });
     }
 
     fn report_op(&mut self, name: &str, client: ClientId, id: OpId) {

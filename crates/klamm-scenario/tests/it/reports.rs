@@ -29,6 +29,41 @@ fn failure_shows_expected_and_actual_values() {
 }
 
 #[test]
+fn offset_reset_is_reported() {
+    let rendered = rendered(
+        "scenario A\ntopic t\nproducer p\nconsumer m reset=earliest\nproduce p a\nassign m t-0\npoll m\n\
+         seek m t-0 offset=15\npoll m\n",
+    );
+    assert!(rendered.contains("m: position in t-0 moved from 15 to 0 (reset to earliest)"), "{rendered}");
+    assert_eq!(rendered.matches("position in").count(), 1, "the first position is no change");
+}
+
+#[test]
+fn committed_offset_is_unknown_without_a_coordinator() {
+    let rendered = rendered(
+        "scenario A\ntopic t\nconsumer m group=g\nexpect { committed g t-0; }\nsubscribe m t\npoll m\ncommit m\n\
+         crash 1 2 3\nadvance 15s\nexpect { committed g t-0; }\n",
+    );
+    assert!(rendered.contains("line 10: committed offset"), "{rendered}");
+    assert!(rendered.contains("unknown (group g has no coordinator"), "{rendered}");
+}
+
+#[test]
+fn record_named_none_is_distinguished_from_no_record() {
+    let rendered = rendered("scenario A\ntopic t\nexpect { lost none; }\n");
+    assert!(rendered.contains("expected  a record with the name \"none\""), "{rendered}");
+}
+
+#[test]
+fn follower_that_has_a_record_is_not_reported_to_lack_it() {
+    let rendered = rendered(
+        "scenario A\ntopic t replicas=\"1,2\"\nproducer p acks=1\nsettle\nhold-fetches 2\nproduce p a\n\
+         advance 1s\nexpect { replica 2 log-end=1; partition high-watermark=1; }\n",
+    );
+    assert!(rendered.contains("has offset 0, but the leader has not received"), "{rendered}");
+}
+
+#[test]
 fn brokers_are_reported_while_no_controller_is_running() {
     let text = "scenario \"A\" title=\"nobody decides\"\ntopic t replicas=\"1,2,3\"\ncrash 100\npause 2\ncrash 3\n\
                 expect { broker 1 up=#true; }\nexpect { broker 1 fenced=#false; }\n";

@@ -59,8 +59,17 @@ impl Explainer<'_> {
             ids if ids.iter().all(|id| facts.isr.contains(id)) => ("which are in the ISR", "have"),
             _ => ("which are in the ISR or about to join it", "have"),
         };
+        let logs =
+            self.world.partition(&at.topic, at.partition).map(|status| status.logs).unwrap_or_default();
+        let has_more = |id: &NodeId| logs.get(id).is_some_and(|log| log.log_end > first.log_end);
         let cause = if first.log_end < 0 {
             format!("the leader (broker {leader}) has not received a fetch from {}, {which}", replicas(&ids))
+        } else if ids.iter().all(has_more) {
+            format!(
+                "{}, {which}, {has} offset {}, but the leader has not received a fetch that confirms it",
+                replicas(&ids),
+                first.log_end
+            )
         } else {
             format!("{}, {which}, {has} not replicated offset {} yet", replicas(&ids), first.log_end)
         };

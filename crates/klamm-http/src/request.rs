@@ -62,8 +62,19 @@ impl ApiRequest {
     }
 
     pub(crate) fn query<Q: DeserializeOwned>(&self) -> Result<Q, ApiError> {
-        serde_urlencoded::from_str(&self.query)
-            .map_err(|error| deserialize_error("invalid query", &error.to_string()))
+        serde_urlencoded::from_str(&self.query).map_err(|error| {
+            // The error of a number's parser names neither the field nor its value.
+            let message = error.to_string();
+            let has_same_error = |pair: &&str| {
+                serde_urlencoded::from_str::<Q>(pair).is_err_and(|error| error.to_string() == message)
+            };
+            if message.starts_with("invalid digit")
+                && let Some(pair) = self.query.split('&').find(has_same_error)
+            {
+                return ApiError::invalid(format!("invalid query: the value in `{pair}` must be a number"));
+            }
+            deserialize_error("invalid query", &message)
+        })
     }
 
     /// Parses the body as JSON. A plain-text body is treated as the value of the field

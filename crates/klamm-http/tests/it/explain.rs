@@ -59,6 +59,7 @@ fn invalid_why_query_returns_helpful_error() {
         ("partition=t-0&offset=3", 400, "`offset` requires about=consume"),
         ("group=g&about=isr", 400, "`about` requires `partition`"),
         ("partition=t-0&about=everything", 400, "invalid query: unknown variant `everything`"),
+        ("partition=t-0&offset=x", 400, "invalid query: the value in `offset=x` must be a number"),
         ("partition=t-7", 404, "topic \"t\" has no partition 7; its partitions are 0 to 0"),
         ("partition=u-0", 404, "topic \"u\" does not exist"),
         ("group=g", 404, "group \"g\" does not exist"),

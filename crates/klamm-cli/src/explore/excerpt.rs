@@ -9,9 +9,9 @@ const MAX_LINES: usize = 4;
 /// The number of log lines that a process may print between its fatal error and its exit.
 const MAX_SHUTDOWN_LINES: usize = 5;
 
-/// Returns the first failure that pytest, `cargo test`, `go test`, Jest, Vitest, Maven or Gradle
-/// prints, or else the first assertion error, or else Python's last exception, or else the last
-/// line.
+/// Returns the first failure that pytest, `cargo test`, `go test`, Jest, Vitest, `node --test`,
+/// Maven or Gradle prints, or else the first assertion error, or else Python's last exception, or
+/// else the last line.
 pub(super) fn failure_message(output: &str) -> Option<String> {
     let output = without_colors(output);
     let lines: Vec<_> = output.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
@@ -38,6 +38,7 @@ pub(super) fn failure_message(output: &str) -> Option<String> {
         })
         .map(str::to_owned)
         .or_else(go)
+        .or_else(|| tap_failure(&lines))
         .or_else(|| with_header(|line| line.starts_with("● ") && line != "● Console"))
         .or_else(|| with_header(|line| line.ends_with(" FAILED") && line.contains(" > ")))
         .or_else(|| {
@@ -49,6 +50,19 @@ pub(super) fn failure_message(output: &str) -> Option<String> {
                 .map(str::to_owned)
         })?;
     Some(message.trim_start().trim_start_matches("AssertionError: ").to_owned())
+}
+
+/// Returns the name of the first test that failed in TAP output, and the first line of its error.
+fn tap_failure(lines: &[&str]) -> Option<String> {
+    let mut lines = lines.iter();
+    // A directive after `#` marks a failure that does not count.
+    let header = lines.find(|line| line.starts_with("not ok ") && !line.contains(" # "))?;
+    let (_, name) = header.split_once(" - ")?;
+    let error = match lines.find_map(|line| line.strip_prefix("error: "))? {
+        "|-" => lines.next()?.trim_end_matches(':'),
+        quoted => quoted.trim_matches('\''),
+    };
+    Some(format!("{name}: {error}"))
 }
 
 fn is_rust_panic(line: &str) -> bool {
@@ -174,6 +188,11 @@ mod tests {
                 "A > pays() FAILED\n  AssertionFailedError: 1\n    at A.java\nBUILD FAILED",
                 "A > pays(): AssertionFailedError: 1",
             ),
+            (
+                "not ok 3 - pays\n  ---\n  error: |-\n    Not equal:\n  name: 'AssertionError'",
+                "pays: Not equal",
+            ),
+            ("not ok 1 - a # SKIP\n  error: 'x'\nnot ok 2 - pays\n  error: 'twice'\n  ...", "pays: twice"),
             ("first\nlast\n\n", "last"),
         ] {
             assert_eq!(failure_message(output).as_deref(), Some(expected));

@@ -25,6 +25,8 @@ function Command({ label, text }: { label: string; text: string }) {
 /** `isBranch` is set in the studio, which cannot export a recording as a scenario itself. */
 export function Rerun({ start: { rerun, overview }, isBranch }: { start: RecordedStart; isBranch?: boolean }) {
   const { seed, release, command, token } = rerun;
+  // The seed alone does not inject an exploration's faults.
+  const needsToken = Boolean(token) && command.length === 0;
   const hasScenario = overview.findings.some(({ kind }) => SCENARIO_KINDS.includes(kind));
   return (
     <div class="report-rerun">
@@ -32,10 +34,12 @@ export function Rerun({ start: { rerun, overview }, isBranch }: { start: Recorde
         Seed {seed}
         {release && `, klamm ${release}`}
       </span>
-      <Command
-        label={command.length ? "Rerun:" : "Rerun with:"}
-        text={[`KLAMM_SEED=${seed}`, ...command.map(quote)].join(" ")}
-      />
+      {!needsToken && (
+        <Command
+          label={command.length ? "Rerun:" : "Rerun with:"}
+          text={[`KLAMM_SEED=${seed}`, ...command.map(quote)].join(" ")}
+        />
+      )}
       {token && <Command label="Replay token:" text={token} />}
       {hasScenario && <Command label="Scenario file:" text={`klamm scenario from ${fileName()}`} />}
       {!hasScenario && isBranch && (

@@ -81,7 +81,9 @@ impl<T: Backend> Runner<T> {
         }
         let is_complete = |runner: &Self| runner.op_result(client, id).is_some();
         self.wait(timeout, is_complete);
-        self.report_position_changes(name, client, id);
+        if matches!(op, ConsumerOp::Poll { .. }) {
+            self.report_position_changes(name, client, id);
+        }
         self.report_op(name, client, id);
         let actual = self.op_error(client, id);
         if actual == error {
@@ -103,7 +105,7 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    /// Reports each position that a reset or a truncation has moved during an operation.
+    /// Reports each position that a reset or a truncation has moved during a poll.
     fn report_position_changes(&mut self, name: &str, client: ClientId, id: OpId) {
         self.backend.with_world(|world| {
             for entry in world.client_history().entries() {

@@ -1,11 +1,23 @@
 //! Plans admin steps.
 
+use klamm_common::TopicPartition;
+
 use super::Planner;
 use super::steps::error;
 use super::values::LineValues;
 use crate::error::ScenarioError;
 use crate::line::Line;
 use crate::step::{AdminOp, Resource, Step};
+use crate::syntax::validate::parse_partition;
+
+/// The topics that the brokers create, so that a scenario does not declare them.
+const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+
+/// Parses a partition of an internal topic. Only the run can show whether it exists.
+fn internal_partition(text: &str) -> Option<TopicPartition> {
+    let (topic, index) = parse_partition(text)?;
+    INTERNAL_TOPICS.contains(&topic).then(|| TopicPartition::new(topic.to_owned(), index))
+}
 
 impl Planner<'_> {
     pub(super) fn alter_config(&mut self, line: &Line) -> Option<Step> {
@@ -93,7 +105,8 @@ impl Planner<'_> {
                     );
                     self.diagnostics.push(diagnostic.suggest(&election_type, ["preferred", "unclean"]));
                 }
-                AdminOp::Elect { unclean: election_type == "unclean", partition: self.partition_at(line, 1)? }
+                let partition = internal_partition(&line.text(1)).or_else(|| self.partition_at(line, 1))?;
+                AdminOp::Elect { unclean: election_type == "unclean", partition }
             }
             "reassign" => {
                 let partition = self.partition_at(line, 0)?;

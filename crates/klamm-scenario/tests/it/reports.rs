@@ -49,6 +49,18 @@ fn committed_offset_is_unknown_without_a_coordinator() {
 }
 
 #[test]
+fn unclean_election_restores_a_coordinator() {
+    let rendered = rendered(
+        "scenario A\nconfig offsets.topic.num.partitions=1 min.insync.replicas=1\ntopic t\nproducer p\n\
+         consumer m group=g reset=earliest\nproduce p a\nsubscribe m t\npoll m at-least=1 within=20s\ncommit m\n\
+         stop 2 3\ncrash 1\nstart 2\nadvance 15s\nelect unclean __consumer_offsets-0\n\
+         expect-eventually { committed g t-0 1; }\n\
+         elect unclean __consumer_offsets-1 error=UNKNOWN_TOPIC_OR_PARTITION\n",
+    );
+    assert!(rendered.ends_with("PASSED\n"), "{rendered}");
+}
+
+#[test]
 fn record_named_none_is_distinguished_from_no_record() {
     let rendered = rendered("scenario A\ntopic t\nexpect { lost none; }\n");
     assert!(rendered.contains("expected  a record with the name \"none\""), "{rendered}");

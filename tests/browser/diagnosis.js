@@ -272,6 +272,9 @@ async function exploration(page) {
   await page.locator(".report-record[data-highlighted]").first().waitFor();
   assert.equal((await replicas(page))[0], "leader: [customer-1 duplicate], [customer-1 duplicate]");
   assert.match(await page.title(), /test_passes_until_it_is_explored under lose-response@Produce/);
+  const rerun = await page.locator(".report-rerun").innerText();
+  assert.match(rerun, /Replay token:/);
+  assert.doesNotMatch(rerun, /Rerun with:/, "the seed alone does not inject the fault");
   await page.getByRole("link", { name: "Exploration overview" }).click();
   await table.waitFor();
 }

@@ -24,7 +24,8 @@ fn finish(name: &str, command: Command) -> process::Finished {
 }
 
 fn cases() -> Vec<Value> {
-    let list = finish(&format!("list-{}", std::process::id()), everyday("--list")).stdout;
+    let log_name = format!("list-{}-{:?}", std::process::id(), std::thread::current().id());
+    let list = finish(&log_name, everyday("--list")).stdout;
     list.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
@@ -72,6 +73,16 @@ fn every_fix_has_a_case_that_applies_it() {
     for alternative in klamm_findings::FIXES.iter().flat_map(|fix| fix.split(", or ")) {
         assert!(cases.iter().any(|case| case["fix"] == alternative), "no case applies: {alternative}");
     }
+}
+
+#[test]
+fn permission_check_of_the_doctor_is_not_blamed_for_a_failure() {
+    let (klamm, directory) = (serve::binary().unwrap(), tempfile::tempdir().unwrap());
+    let mut command = Command::new(&klamm);
+    command.args(["run", "--", "sh", "-c", r#""$0" doctor --for 0s; exit 1"#]).arg(&klamm);
+    command.current_dir(directory.path());
+    let output = finish("doctor", command).stderr;
+    assert!(output.contains("clients: klamm") && !output.contains("probe"), "{output}");
 }
 
 #[test]

@@ -53,6 +53,7 @@ fixes! {
     // Producers
     AcksAll "set acks=all and enable.idempotence=true",
     Idempotence "set enable.idempotence=true",
+    IdempotenceKafkaJs "create the producer with idempotent: true, and send with acks: -1",
     OneRequestInFlight "set max.in.flight.requests.per.connection=1",
     CheckSends "wait for the result of every send, and send a failed record again",
     ResendInOrder "send a failed record again before you send later ones",

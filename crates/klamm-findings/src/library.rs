@@ -60,6 +60,16 @@ impl Library {
         if matches!(self, Self::KafkaJs) { Fix::EarliestKafkaJs } else { Fix::Earliest }
     }
 
+    /// Returns the fix for a producer that is not idempotent.
+    pub(crate) const fn enable_idempotence(self) -> Fix {
+        if matches!(self, Self::KafkaJs) { Fix::IdempotenceKafkaJs } else { Fix::Idempotence }
+    }
+
+    /// Returns the fix for a producer that does not wait for replication.
+    pub(crate) const fn acks_all(self) -> Fix {
+        if matches!(self, Self::KafkaJs) { Fix::IdempotenceKafkaJs } else { Fix::AcksAll }
+    }
+
     /// Returns `true` if the library's own retries keep a record's timestamp.
     pub(crate) const fn keeps_timestamps(self) -> bool {
         matches!(self, Self::Librdkafka | Self::Java | Self::Python | Self::Franz)

@@ -16,8 +16,8 @@ async function consume(groupId, subscription, eachMessage) {
   consumers.push(consumer)
 }
 
-async function connectProducer() {
-  const producer = kafka.producer({ retry: { retries: 1000, initialRetryTime: 100, maxRetryTime: 200 } })
+async function connectProducer(idempotent = false) {
+  const producer = kafka.producer({ idempotent, retry: { retries: 1000, initialRetryTime: 100, maxRetryTime: 200 } })
   await producer.connect()
   return producer
 }
@@ -37,6 +37,12 @@ const programs = {
       // KafkaJS commits a record once its handler has returned.
       if (isFixed) await result
     })
+  },
+
+  async 'send-order'() {
+    const producer = await connectProducer(isFixed)
+    await producer.send({ topic: 'orders', acks: isFixed ? -1 : 1, messages: [{ value: 'tea' }] })
+    await producer.disconnect()
   },
 
   async 'from-beginning'() {

@@ -34,13 +34,15 @@ pub(super) struct Member {
 }
 
 /// The latest of a member's failed requests to join.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(super) struct FailedJoins {
     pub(super) api: &'static str,
     /// The error, or `None` if there was no response.
     pub(super) error: Option<ErrorCode>,
     pub(super) fault: Option<FaultRef>,
     pub(super) count: usize,
+    /// The group's partition of `__consumer_offsets`, if its ISR was below the minimum.
+    pub(super) below_min_isr: Option<TopicPartition>,
 }
 
 impl Member {
@@ -58,14 +60,23 @@ impl Member {
         self.assignments.iter().rfind(|(at, _)| *at <= time)
     }
 
-    fn on_failed_join(&mut self, sent: &Sent, error: Option<ErrorCode>) {
-        let earlier =
-            self.failed_joins.filter(|failed| failed.error == error).map_or(0, |failed| failed.count);
+    fn on_failed_join(
+        &mut self,
+        sent: &Sent,
+        error: Option<ErrorCode>,
+        below_min_isr: Option<TopicPartition>,
+    ) {
+        let earlier = self
+            .failed_joins
+            .as_ref()
+            .filter(|failed| failed.error == error)
+            .map_or(0, |failed| failed.count);
         self.failed_joins = Some(FailedJoins {
             api: api_of(&sent.request).name,
             error,
             fault: sent.fault,
             count: earlier + 1,
+            below_min_isr,
         });
     }
 
@@ -183,7 +194,7 @@ impl Groups {
     pub(super) fn on_no_response(&mut self, sent: &Sent) {
         // Otherwise, the consumer has stopped waiting.
         if let Some(member) = self.joining(sent).filter(|_| sent.fault.is_some()) {
-            member.on_failed_join(sent, None);
+            member.on_failed_join(sent, None, None);
         }
     }
 
@@ -214,7 +225,7 @@ impl Groups {
             ),
             // These are steps of a normal join.
             Some(ErrorCode::MemberIdRequired | ErrorCode::RebalanceInProgress) if sent.fault.is_none() => {}
-            error => member.on_failed_join(sent, error),
+            error => member.on_failed_join(sent, error, world.offsets_partition_below_min_isr(group)),
         }
         if is_assigned {
             let assigned =

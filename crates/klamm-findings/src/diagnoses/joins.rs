@@ -36,12 +36,18 @@ impl Reason {
     }
 }
 
-fn rejected_join(group: &StrBytes, failed: FailedJoins) -> Reason {
-    let FailedJoins { api, error, fault, count: times } = failed;
+fn rejected_join(group: &StrBytes, failed: &FailedJoins) -> Reason {
+    let FailedJoins { api, error, fault, count: times, .. } = *failed;
     let outcome =
         error.map_or_else(|| "got no response".to_owned(), |error| format!("failed with {}", error.name()));
     let requests = if times == 1 { format!("{api} request") } else { format!("{times} {api} requests") };
-    let cause = format!("its last {requests} {outcome}");
+    let cause = match &failed.below_min_isr {
+        Some(partition) => format!(
+            "its last {requests} {outcome}, while {partition} had fewer in-sync replicas than \
+             min.insync.replicas, so the coordinator could not store the group"
+        ),
+        None => format!("its last {requests} {outcome}"),
+    };
     let clause = format!("because it could not join group {group}");
     Reason { fault, ..Reason::new(FindingKind::JoinPending, clause, cause, None) }
 }
@@ -105,7 +111,7 @@ impl Case<'_> {
     fn unfinished_join(&self, group: &StrBytes, member: &Member, members: &[Member]) -> Option<Reason> {
         let (model, end) = (self.model, member.end(self.model));
         let assigned = member.assignments.first().map(|(at, _)| *at);
-        if let Some(failed) = member.failed_joins.filter(|_| assigned.is_none()) {
+        if let Some(failed) = member.failed_joins.as_ref().filter(|_| assigned.is_none()) {
             return Some(rejected_join(group, failed));
         }
         // The members that were in the group when this one joined, and until shortly before it

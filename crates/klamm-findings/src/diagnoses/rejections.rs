@@ -26,6 +26,8 @@ const MANY_RETRIES: u32 = 50;
 const MIN_BACKOFF: Duration = Duration::from_millis(10);
 /// The key type of a transactional id in a FindCoordinator request.
 const TRANSACTION_KEY: i8 = 1;
+/// The nonexistent topic with which `klamm doctor` checks its permissions.
+const DOCTOR_PROBE: &str = "klamm-doctor-authorization-probe";
 
 /// What a request is about.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -204,6 +206,9 @@ impl Rejections {
             return;
         }
         for (resource, code, message) in results(world, &sent.request, response) {
+            if resource.topic().is_some_and(|topic| &**topic == DOCTOR_PROBE) {
+                continue;
+            }
             let key = (sent.client.clone(), resource, api_of(&sent.request).name);
             let Some(error) = error_of(code).filter(|error| !is_routine(*error)) else {
                 self.streaks.remove(&key);

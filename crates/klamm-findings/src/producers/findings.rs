@@ -135,7 +135,7 @@ impl Producers {
             let key = (it.kind, it.severity, &it.attempt.client, &it.attempt.partition, &it.cause, it.fault);
             merged.entry(key).or_default().push(it);
         }
-        merged.values().map(|same| finding(model, same)).chain(self.settings()).collect()
+        merged.values().map(|same| finding(model, same)).chain(self.settings(model)).collect()
     }
 
     /// Returns the records whose last attempt failed, and that are not in the log.
@@ -204,7 +204,7 @@ impl Producers {
     }
 
     /// Returns one note for each client and weak setting. klamm's own client has no settings.
-    fn settings(&self) -> impl Iterator<Item = Finding> {
+    fn settings(&self, model: &Model) -> impl Iterator<Item = Finding> {
         let mut first: SortedMap<(FindingKind, &StrBytes), &Attempt> = SortedMap::new();
         for attempt in self.attempts.iter().filter(|attempt| &*attempt.client != KLAMM_CLIENT) {
             if matches!(attempt.acks, 0 | 1) {
@@ -215,14 +215,15 @@ impl Producers {
             }
         }
         first.into_iter().map(|((kind, client), Attempt { acks, sent, partition, .. })| {
+            let library = model.connections.library(client);
             let (message, fix) = match kind {
                 FindingKind::WeakAcks => (
                     format!("{client} uses acks={acks}, so a leader failure can lose its records"),
-                    Fix::AcksAll,
+                    library.acks_all(),
                 ),
                 _ => (
                     format!("{client} is not idempotent, so a retry can duplicate or reorder its records"),
-                    Fix::Idempotence,
+                    library.enable_idempotence(),
                 ),
             };
             Finding::new(kind, Severity::Note, *sent, &message, Some(fix))
@@ -266,12 +267,13 @@ pub(super) fn has_timed_out(model: &Model, failed: &Attempt, retry: &Attempt) ->
 
 fn duplicated<'a>(model: &Model, copies: &[(Try<'a>, EntryId)]) -> Incident<'a> {
     let ((first, _), (retry, entry)) = (copies[0], copies[1]);
+    let library = model.connections.library(&retry.attempt.client);
     let (how, fix) = match retry.attempt.producer_id() {
         _ if is_resend(model, first, retry) => (
             "the application sent the record again, which an idempotent producer does not prevent",
             Fix::IdempotentProcessing,
         ),
-        -1 => ("the retry was not idempotent", Fix::Idempotence),
+        -1 => ("the retry was not idempotent", library.enable_idempotence()),
         _ => (
             "the record was sent again with a new producer id, epoch or sequence number",
             Fix::IdempotentProcessing,
@@ -299,7 +301,8 @@ fn duplicated<'a>(model: &Model, copies: &[(Try<'a>, EntryId)]) -> Incident<'a> 
 
 /// Returns the incident for a record that the producer considers written and that has no copy.
 fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<'a>> {
-    let Attempt { acks, broker, outcome, .. } = last.attempt;
+    let Attempt { acks, broker, client, outcome, .. } = last.attempt;
+    let acks_all = model.connections.library(client).acks_all();
     let incident = |cause, fix| Incident {
         severity: Severity::Error,
         ..Incident::new(FindingKind::RecordLost, last, cause, fix)
@@ -307,7 +310,7 @@ fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<
     let Some(id) = tries.iter().rev().find_map(|tried| tried.entry) else {
         let cause = format!("broker {broker} did not write the request, and acks=0 reports no errors");
         // Without a fault, the record may be invalid.
-        let fix = model.has_faults().then_some(Fix::AcksAll);
+        let fix = model.has_faults().then_some(acks_all);
         return (*acks == 0 && *outcome != Outcome::Pending).then(|| incident(cause, fix));
     };
     let record = &model.logs[id];
@@ -315,7 +318,7 @@ fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<
     let election = format!("broker {leader} became the leader without the data");
     let incident = match acks {
         0 | 1 if record.readable.is_none() => {
-            incident(format!("acks={acks} does not wait for replication, and {election}"), Some(Fix::AcksAll))
+            incident(format!("acks={acks} does not wait for replication, and {election}"), Some(acks_all))
         }
         0 | 1 => incident(format!("{election}, although all in-sync replicas had it"), remedy),
         _ => incident(format!("{election}, although the producer used acks=all"), remedy),
@@ -365,7 +368,8 @@ fn reordered<'a>(model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Incident<'a>> {
             } else {
                 let cause =
                     format!("{failed}, and a later record was written at offset {offset} before the retry");
-                (cause, (written.attempt.producer_id() < 0).then_some(Fix::Idempotence))
+                let fix = model.connections.library(&written.attempt.client).enable_idempotence();
+                (cause, (written.attempt.producer_id() < 0).then_some(fix))
             };
             let incident = Incident::new(FindingKind::RecordsReordered, tries[0], cause, fix);
             incidents.push(Incident { entries: vec![entry], at: model.logs[entry].appended, ..incident });

@@ -416,6 +416,23 @@ fn rejected_join_is_not_blamed_on_the_initial_rebalance_delay() {
 }
 
 #[test]
+fn rejected_join_names_an_offsets_partition_below_its_minimum_isr() {
+    let mut cluster = Harness::with_offsets_replicas(&[3, 2], "2");
+    cluster.fill(&["tea"]);
+    cluster.command(Command::Crash(NodeId(2)));
+    cluster.advance(15_000);
+    let client = cluster.connect("checker", 3);
+    // The coordinator assigns a member id, but cannot store the new group.
+    let first = body!(JoinGroup, cluster.call(client, 4, join_request("billing", TOPIC)));
+    let Request::JoinGroup(second) = join_request("billing", TOPIC) else { unreachable!() };
+    cluster.call(client, 4, Request::JoinGroup(second.with_member_id(first.member_id)));
+    cluster.advance(3_000);
+    let cause = "failed with UNKNOWN_MEMBER_ID, while __consumer_offsets-0 had fewer in-sync replicas than \
+                 min.insync.replicas";
+    assert_first(&cluster.analyze(), JoinPending, cause);
+}
+
+#[test]
 fn weak_evidence_follows_the_facts_without_a_cause_or_a_fix() {
     let mut cluster = Harness::new();
     (0..10).for_each(|_| cluster.fill(&["tea"]));

@@ -71,6 +71,11 @@ fn fetch_request(name: &'static str, offset: i64) -> FetchRequest {
 
 impl Harness {
     pub(crate) fn new() -> Self {
+        Self::with_offsets_replicas(&[3], "1")
+    }
+
+    /// Places `__consumer_offsets` on these brokers, and sets the cluster's minimum ISR.
+    pub(crate) fn with_offsets_replicas(replicas: &[i32], min_isr: &str) -> Self {
         let broker = |id| BrokerSpec {
             node: NodeId(id),
             host: "localhost".into(),
@@ -82,7 +87,7 @@ impl Harness {
             ("offsets.topic.num.partitions", "1"),
             ("transaction.state.log.num.partitions", "1"),
             ("transaction.state.log.min.isr", "1"),
-            ("min.insync.replicas", "1"),
+            ("min.insync.replicas", min_isr),
         ];
         let settings = WorldSettings {
             brokers: (1..=3).map(broker).collect(),
@@ -100,7 +105,7 @@ impl Harness {
         }
         harness.advance(1_000);
         harness.create_topic(TOPIC, &[1, 2]);
-        harness.create_topic("__consumer_offsets", &[3]);
+        harness.create_topic("__consumer_offsets", replicas);
         harness.create_topic("__transaction_state", &[3]);
         harness
     }

@@ -29,9 +29,9 @@ from support import (
     eventually,
     expect,
     next_message,
-    other_program,
     receive,
     receive_and_close,
+    run_kafkajs,
     send,
     settings,
     steps,
@@ -292,13 +292,6 @@ def long_pause(fixed):
     steps("advance 5s")
     process.send_signal(signal.SIGCONT)
     expect(process.wait(DEADLINE), 0)
-
-
-def run_kafkajs(name, fixed):
-    expect(
-        subprocess.run(other_program(name, *["--fixed"] * fixed), timeout=2 * DEADLINE).returncode,
-        0,
-    )
 
 
 @case(

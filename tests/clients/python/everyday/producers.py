@@ -21,6 +21,7 @@ from support import (
     next_message,
     producer,
     receive_and_close,
+    run_kafkajs,
     send,
     settings,
     steps,
@@ -49,6 +50,23 @@ def partition():
 def lost_acknowledgement(fixed):
     steps("lose-ack orders")
     send("orders", [b"tea"], {"enable.idempotence": fixed})
+    expect(stored("orders"), ["tea"])
+
+
+KAFKAJS_IDEMPOTENCE = "create the producer with idempotent: true, and send with acks: -1"
+
+
+@case(REPLICATED, "record-duplicated", ["not idempotent"], KAFKAJS_IDEMPOTENCE, needs="kafkajs")
+def kafkajs_lost_acknowledgement(fixed):
+    steps("lose-ack orders")
+    run_kafkajs("send-order", fixed)
+    expect(stored("orders"), ["tea"])
+
+
+@case(REPLICATED, "record-lost", ["acks=1"], KAFKAJS_IDEMPOTENCE, needs="kafkajs")
+def kafkajs_weak_acknowledgement(fixed):
+    steps("lose-unreplicated-records orders-0")
+    run_kafkajs("send-order", fixed)
     expect(stored("orders"), ["tea"])
 
 

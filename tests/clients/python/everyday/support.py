@@ -81,6 +81,13 @@ def other_program(*arguments):
     ]
 
 
+def run_kafkajs(name, fixed):
+    expect(
+        subprocess.run(other_program(name, *["--fixed"] * fixed), timeout=2 * DEADLINE).returncode,
+        0,
+    )
+
+
 def api(path, body=None):
     with build_opener(ProxyHandler({})).open(
         os.environ["KLAMM_HTTP_URL"] + path, body, DEADLINE

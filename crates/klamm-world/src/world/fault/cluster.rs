@@ -125,6 +125,16 @@ impl World {
         })
     }
 
+    /// Returns the partition that stores a group, if its leader's ISR is too small for writes.
+    #[doc(hidden)]
+    pub fn offsets_partition_below_min_isr(&self, group: &StrBytes) -> Option<TopicPartition> {
+        let partition = self.partition_of_group(group).ok()?;
+        let leader = self.last_known_partition(&partition)?.leader?;
+        let clock = self.slots[self.slot(leader)?].idle_clock(self.now());
+        let state = self.broker(leader)?.leader_reasons(&partition, clock)?;
+        (state.isr.len() < state.min_isr).then_some(partition)
+    }
+
     /// Returns whether a group has a member with this id and without a `group.instance.id`.
     #[doc(hidden)]
     pub fn has_dynamic_member(&self, group: &StrBytes, member: &StrBytes) -> bool {

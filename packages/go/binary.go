@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the version of this module. The binary should have the same version.
-const Version = "0.3.0"
+const Version = "0.4.0"
 
 const installHint = "build it with `cargo build --release -p klamm-cli` in a checkout of klamm, " +
 	"then set KLAMM to its path or add it to the PATH"

@@ -1,10 +1,44 @@
 //! The examples in the documentation, which use the binary and the Python package.
 
-use klamm_tests::{install, serve, toolchain};
+use klamm_tests::install::Transcripts;
+use klamm_tests::{install, java, serve, toolchain, workspace};
 
 #[test]
 fn examples_print_what_their_pages_show() {
     if !toolchain::skip("packages/docs", &["bash", "curl", "openssl", "python3"]) {
         install::documented_examples(&serve::binary().unwrap()).unwrap();
     }
+}
+
+fn follow(guide: Transcripts, programs: &[&str]) {
+    if !toolchain::skip("packages/docs", programs) {
+        guide.follow(&serve::binary().unwrap()).unwrap();
+    }
+}
+
+#[test]
+fn transcripts_of_the_exploration_guide_are_true() {
+    follow(Transcripts::EXPLORE, &["python3"]);
+}
+
+#[test]
+fn transcripts_of_the_service_guide_are_true() {
+    follow(Transcripts::EXPLORE_SERVICE, &["python3", "curl", "pg_isready"]);
+}
+
+#[test]
+fn transcripts_of_the_junit_guide_are_true() {
+    // The test of the Java quickstart deletes the installed jar.
+    let _alone = workspace::lock("installed-jar").unwrap();
+    follow(Transcripts::EXPLORE_JUNIT, &java::PROGRAMS);
+}
+
+#[test]
+fn transcripts_of_the_proxy_guide_are_true() {
+    follow(Transcripts::PROXY, &["curl"]);
+}
+
+#[test]
+fn transcripts_of_the_schema_registry_guide_are_true() {
+    follow(Transcripts::SCHEMA_REGISTRY, &["python3"]);
 }

@@ -12,8 +12,9 @@ use anyhow::Result;
 use klamm_tests::install::Guide;
 use klamm_tests::{install, java, process, serve, toolchain, workspace};
 
-/// The timeout for building a release. Most of it is for Maven's and pip's downloads.
-const DEADLINE: Duration = Duration::from_secs(900);
+/// The timeout for building a release. It includes the wait for the other slow tests that lock the
+/// Java package, which can take over ten minutes.
+const DEADLINE: Duration = Duration::from_mins(20);
 
 /// The tools needed to build a release.
 const TOOLS: [&str; 6] = ["java", "javac", "mvn", "node", "npm", "python3"];
@@ -79,6 +80,7 @@ fn javascript_quickstart_runs_as_written() {
 #[test]
 fn java_quickstart_runs_as_written() {
     if !toolchain::skip("the Java quickstart", &java::PROGRAMS) {
+        let _alone = workspace::lock("installed-jar").unwrap();
         follow(Guide::JAVA).unwrap();
     }
 }

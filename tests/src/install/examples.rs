@@ -13,7 +13,7 @@ use crate::process::Running;
 use crate::{packages, workspace};
 
 /// The paragraph between an `sh` block and lines of its output.
-const MARKER: &str = "Its output includes:";
+pub(super) const MARKER: &str = "Its output includes:";
 /// The character that matches any text within a line.
 const WILDCARD: char = '…';
 /// The timeout for one example.
@@ -88,7 +88,7 @@ fn run_script(script: &str, directory: &Path, binary: &Path, python: &Path) -> R
 }
 
 /// Returns the first line of `shown` that `output` lacks, or has in a different order.
-fn first_missing_line<'a>(shown: &'a str, output: &str) -> Option<&'a str> {
+pub(super) fn first_missing_line<'a>(shown: &'a str, output: &str) -> Option<&'a str> {
     let mut remaining = output.lines();
     for pattern in shown.lines().map(str::trim) {
         let is_gap = pattern.trim_matches(WILDCARD).is_empty();

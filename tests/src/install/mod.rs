@@ -10,6 +10,7 @@ mod project;
 mod python;
 mod recipes;
 mod rust;
+mod transcript;
 
 use std::path::Path;
 use std::process::Command;
@@ -23,6 +24,7 @@ pub use image::image;
 pub use javascript::npm_git;
 pub use python::{pip_git, pip_sdist, pip_wheel};
 pub use rust::{cargo_add, cargo_install};
+pub use transcript::Transcripts;
 
 use crate::{process, workspace};
 

@@ -111,7 +111,8 @@ impl<'a> Project<'a> {
         Ok(banner)
     }
 
-    fn start(&self, name: &str, line: &str) -> Result<Running> {
+    /// Starts a command. `name` identifies its log files.
+    pub(super) fn start(&self, name: &str, line: &str) -> Result<Running> {
         let (root, home) = (workspace::root(), self.home.path());
         let is_for_checkout = line.starts_with(CARGO_RUN)
             || line.starts_with("cargo xtask ")

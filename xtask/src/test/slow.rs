@@ -22,6 +22,7 @@ const SLOW_TESTS: &[&str] = &[
     "clients::rdkafka",
     "engine::",
     // These install a package and its dependencies into an empty project.
+    "docs::transcripts_of_",
     "install::go_quickstart_runs_as_written",
     "install::java_quickstart_runs_as_written",
     "install::javascript_package_installs_from_git",

@@ -211,6 +211,20 @@ fn broker_advertises_a_mapped_port_and_keeps_its_data() {
 }
 
 #[test]
+fn fault_of_the_image_guide_is_injected_through_the_control_api() {
+    let fault = "fault Produce nth=1 do=drop-response";
+    assert!(include_str!("../../../../docs/guides/container-image.md").contains(fault));
+    let mut reserved = ReservedPorts::default();
+    let (dir, port) = (tempfile::tempdir().unwrap(), reserved.reserve().unwrap());
+    let listeners = format!("PLAINTEXT://127.0.0.1:{port}");
+    let variables = [("KAFKA_LISTENERS", &*listeners), ("KLAMM_OPTS", "--json --http 127.0.0.1:0")];
+    let broker = start_broker(dir.path(), &variables);
+    broker.http("localhost", "POST /v1/faults", fault);
+    let active = broker.http("localhost", "GET /v1/faults", "");
+    assert!(active.contains("Produce"), "{active}");
+}
+
+#[test]
 fn scram_users_come_from_storage_format_and_kafka_configs() {
     let mut reserved = ReservedPorts::default();
     let (dir, port) = (tempfile::tempdir().unwrap(), reserved.reserve().unwrap());

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { resolve } from "node:path";
 import { test } from "node:test";
 import { collect } from "../site/pages.js";
 
 test("every link of the manual has a page on the site", () => {
-  assert.deepEqual(collect(join(import.meta.dirname, "../..")).brokenLinks, []);
+  // The tests run in `studio`, but from a bundle in a temporary directory.
+  assert.deepEqual(collect(resolve("..")).brokenLinks, []);
 });

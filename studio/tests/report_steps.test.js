@@ -202,3 +202,12 @@ test("a repeated rejection is one step until a request of that kind succeeds", (
   assert.deepEqual(labels({ requests }), ["Produce ×3", "OffsetCommit", "Produce", "Produce"]);
   assert.match(steps({ requests })[0].text, /2 more Produce requests failed like this/);
 });
+
+test("an action's short label is its verb, also for a call of the control API", () => {
+  const actions = ["crash 1", "POST /v1/nodes/1/crash", "POST /v1/clock/advance?by=1s"].map((text) => action(text));
+  const shown = steps({}, { start: { actions } }).filter(({ kind }) => kind === "action");
+  assert.deepEqual(
+    shown.map(({ shortLabel }) => shortLabel),
+    ["crash", "crash", "advance"],
+  );
+});

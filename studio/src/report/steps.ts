@@ -182,6 +182,11 @@ function eventSteps(events: ClusterEvent[]): Step[] {
   });
 }
 
+/** Returns the word that names an action. In a POST request to the control API, it ends the path. */
+function verbOf(action: string): string | undefined {
+  return action.replace(/^The service (was )?|^POST [^ ?]*\//, "").split(/[ ,?]/)[0];
+}
+
 function actionSteps({ actions = [] }: RecordedStart, { located }: Overview): Step[] {
   return actions.map(({ text, source, start, end }, index) => ({
     id: `action-${index}`,
@@ -192,7 +197,7 @@ function actionSteps({ actions = [] }: RecordedStart, { located }: Overview): St
     start_ms: start[0],
     lane: TEST,
     label: source?.code || text,
-    shortLabel: text.replace(/^The service (was )?/, "").split(/[ ,]/)[0],
+    shortLabel: verbOf(text),
     text: source?.code || text,
     tone: "accent",
     source,

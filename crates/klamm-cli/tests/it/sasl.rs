@@ -248,3 +248,15 @@ fn banner_lists_only_existing_files() {
     );
     assert!(folder.path().join("ca.pem").is_file());
 }
+
+#[test]
+fn secure_dir_works_with_only_a_user_and_is_rejected_without_security() {
+    let directory = tempfile::tempdir().unwrap();
+    let run = |options: &[&str]| {
+        let start = ["run", "--secure-dir", directory.path().to_str().unwrap()];
+        klamm(&[&start, options, &["--", "true"]].concat())
+    };
+    assert_eq!(run(&[]).status.code(), Some(2));
+    assert!(run(&["--user", "alice:secret"]).status.success());
+    assert!(directory.path().join("alice.properties").is_file());
+}

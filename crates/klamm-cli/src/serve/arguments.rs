@@ -134,7 +134,7 @@ pub(crate) struct Arguments {
     pub(super) secure: Option<SecurityProtocol>,
     /// Directory for the generated CA and client configuration files [default: `secure` in the data
     /// directory, or a temporary directory that is deleted on exit]
-    #[arg(long, value_name = "DIR", conflicts_with = "control")]
+    #[arg(long, value_name = "DIR")]
     pub(super) secure_dir: Option<PathBuf>,
     /// Create a topic: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION
     ///
@@ -357,7 +357,8 @@ impl Arguments {
         }
         let secured = match secure {
             Some(protocol) => Some(ClientConfigs::create(&mut settings, protocol, self.secure_dir)?),
-            None if self.secure_dir.is_some() => {
+            // Earlier releases accept an unused directory together with `--scenario-port`.
+            None if self.secure_dir.is_some() && self.control.is_none() => {
                 let message = "--secure-dir is set, but no files are generated; add --secure PROTOCOL";
                 return Err(UsageError(message.to_owned()));
             }

@@ -250,6 +250,12 @@ fn banner_lists_only_existing_files() {
 }
 
 #[test]
+fn unused_secure_dir_is_still_accepted_with_a_scenario_port() {
+    let cluster = KlammProcess::start(&["--scenario-port", "0", "--secure-dir", "unused"]);
+    assert!(cluster.signal("TERM").0.success());
+}
+
+#[test]
 fn secure_dir_works_with_only_a_user_and_is_rejected_without_security() {
     let directory = tempfile::tempdir().unwrap();
     let run = |options: &[&str]| {

@@ -31,7 +31,7 @@ const SLOW_CHECKS: &[Step] = &[
     ("documentation", check::documentation),
     ("comparison with apache-avro", compare_with_apache_avro),
     ("fuzz targets", check_fuzz_targets),
-    ("Windows and macOS", platforms::check),
+    ("other platforms", platforms::check),
 ];
 
 /// Arguments of `cargo xtask test`.
@@ -47,7 +47,7 @@ pub(crate) struct Arguments {
     #[arg(long, conflicts_with = "package")]
     fast: bool,
     /// Run only the slow tests, which `xtask/src/test/slow.rs` lists, and check that the fuzz
-    /// targets and the binaries for Windows and macOS compile
+    /// targets and the binaries for other platforms compile
     #[arg(long, conflicts_with_all = ["fast", "package", "filters"])]
     slow: bool,
     /// Omit the tests that plain `cargo test` runs. The others need another language or several
@@ -168,7 +168,7 @@ fn select(arguments: &Arguments) -> Result<Selection> {
         skipped::record(&format!("{omitted} slow tests, which `cargo xtask test --slow` runs"));
     }
     if arguments.selects_all() && !arguments.slow {
-        skipped::record("the WebAssembly, fuzz, Windows and macOS builds, which `--slow` checks");
+        skipped::record("the builds for WebAssembly, fuzzing and other platforms, which `--slow` checks");
     }
     if arguments.fast {
         skipped::record(&format!("{}: excluded by --fast", CLIENT_PACKAGES.join(", ")));

@@ -1,4 +1,4 @@
-//! Type-checks the binary, `klamm-process` and `xtask` for Windows and macOS.
+//! Type-checks the binary, `klamm-process` and `xtask` for the platforms other than Linux x86-64.
 
 use anyhow::{Context as _, ensure};
 use klamm_tests::{toolchain, workspace};
@@ -7,8 +7,10 @@ use crate::cargo::cargo;
 use crate::release::{Platform, add_target};
 use crate::skipped;
 
-/// One platform for each operating system. No code depends on the architecture.
-const PLATFORMS: [Platform; 2] = [Platform::WINDOWS_X86_64, Platform::MACOS_AARCH64];
+/// The released platforms on which the tests do not usually run. The architecture matters too,
+/// because virtual time is compiled only for Linux x86-64.
+const PLATFORMS: [Platform; 4] =
+    [Platform::WINDOWS_X86_64, Platform::MACOS_AARCH64, Platform::MACOS_X86_64, Platform::LINUX_AARCH64];
 
 /// Runs `cargo check` for the platforms. It needs no C compiler or linker for them.
 pub(crate) fn check() -> anyhow::Result<()> {
@@ -19,7 +21,7 @@ pub(crate) fn check() -> anyhow::Result<()> {
     for Platform { target, .. } in PLATFORMS {
         if let Err(error) = add_target(&workspace::root(), target) {
             ensure!(!toolchain::in_ci(), error);
-            skipped::record(&format!("check for Windows and macOS: {error:#}"));
+            skipped::record(&format!("check for other platforms: {error:#}"));
             return Ok(());
         }
         check.args(["--target", target]);
@@ -29,7 +31,7 @@ pub(crate) fn check() -> anyhow::Result<()> {
         }
     }
     let status = check.status().context("cargo")?;
-    ensure!(status.success(), "cargo check failed for Windows or macOS");
+    ensure!(status.success(), "cargo check failed for Windows, macOS or Linux arm64");
     Ok(())
 }
 

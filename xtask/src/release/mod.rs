@@ -67,7 +67,7 @@ enum Check {
     Platforms,
     /// Also run the slow tests, test the replication fast path on 1,000 seeds, run the container
     /// image, verify each packaged crate, and install everything in empty projects, including from
-    /// source (over an hour on two cores)
+    /// source (several hours on two cores)
     All,
 }
 

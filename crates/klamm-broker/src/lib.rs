@@ -53,8 +53,10 @@ pub use introspection::metrics::{MetadataPosition, PurgatoryMetrics, ReplicaStat
 pub use introspection::status::PartitionView;
 pub use introspection::stored_log::{LogRecord, RecordHeader, StoredLog, StoredRecord};
 pub use klamm_coordinator::group::{
-    AssignedPartitions, GroupInspection, GroupMemberInspection, GroupView, assigned_partitions,
+    AssignedPartitions, GroupDetails, GroupInspection, GroupLookup, GroupMemberInspection, GroupView,
+    assigned_partitions, owned_partitions,
 };
+pub use klamm_coordinator::host::{GROUP_METADATA_TOPIC, is_internal};
 pub use klamm_coordinator::transaction::{TransactionMetrics, TransactionView, TransactionViews};
 pub use quota::ClientQuotaUsage;
 pub use replication::fast_fetch_response::FastFetchResponse;

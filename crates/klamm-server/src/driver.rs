@@ -24,6 +24,7 @@ use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 
 use crate::clock::Clock;
+use crate::consumers::Consumers;
 use crate::explore::Explorer;
 use crate::explore::lasting::Lasting;
 use crate::fast::Waits;
@@ -103,6 +104,7 @@ pub(crate) struct State {
     /// The channel to the task that ends an exploration's lasting faults.
     pub(crate) lasting_faults: Option<mpsc::UnboundedSender<Lasting>>,
     pub(crate) waits: Waits,
+    pub(crate) consumers: Consumers,
     /// The open connections, each with its node.
     connections: FxHashMap<ConnectionId, (NodeId, Arc<Outbox>)>,
     /// The number of times that a fault has reset each node's client connections.
@@ -155,6 +157,7 @@ impl Driver {
             explorer: None,
             lasting_faults: None,
             waits: Waits::default(),
+            consumers: Consumers::default(),
             connections: FxHashMap::default(),
             resets: SortedMap::new(),
             listening: Vec::new(),

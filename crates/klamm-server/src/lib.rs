@@ -7,6 +7,7 @@
 mod admin;
 mod clock;
 mod config;
+mod consumers;
 mod driver;
 mod explore;
 mod fast;
@@ -29,6 +30,7 @@ mod seed;
 mod server;
 mod storage;
 mod topics;
+mod wait;
 
 #[cfg(feature = "authority")]
 pub use config::certificates::GeneratedCa;
@@ -60,3 +62,4 @@ pub use server::records::{InitialRecords, RecordBatch};
 pub use server::restore::RestoreError;
 pub use server::setup::{Setup, SetupConnection};
 pub use server::{NodeError, Server};
+pub use wait::{WaitError, summarize_state};

@@ -62,6 +62,10 @@ pub use klamm_broker::{
     FollowerView, GroupView, LeaderView, LogRecord, RecordHeader, ReplicaView, SaslState, StoredLog,
     StoredRecord,
 };
+#[doc(hidden)]
+pub use klamm_broker::{
+    GroupDetails, GroupLookup, assigned_partitions, is_internal as is_internal_topic, owned_partitions,
+};
 #[doc(inline)]
 pub use klamm_sim_client::sasl;
 /// Scripted clients, which run one requested operation at a time. [`Command::AddClient`] adds one

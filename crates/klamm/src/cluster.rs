@@ -260,7 +260,7 @@ impl Cluster {
         let result = self.handle.wait_for(timeout, |world| condition(world).then_some(())).await;
         result.ok_or_else(|| Error::Timeout {
             after: timeout,
-            state: self.handle.inspect(|world| world.status().to_string()),
+            state: self.handle.inspect(klamm_server::summarize_state),
         })
     }
 

@@ -32,6 +32,8 @@
 //! | Inject network faults | [`Cluster::network`] |
 //! | Hold a broker at a breakpoint | [`Cluster::breakpoint`] |
 //! | Pause, advance or speed up time | [`Cluster::clock`] |
+//! | Wait for a topic's records | [`Cluster::wait_for_records`] |
+//! | Wait for a consumer group | [`Cluster::wait_until_consuming`], [`Cluster::wait_until_caught_up`] |
 //! | Wait for a condition | [`Cluster::wait_until`], [`Cluster::wait_for_new_leader`] |
 //! | Inspect partitions and replicas | [`Cluster::partition`], [`Cluster::snapshot`] |
 //! | Produce and read records | [`Cluster::produce`], [`Cluster::committed_records`] |
@@ -83,6 +85,7 @@ mod shared;
 mod steps;
 mod topics;
 pub mod trace;
+mod waits;
 
 pub use builder::Builder;
 pub use clock::Clock;

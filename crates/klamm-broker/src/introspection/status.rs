@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_coordinator::group::{GroupInspection, GroupView};
+use klamm_coordinator::group::{GroupInspection, GroupLookup, GroupView};
 use klamm_coordinator::transaction::TransactionViews;
 use klamm_log::Disk;
 use klamm_metadata::MetadataImage;
@@ -79,6 +79,12 @@ impl Broker {
             .coordinators
             .groups
             .views(|topic| self.components.services.metadata().topic_name(topic))
+    }
+
+    /// Looks up one group in a `__consumer_offsets` partition.
+    pub fn look_up_group(&self, partition: i32, group: &StrBytes) -> GroupLookup {
+        let name = |topic| self.components.services.metadata().topic_name(topic);
+        self.components.coordinators.groups.look_up(partition, group, name)
     }
 
     /// Returns the state of a group in a `__consumer_offsets` partition, including uncommitted

@@ -5,7 +5,7 @@ use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 use klamm_common::TopicPartition;
-use klamm_log::{EpochEntry, FetchIsolation, Log, LogConfig, ReadError};
+use klamm_log::{AbortedTxn, EpochEntry, FetchIsolation, Log, LogConfig, ReadError};
 use klamm_wire::StrBytes;
 use klamm_wire::record::batch::{BatchHeader, BatchIter};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
@@ -46,6 +46,8 @@ pub struct StoredRecord {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LogRecord {
+    /// The index of the record's partition.
+    pub partition: i32,
     /// The record's offset.
     pub offset: i64,
     /// The leader epoch of the record's batch.
@@ -65,13 +67,14 @@ pub struct LogRecord {
 }
 
 impl LogRecord {
-    fn new(offset: i64, batch: &BatchHeader, records: &Records, record: &Record<'_>) -> Self {
+    fn new(partition: i32, offset: i64, batch: &BatchHeader, records: &Records, record: &Record<'_>) -> Self {
         let share = |bytes: Option<&[u8]>| bytes.map(|bytes| records.bytes().slice_ref(bytes));
         let headers = record.headers.iter().map(|header| RecordHeader {
             key: String::from_utf8_lossy(header.key).into_owned(),
             value: share(header.value),
         });
         Self {
+            partition,
             offset,
             leader_epoch: batch.partition_leader_epoch,
             control: batch.is_control(),
@@ -107,6 +110,16 @@ pub struct RecordHeader {
     pub value: Option<Bytes>,
 }
 
+/// Returns whether a batch below the last stable offset is neither a marker nor aborted.
+fn is_committed_data(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
+    let is_aborted = batch.is_transactional()
+        && aborted.iter().any(|transaction| {
+            transaction.producer_id == batch.producer_id
+                && (transaction.first_offset..transaction.last_offset).contains(&batch.base_offset)
+        });
+    !batch.is_control() && !is_aborted
+}
+
 impl Broker {
     /// Returns a partition's entire log, or `None` if this broker does not host it. This reads and
     /// decodes every record, so it is meant for debugging and checks, not for the request path.
@@ -140,7 +153,7 @@ impl Broker {
             if found.len() == limit {
                 return ControlFlow::Break(());
             }
-            found.push(LogRecord::new(offset, batch, records, &record));
+            found.push(LogRecord::new(partition, offset, batch, records, &record));
             ControlFlow::Continue(())
         });
         Some(found)
@@ -164,17 +177,41 @@ impl Broker {
             if offset >= end || found.len() == limit {
                 return ControlFlow::Break(());
             }
-            let is_aborted = batch.is_transactional()
-                && aborted.iter().any(|transaction| {
-                    transaction.producer_id == batch.producer_id
-                        && (transaction.first_offset..transaction.last_offset).contains(&offset)
-                });
-            if !batch.is_control() && !is_aborted {
-                found.push(LogRecord::new(offset, batch, records, &record));
+            if is_committed_data(batch, &aborted) {
+                found.push(LogRecord::new(partition, offset, batch, records, &record));
             }
             ControlFlow::Continue(())
         });
         Some(found)
+    }
+
+    /// Returns the number of [`Broker::committed_records`] from offset `first` onwards. It reads
+    /// only the batch headers, except for a batch that starts before `first`.
+    pub fn count_committed_records(&self, topic: &str, partition: i32, first: i64) -> Option<usize> {
+        let (log, disk) = (self.log_by_name(topic, partition)?, &*self.components.services.storage.disk);
+        let (first, end) = (first.max(log.log_start_offset()), log.last_stable_offset());
+        if first >= end {
+            return Some(0);
+        }
+        let aborted = log.aborted_transactions(disk, first, end).ok()?;
+        let mut count = 0;
+        for batch in log.headers(disk, first).ok()? {
+            if batch.base_offset >= end || !is_committed_data(&batch, &aborted) {
+                continue;
+            }
+            if batch.base_offset >= first {
+                count += usize::try_from(batch.records_count).ok()?;
+                continue;
+            }
+            self.visit_records(log, first, |offset, _, _, _| {
+                if offset >= batch.next_offset() {
+                    return ControlFlow::Break(());
+                }
+                count += 1;
+                ControlFlow::Continue(())
+            });
+        }
+        Some(count)
     }
 
     /// Returns about `max_bytes` of a partition's batches, starting with the one that contains

@@ -43,7 +43,7 @@ use crate::partition_for;
 pub use crate::runtime::coordinator_error;
 use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
 
-pub use classic::assignment::assigned_partitions;
+pub use classic::assignment::{assigned_partitions, owned_partitions};
 pub use inspect::{AssignedPartitions, GroupInspection, GroupMemberInspection};
 pub use modern::share::pending::{
     PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults,
@@ -51,7 +51,7 @@ pub use modern::share::pending::{
 pub use offsets::fetch::GroupFetch;
 pub use offsets::txn;
 pub use timer::GroupTimer;
-pub use view::GroupView;
+pub use view::{GroupDetails, GroupLookup, GroupView};
 
 use aggregate::ResponseAggregator;
 use classic::member::ParkedRequest;

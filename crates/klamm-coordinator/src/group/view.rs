@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use klamm_common::TopicPartition;
-use klamm_sorted::DynSort as _;
+use klamm_sorted::{DynSort as _, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 
 use super::GroupCoordinator;
-use super::classic::assignment::assigned_partitions;
+use super::classic::assignment::{assigned_partitions, subscription_topics};
 use super::groups::Group;
 use super::offsets::store::View;
 use super::shard::Shard;
@@ -34,7 +34,50 @@ pub struct GroupView {
     pub offsets: BTreeMap<TopicPartition, i64>,
 }
 
+/// The result of looking up one group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum GroupLookup {
+    /// No broker has loaded the group's partition of `__consumer_offsets`.
+    NoCoordinator,
+    /// The group does not exist.
+    NotFound,
+    /// The group exists.
+    Found(GroupDetails),
+}
+
+/// A group's state, with its subscription.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GroupDetails {
+    /// The group's state.
+    pub view: GroupView,
+    /// The topics that the members of a classic or consumer group subscribe to.
+    pub subscribed_topics: SortedSet<StrBytes>,
+    /// Whether the group only stores offsets, and has never had a member (`isSimpleGroup`).
+    pub is_simple: bool,
+}
+
 impl GroupCoordinator {
+    /// Looks up a group in the given partition of `__consumer_offsets`. `name` resolves topic ids
+    /// to names.
+    pub fn look_up(
+        &self,
+        partition: i32,
+        id: &StrBytes,
+        name: impl Fn(Uuid) -> Option<StrBytes>,
+    ) -> GroupLookup {
+        let Ok(owned) = self.shards.serving(partition) else { return GroupLookup::NoCoordinator };
+        let view = owned.state.view(owned.log.epoch(), id, name);
+        let group = owned.state.groups.group(id);
+        if group.is_none() && view.offsets.is_empty() {
+            return GroupLookup::NotFound;
+        }
+        GroupLookup::Found(GroupDetails {
+            view,
+            subscribed_topics: group.map(subscribed_topics).unwrap_or_default(),
+            is_simple: group.is_none_or(|group| group.protocol_type().is_empty()),
+        })
+    }
+
     /// Returns a view of every group on this broker, by group id. `name` resolves topic ids to
     /// names.
     pub fn views(&self, name: impl Fn(Uuid) -> Option<StrBytes>) -> BTreeMap<StrBytes, GroupView> {
@@ -53,27 +96,53 @@ impl Shard {
         ids.dyn_sort();
         ids.dedup();
         ids.into_iter().map(move |id| {
-            let offsets = self
-                .offsets
-                .of_group(View::Committed, &id)
-                .map(|(topic, partition, value)| {
-                    (TopicPartition::new(topic.clone(), partition), value.offset)
-                })
-                .collect();
-            let group = self.groups.group(&id);
-            let view = GroupView {
-                coordinator_epoch,
-                kind: group.map_or("classic", Group::type_name),
-                state: group.map_or("Empty", Group::state_name),
-                generation: group.map_or(0, Group::generation),
-                protocol: group.and_then(protocol),
-                members: group.map(members).unwrap_or_default(),
-                assigned: group.map(|group| assigned(group, name)).unwrap_or_default(),
-                offsets,
-            };
+            let view = self.view(coordinator_epoch, &id, name);
             (id, view)
         })
     }
+
+    fn view(
+        &self,
+        coordinator_epoch: i32,
+        id: &StrBytes,
+        name: impl Fn(Uuid) -> Option<StrBytes>,
+    ) -> GroupView {
+        let offsets = self
+            .offsets
+            .of_group(View::Committed, id)
+            .map(|(topic, partition, value)| (TopicPartition::new(topic.clone(), partition), value.offset))
+            .collect();
+        let group = self.groups.group(id);
+        GroupView {
+            coordinator_epoch,
+            kind: group.map_or("classic", Group::type_name),
+            state: group.map_or("Empty", Group::state_name),
+            generation: group.map_or(0, Group::generation),
+            protocol: group.and_then(protocol),
+            members: group.map(members).unwrap_or_default(),
+            assigned: group.map(|group| assigned(group, name)).unwrap_or_default(),
+            offsets,
+        }
+    }
+}
+
+fn subscribed_topics(group: &Group) -> SortedSet<StrBytes> {
+    let mut topics = SortedSet::new();
+    match group {
+        Group::Classic(group) if group.uses_consumer_protocol() => {
+            // The group's own set lacks the members that have joined since the last rebalance.
+            for protocol in group.members().filter_map(|member| member.protocols.first()) {
+                topics.extend(subscription_topics(&mut protocol.metadata.clone()).unwrap_or_default());
+            }
+        }
+        Group::Consumer(group) => {
+            for member in group.members() {
+                topics.extend(group.subscribed_topics_of(member));
+            }
+        }
+        Group::Classic(_) | Group::Share(_) | Group::Streams(_) => {}
+    }
+    topics
 }
 
 fn protocol(group: &Group) -> Option<StrBytes> {

@@ -43,6 +43,7 @@ impl State {
             return;
         }
         self.connections.insert(connection, (broker, outbox));
+        self.consumers.on_connect(connection, broker, &host);
         self.input(Input::Connect { connection, broker, host, login: sasl_listener });
     }
 
@@ -76,6 +77,7 @@ impl State {
             self.input(Input::Disconnect { connection });
         }
         self.waits.on_close(&self.world, connection, is_by_client);
+        self.consumers.on_close(&self.world, connection);
     }
 
     /// Reports that the broker is about to close an idle or invalid connection, whose client may
@@ -86,6 +88,7 @@ impl State {
 
     /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
     pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
+        self.consumers.on_request(&self.world, &request);
         self.lock_holder = Some(connection);
         self.input(Input::Request(request));
         self.lock_holder = None;

@@ -17,6 +17,7 @@ impl State {
                 if let Response::Fetch(fetch) = &response {
                     self.waits.on_fetch_response(self.world.now(), connection, fetch);
                 }
+                self.consumers.on_response(&self.world, connection, correlation_id, &response);
                 self.send_reply(
                     connection,
                     Reply::Response { correlation_id, api_key, api_version, response },

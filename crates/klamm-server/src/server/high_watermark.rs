@@ -11,6 +11,7 @@ use klamm_world::{NodeState, World};
 
 use super::Server;
 use crate::runtime::block_on;
+use crate::wait::visible_log::is_high_watermark_stale;
 
 /// The maximum wait in real time. By default, a follower may need `replica.fetch.backoff.ms` (1 s)
 /// and `replica.fetch.wait.max.ms` (0.5 s) before it fetches from a new leader.
@@ -66,7 +67,7 @@ impl Server {
         let Some(leader) = status.leader.and_then(|leader| world.replica_view(leader, partition)) else {
             return HighWatermark::Current;
         };
-        if leader.leading.as_ref().is_some_and(|leading| leader.high_watermark >= leading.epoch_start) {
+        if !is_high_watermark_stale(&leader) {
             return HighWatermark::Current;
         }
         if self.is_clock_paused() {

@@ -76,7 +76,7 @@ pub(crate) async fn rolling_restart(driver: &Arc<Driver>, deadline: Duration) ->
 }
 
 fn not_in_sync(driver: &Driver, action: &str, after: Duration) -> StartError {
-    let status = driver.read(|state| state.world.status());
+    let status = driver.read(|state| crate::summarize_state(&state.world));
     StartError::NotReady { after, state: format!("not all replicas are in sync after {action}\n{status}") }
 }
 

@@ -76,7 +76,7 @@ impl Core {
             Ok(result) => Ok(result?),
             Err(_) => Err(RestoreError::Timeout(format!(
                 "all faults are healed, but the cluster has not recovered; reset it, or start a new one\n{}",
-                self.driver.inspect("restore", |state| state.world.status())
+                self.driver.inspect("restore", |state| crate::summarize_state(&state.world))
             ))),
         }
     }

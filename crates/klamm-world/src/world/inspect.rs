@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
-use klamm_broker::Broker;
+use klamm_broker::{Broker, GROUP_METADATA_TOPIC, GroupLookup, partition_for_group};
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
 use klamm_log::LogConfig;
+use klamm_wire::StrBytes;
 
 use super::World;
 use crate::node::Node;
@@ -52,6 +53,41 @@ impl World {
     #[doc(hidden)]
     pub fn log_config(&self, partition: &TopicPartition) -> Option<&LogConfig> {
         self.brokers().find_map(|(_, broker)| broker.log_config(partition))
+    }
+
+    /// Looks up a group on the leader of its partition of `__consumer_offsets`. Unlike
+    /// [`World::group`], this does not visit the other groups.
+    #[doc(hidden)]
+    pub fn look_up_group(&self, group: &StrBytes) -> GroupLookup {
+        let Some(metadata) = self.last_known_metadata() else { return GroupLookup::NoCoordinator };
+        let Some(offsets) = metadata.topics.by_name(GROUP_METADATA_TOPIC) else {
+            return GroupLookup::NotFound;
+        };
+        let index = partition_for_group(group, i32::try_from(offsets.iter().len()).unwrap_or(i32::MAX));
+        let coordinator = offsets.partition(index).and_then(|partition| self.broker(partition.leader));
+        coordinator.map_or(GroupLookup::NoCoordinator, |broker| broker.look_up_group(index, group))
+    }
+
+    /// Returns the number of [`World::committed_records`] from offset `first` on, without decoding
+    /// them.
+    #[doc(hidden)]
+    pub fn count_committed_records(
+        &self,
+        node: NodeId,
+        partition: &TopicPartition,
+        first: i64,
+    ) -> Option<usize> {
+        self.broker(node)?.count_committed_records(&partition.topic, partition.partition, first)
+    }
+
+    /// Returns the id of a transaction that has committed, but whose marker has not been replicated
+    /// in `partition` yet.
+    #[doc(hidden)]
+    pub fn committing_transaction(&self, partition: &TopicPartition) -> Option<StrBytes> {
+        let mut transactions = self.brokers().flat_map(|(_, broker)| broker.transactions());
+        let (id, _) = transactions
+            .find(|(_, view)| view.state == "PrepareCommit" && view.partitions.contains(partition))?;
+        Some(id)
     }
 
     /// Returns a node's wall clock time.

@@ -235,6 +235,15 @@ impl World {
         self.client(client)?.member()
     }
 
+    /// Returns the running scripted consumer that has this member id.
+    #[doc(hidden)]
+    pub fn client_of_member(&self, member_id: &str) -> Option<ClientId> {
+        let mut running = self.clients.iter().filter(|client| !self.stopped_clients.contains(&client.id()));
+        running
+            .find(|client| client.member().is_some_and(|member| *member.member_id == *member_id))
+            .map(Client::id)
+    }
+
     /// Returns the node id that represents a client in the network, for use with links. These ids
     /// are negative.
     pub fn client_node(&self, client: ClientId) -> Option<NodeId> {

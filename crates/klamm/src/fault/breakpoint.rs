@@ -89,7 +89,7 @@ impl<'a> ArmedBreakpoint<'a> {
         let reached = handle.wait_for(DEFAULT_TIMEOUT, |world| holds(world).then_some(())).await;
         reached.ok_or_else(|| Error::Timeout {
             after: DEFAULT_TIMEOUT,
-            state: handle.inspect(|world| world.status().to_string()),
+            state: handle.inspect(klamm_server::summarize_state),
         })
     }
 

@@ -20,6 +20,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Client {
     pub(crate) stream: TcpStream,
+    pub(crate) client_id: &'static str,
     next_correlation_id: i32,
     in_flight: std::collections::VecDeque<(i32, ApiKey, i16)>,
 }
@@ -33,7 +34,12 @@ impl Client {
         let stream = TcpStream::connect(address)?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
-        Ok(Self { stream, next_correlation_id: 1, in_flight: std::collections::VecDeque::new() })
+        Ok(Self {
+            stream,
+            client_id: "test",
+            next_correlation_id: 1,
+            in_flight: std::collections::VecDeque::new(),
+        })
     }
 
     /// Encodes a request frame and records the request as in flight.
@@ -41,7 +47,7 @@ impl Client {
         let correlation_id = self.next_correlation_id;
         self.next_correlation_id += 1;
         self.in_flight.push_back((correlation_id, api_key, api_version));
-        let client_id = Some(StrBytes::from_static_str("test"));
+        let client_id = Some(StrBytes::from_static_str(self.client_id));
         encode_request(&RequestHeader { api_key, api_version, correlation_id, client_id }, request).unwrap()
     }
 

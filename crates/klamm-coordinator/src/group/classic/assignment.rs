@@ -1,4 +1,4 @@
-//! Parses the assignments that the leader of a classic group computes.
+//! Parses the subscriptions and assignments of the members of a classic group.
 
 use bytes::{Buf as _, Bytes};
 use klamm_common::TopicPartition;
@@ -8,13 +8,48 @@ use klamm_wire::StrBytes;
 /// layout is the same in every version). Returns an empty list if the bytes are not an assignment.
 pub fn assigned_partitions(assignment: &Bytes) -> Vec<TopicPartition> {
     let mut partitions = Vec::new();
+    let mut rest = assignment.clone();
     // Stop at the first malformed field and keep the partitions parsed so far.
-    let _ = read(assignment.clone(), &mut partitions);
+    let _ = rest.try_get_i16().ok().and_then(|_version| read(rest, &mut partitions));
     partitions
 }
 
+/// Returns the partitions that a joining consumer keeps during a cooperative rebalance (KIP-429).
+/// Returns an empty list if the bytes are not a `ConsumerProtocolSubscription`.
+pub fn owned_partitions(subscription: &Bytes) -> Vec<TopicPartition> {
+    let mut partitions = Vec::new();
+    let mut rest = subscription.clone();
+    // Version 0 ends before the partitions.
+    let _ = subscription_topics(&mut rest).and_then(|_| read(rest, &mut partitions));
+    partitions
+}
+
+/// Parses the topics from a `ConsumerProtocolSubscription`, or returns `None` if it is malformed.
+/// It is always read as version 0, which is a prefix of every version. Advances `bytes` past
+/// that prefix.
+pub(crate) fn subscription_topics(bytes: &mut Bytes) -> Option<Vec<StrBytes>> {
+    let version = bytes.try_get_i16().ok()?;
+    if version < 0 {
+        return None;
+    }
+    let count = usize::try_from(bytes.try_get_i32().ok()?).ok()?;
+    let mut topics = Vec::new();
+    for _ in 0..count {
+        let length = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
+        if bytes.remaining() < length {
+            return None;
+        }
+        topics.push(StrBytes::from_utf8(bytes.split_to(length)).ok()?);
+    }
+    let user_data = usize::try_from(bytes.try_get_i32().ok()?).unwrap_or(0);
+    if bytes.remaining() < user_data {
+        return None;
+    }
+    bytes.advance(user_data);
+    Some(topics)
+}
+
 fn read(mut rest: Bytes, partitions: &mut Vec<TopicPartition>) -> Option<()> {
-    rest.try_get_i16().ok()?;
     for _ in 0..rest.try_get_i32().ok()? {
         let length = usize::try_from(rest.try_get_i16().ok()?).ok().filter(|length| *length <= rest.len())?;
         let topic = StrBytes::try_from(rest.split_to(length)).ok()?;

@@ -3,12 +3,12 @@
 
 use std::hash::BuildHasherDefault;
 
-use bytes::{Buf, Bytes};
 use indexmap::IndexMap;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 use rustc_hash::FxHasher;
 
+use super::assignment::subscription_topics;
 use super::member::{Member, ParkedRequest, Protocol};
 use super::state::ClassicState;
 
@@ -468,7 +468,7 @@ impl ClassicGroup {
         let protocol = self.protocol_name.as_ref()?;
         let mut topics = SortedSet::new();
         for member in self.members.values() {
-            topics.extend(subscription_topics(member.metadata(Some(protocol)))?);
+            topics.extend(subscription_topics(&mut member.metadata(Some(protocol)))?);
         }
         Some(topics)
     }
@@ -537,27 +537,4 @@ impl ClassicGroup {
             _ => Err(ErrorCode::NonEmptyGroup),
         }
     }
-}
-
-/// Parses the topics from a `ConsumerProtocolSubscription`, or returns `None` if it is malformed.
-/// It is always read as version 0, which is a prefix of every version.
-fn subscription_topics(mut bytes: Bytes) -> Option<Vec<StrBytes>> {
-    let version = bytes.try_get_i16().ok()?;
-    if version < 0 {
-        return None;
-    }
-    let count = usize::try_from(bytes.try_get_i32().ok()?).ok()?;
-    let mut topics = Vec::new();
-    for _ in 0..count {
-        let length = usize::try_from(bytes.try_get_i16().ok()?).ok()?;
-        if bytes.remaining() < length {
-            return None;
-        }
-        topics.push(StrBytes::from_utf8(bytes.split_to(length)).ok()?);
-    }
-    let user_data = bytes.try_get_i32().ok()?;
-    if user_data > 0 && bytes.remaining() < usize::try_from(user_data).ok()? {
-        return None;
-    }
-    Some(topics)
 }

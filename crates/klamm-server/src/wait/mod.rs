@@ -1,0 +1,161 @@
+//! The waits of tests: for records, for a group to consume a topic, and for a group to catch up.
+//!
+//! Each wait checks the current state whenever the cluster has changed. It reads neither the
+//! recording nor the trace, and while the cluster is idle, its only timer is its timeout.
+
+mod blocker;
+mod caught_up;
+mod consuming;
+mod records;
+mod summary;
+pub(crate) mod visible_log;
+
+use std::time::{Duration, Instant};
+
+use klamm_common::trace::phrases;
+use klamm_wire::StrBytes;
+use klamm_world::{GroupDetails, GroupLookup, LogRecord, World};
+use tokio::time::{sleep, timeout};
+
+use self::blocker::{Blocker, describe_blockers};
+pub use self::summary::summarize_state;
+use self::visible_log::RecordCounter;
+use crate::driver::{Driver, State};
+use crate::runtime::enter;
+
+/// The inverse of the share of time for which a wait may lock a busy cluster.
+const TIME_PER_CHECK_TIME: u32 = 50;
+/// How much unused time a wait can save up, so that a burst of changes needs no timer.
+const MAX_BURST: Duration = Duration::from_millis(500);
+/// The longest pause after a slow check.
+const MAX_PAUSE: Duration = Duration::from_millis(100);
+
+/// The reason that a wait has failed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum WaitError {
+    /// The timeout expired. The message has the expected and the actual state.
+    #[error("{0}")]
+    Timeout(String),
+    /// The wait does not support the type of the group.
+    #[error("{0}")]
+    UnsupportedGroup(String),
+    /// The cluster has stopped, for this reason.
+    #[error("the cluster is no longer running: {0}")]
+    Stopped(String),
+}
+
+/// The reason that a wait cannot succeed in the current state.
+enum NotYet {
+    Blocked(Vec<Blocker>),
+    Failed(WaitError),
+}
+
+impl From<Blocker> for NotYet {
+    fn from(blocker: Blocker) -> Self {
+        Self::Blocked(vec![blocker])
+    }
+}
+
+pub(crate) async fn for_records(
+    driver: &Driver,
+    topic: &str,
+    count: usize,
+    limit: Duration,
+) -> Result<Vec<LogRecord>, WaitError> {
+    let expected = format!("topic {topic} to have {}", phrases::count(count, "committed record"));
+    let mut counter = RecordCounter::default();
+    run(driver, &expected, limit, |state| records::check(&state.world, topic, count, &mut counter)).await
+}
+
+pub(crate) async fn until_consuming(
+    driver: &Driver,
+    group: &str,
+    topic: &str,
+    limit: Duration,
+) -> Result<(), WaitError> {
+    let expected = format!("group {group} to consume topic {topic}");
+    let group = StrBytes::from(group.to_owned());
+    run(driver, &expected, limit, |state| consuming::check(&state.world, &state.consumers, &group, topic))
+        .await
+}
+
+pub(crate) async fn until_caught_up(driver: &Driver, group: &str, limit: Duration) -> Result<(), WaitError> {
+    let expected = format!("group {group} to catch up");
+    let group = StrBytes::from(group.to_owned());
+    let mut counter = RecordCounter::default();
+    run(driver, &expected, limit, |state| {
+        caught_up::check(&state.world, &state.consumers, &group, &mut counter)
+    })
+    .await
+}
+
+/// Calls `check` immediately and after the cluster changes, until it succeeds.
+async fn run<T>(
+    driver: &Driver,
+    expected: &str,
+    limit: Duration,
+    mut check: impl FnMut(&State) -> Result<T, NotYet>,
+) -> Result<T, WaitError> {
+    driver.assert_unlocked();
+    let started = Instant::now();
+    let mut changes = driver.changes();
+    // The time since the start at which the checks so far have been paid for.
+    let mut paid_at = Duration::ZERO;
+    let checks = async {
+        loop {
+            changes.mark_unchanged();
+            let outcome = driver.read(|state| {
+                if let Some(reason) = state.dead() {
+                    return Some(Err(WaitError::Stopped(reason.to_owned())));
+                }
+                let checked_at = started.elapsed();
+                let result = check(state);
+                let cost = started.elapsed().saturating_sub(checked_at) * TIME_PER_CHECK_TIME;
+                paid_at = (paid_at.max(checked_at) + cost).min(started.elapsed() + MAX_BURST + MAX_PAUSE);
+                match result {
+                    Ok(value) => Some(Ok(value)),
+                    Err(NotYet::Failed(error)) => Some(Err(error)),
+                    Err(NotYet::Blocked(_)) if checked_at < limit => None,
+                    Err(NotYet::Blocked(blockers)) => {
+                        Some(Err(timeout_error(state, expected, limit, &blockers)))
+                    }
+                }
+            });
+            if let Some(result) = outcome {
+                return result;
+            }
+            let _ = timeout(limit.saturating_sub(started.elapsed()), changes.changed()).await;
+            let pause = paid_at.saturating_sub(MAX_BURST).min(limit).saturating_sub(started.elapsed());
+            if !pause.is_zero() {
+                sleep(pause).await;
+            }
+        }
+    };
+    enter(checks).await
+}
+
+fn timeout_error(state: &State, expected: &str, limit: Duration, blockers: &[Blocker]) -> WaitError {
+    let mut message =
+        format!("expected {expected} within {limit:?}, but:\n{}", describe_blockers(&state.world, blockers));
+    if state.clock.is_paused() {
+        message += "\nThe cluster's clock is paused; advance or resume it.";
+    }
+    WaitError::Timeout(message)
+}
+
+/// Returns a group whose members fetch partitions and commit offsets.
+fn consumer_group(world: &World, id: &StrBytes) -> Result<GroupDetails, NotYet> {
+    let group = match world.look_up_group(id) {
+        GroupLookup::Found(group) => group,
+        GroupLookup::NotFound => return Err(Blocker::NoGroup(id.clone()).into()),
+        GroupLookup::NoCoordinator => return Err(Blocker::NoCoordinator(id.clone()).into()),
+    };
+    let kind = group.view.kind;
+    if !matches!(kind, "classic" | "consumer") {
+        return Err(NotYet::Failed(WaitError::UnsupportedGroup(format!(
+            "group {id} is a {kind} group, but this wait supports only classic and consumer groups; \
+             wait for the application's output instead"
+        ))));
+    }
+    Ok(group)
+}

@@ -1,0 +1,57 @@
+//! The condition that a topic has a number of committed records.
+
+use klamm_world::{LogRecord, World};
+
+use super::NotYet;
+use super::blocker::Blocker;
+use super::visible_log::{LeaderLog, RecordCounter, partitions_of};
+
+/// Returns the records of all partitions, once every partition can be read and there are `expected`
+/// records or more.
+pub(super) fn check(
+    world: &World,
+    topic: &str,
+    expected: usize,
+    counter: &mut RecordCounter,
+) -> Result<Vec<LogRecord>, NotYet> {
+    let partitions = partitions_of(world, topic).ok_or_else(|| Blocker::NoTopic(topic.to_owned()))?;
+    let (mut logs, mut blockers, mut total) = (Vec::new(), Vec::new(), 0);
+    for partition in &partitions {
+        let counted = LeaderLog::complete(world, partition).and_then(|log| {
+            total += counter.count(world, &log, i64::MIN)?;
+            Ok(log)
+        });
+        match counted {
+            Ok(log) => logs.push(log),
+            Err(blocker) => blockers.push(blocker),
+        }
+    }
+    let is_partial = !blockers.is_empty();
+    if !is_partial && total >= expected {
+        let records = read(world, &logs, counter)?;
+        total = records.len();
+        if total >= expected {
+            return Ok(records);
+        }
+    }
+    if !logs.is_empty() {
+        blockers.insert(0, Blocker::RecordCount { total, is_partial });
+    }
+    for log in logs.into_iter().filter(|log| log.status.last_stable_offset < log.status.log_end) {
+        let offsets = log.status.last_stable_offset..log.status.log_end;
+        blockers.push(Blocker::Uncommitted { partition: log.partition, offsets });
+    }
+    Err(NotYet::Blocked(blockers))
+}
+
+fn read(world: &World, logs: &[LeaderLog], counter: &mut RecordCounter) -> Result<Vec<LogRecord>, Blocker> {
+    let mut all = Vec::new();
+    for LeaderLog { partition, leader, .. } in logs {
+        let records =
+            world.committed_records(*leader, &partition.topic, partition.partition, i64::MIN, usize::MAX);
+        let records = records.ok_or_else(|| Blocker::Unreadable(partition.clone()))?;
+        counter.correct(partition, records.len());
+        all.extend(records);
+    }
+    Ok(all)
+}

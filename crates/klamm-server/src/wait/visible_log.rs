@@ -1,0 +1,100 @@
+//! The part of a partition's log that `read_committed` consumers can read.
+
+use klamm_common::{NodeId, TopicPartition};
+use klamm_sorted::SortedMap;
+use klamm_wire::Uuid;
+use klamm_world::{ReplicaStatus, ReplicaView, World};
+
+use super::blocker::Blocker;
+
+/// A partition's log on its leader.
+pub(super) struct LeaderLog {
+    pub(super) partition: TopicPartition,
+    pub(super) topic_id: Uuid,
+    pub(super) leader: NodeId,
+    pub(super) status: ReplicaStatus,
+}
+
+/// Returns the partitions of a topic, or `None` if it does not exist.
+pub(super) fn partitions_of(world: &World, topic: &str) -> Option<Vec<TopicPartition>> {
+    let topic = world.last_known_metadata()?.topics.by_name(topic)?;
+    Some(topic.iter().map(|(index, _)| TopicPartition::new(topic.name.clone(), index)).collect())
+}
+
+/// Returns whether a new leader's high watermark may hide records that were acknowledged before its
+/// election (KIP-207).
+pub(crate) fn is_high_watermark_stale(leader: &ReplicaView) -> bool {
+    leader.leading.as_ref().is_none_or(|leading| leader.high_watermark < leading.epoch_start)
+}
+
+impl LeaderLog {
+    /// Returns the log of a leader that is running and has applied its election.
+    pub(super) fn of(world: &World, partition: &TopicPartition) -> Result<Self, Blocker> {
+        let find = || {
+            let topic_id = world.last_known_metadata()?.topics.id(&partition.topic)?;
+            let registration = world.last_known_partition(partition)?;
+            let leader = registration.leader?;
+            let status = *registration.logs.get(&leader)?;
+            let log = Self { partition: partition.clone(), topic_id, leader, status };
+            (status.leader_epoch == registration.leader_epoch).then_some(log)
+        };
+        find().ok_or_else(|| Blocker::NoLeader(partition.clone()))
+    }
+
+    /// Like [`LeaderLog::of`], if the leader also exposes every record that has been committed.
+    pub(super) fn complete(world: &World, partition: &TopicPartition) -> Result<Self, Blocker> {
+        let log = Self::of(world, partition)?;
+        if log.status.high_watermark < log.status.log_end
+            && world
+                .replica_view(log.leader, partition)
+                .is_some_and(|leader| is_high_watermark_stale(&leader))
+        {
+            return Err(Blocker::StaleHighWatermark(partition.clone()));
+        }
+        Ok(log)
+    }
+}
+
+/// Counts committed records, and visits only the batches that are new since its last count.
+#[derive(Default)]
+pub(super) struct RecordCounter(SortedMap<TopicPartition, Count>);
+
+/// What a count is valid for. Only an election truncates a leader's log.
+#[derive(PartialEq, Eq)]
+struct Scope {
+    topic_id: Uuid,
+    leader_epoch: i32,
+    start: i64,
+}
+
+struct Count {
+    scope: Scope,
+    end: i64,
+    records: usize,
+}
+
+impl RecordCounter {
+    /// Returns the number of committed records from offset `first` on. It includes the records that
+    /// compaction has removed since they were counted.
+    pub(super) fn count(&mut self, world: &World, log: &LeaderLog, first: i64) -> Result<usize, Blocker> {
+        let start = first.max(log.status.log_start);
+        let scope = Scope { topic_id: log.topic_id, leader_epoch: log.status.leader_epoch, start };
+        let previous = self.0.remove(&log.partition).filter(|count| count.scope == scope);
+        let mut count = previous.unwrap_or(Count { scope, end: start, records: 0 });
+        if count.end < log.status.last_stable_offset {
+            let new = world.count_committed_records(log.leader, &log.partition, count.end);
+            count.records += new.ok_or_else(|| Blocker::Unreadable(log.partition.clone()))?;
+            count.end = log.status.last_stable_offset;
+        }
+        let records = count.records;
+        self.0.insert(log.partition.clone(), count);
+        Ok(records)
+    }
+
+    /// Replaces a partition's last count with the result of reading its records.
+    pub(super) fn correct(&mut self, partition: &TopicPartition, records: usize) {
+        if let Some(count) = self.0.get_mut(partition) {
+            count.records = records;
+        }
+    }
+}

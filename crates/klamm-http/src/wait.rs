@@ -14,13 +14,17 @@ const DEFAULT_TIMEOUT: &str = "30s";
 
 /// Creates a wait from a request's query parameters.
 pub(crate) fn parse(count: u64, timeout: Option<&str>) -> Result<Wait, ApiError> {
+    Ok(Wait::new(count, self::timeout(timeout)?))
+}
+
+/// Parses the `timeout` parameter of a wait.
+pub(crate) fn timeout(timeout: Option<&str>) -> Result<Duration, ApiError> {
     let timeout = timeout.unwrap_or(DEFAULT_TIMEOUT);
-    let parsed = syntax::time(timeout.trim()).ok_or_else(|| {
+    syntax::time(timeout.trim()).ok_or_else(|| {
         ApiError::invalid(format!(
             "invalid timeout {timeout:?}; expected a number with a unit, such as 10s or 250ms"
         ))
-    })?;
-    Ok(Wait::new(count, parsed))
+    })
 }
 
 /// Calls `poll` with the elapsed time until it has a result, or the client disconnects.
@@ -35,7 +39,7 @@ pub(crate) fn run<T>(
             return Ok(result);
         }
         if request.is_disconnected() {
-            return Err(ApiError::invalid("the wait was cancelled because the client disconnected"));
+            return Err(cancelled_error());
         }
         std::thread::sleep(wait.backoff(start.elapsed()));
     }
@@ -44,6 +48,10 @@ pub(crate) fn run<T>(
 /// Returns an error if the cluster has stopped or was reset during a wait.
 pub(crate) fn check_running(server: &Server) -> Result<(), ApiError> {
     server.stop_reason().map_or(Ok(()), |reason| Err(cluster_dead_error(&reason)))
+}
+
+pub(crate) fn cancelled_error() -> ApiError {
+    ApiError::invalid("the wait was cancelled because the client disconnected")
 }
 
 pub(crate) fn timeout_error(message: String) -> ApiError {

@@ -62,9 +62,10 @@ impl Api {
         self.json(path, self.request(Method::Get, path))
     }
 
-    /// Sends a GET request that waits for up to `timeout`. `path` must have a query string.
+    /// Sends a GET request that waits for up to `timeout`.
     pub(crate) fn wait(&self, path: &str, timeout: Duration) -> Result<JsonValue, Error> {
-        match self.get(&format!("{path}&timeout={}", time(timeout))) {
+        let separator = if path.contains('?') { '&' } else { '?' };
+        match self.get(&format!("{path}{separator}timeout={}", time(timeout))) {
             Err(Error::Refused { name, message }) if name == "TIMEOUT" => {
                 Err(self.record_error(Error::Timeout { after: timeout, state: message }))
             }
@@ -160,7 +161,7 @@ impl Api {
                     return Err(Error::Dead(self.process.failure_reason()));
                 }
                 Err(RecvTimeoutError::Timeout)
-                    if LONG_REQUESTS.contains(&path) || path.contains("&timeout=") =>
+                    if LONG_REQUESTS.contains(&path) || path.contains("timeout=") =>
                 {
                     self.get("/v1/cluster")?;
                 }

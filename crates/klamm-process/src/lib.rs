@@ -67,6 +67,7 @@ mod replay_fault;
 mod report;
 mod reset;
 mod scenario;
+mod server_waits;
 mod shared;
 mod spawn_blocking;
 mod status;

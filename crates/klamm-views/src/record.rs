@@ -50,6 +50,8 @@ impl From<StoredRecord> for Record {
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Record")]
 pub struct FullRecord {
+    /// The index of the record's partition.
+    partition: i32,
     #[serde(flatten)]
     record: Record,
     /// The timestamp in milliseconds since the Unix epoch, or -1 if the record has none.
@@ -63,6 +65,7 @@ pub struct FullRecord {
 impl From<LogRecord> for FullRecord {
     fn from(record: LogRecord) -> Self {
         Self {
+            partition: record.partition,
             record: Record::new(record.offset, record.leader_epoch, record.key, record.value, record.control),
             timestamp: record.timestamp,
             timestamp_type: if record.is_log_append_time { "LogAppendTime" } else { "CreateTime" },

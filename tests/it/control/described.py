@@ -20,6 +20,7 @@ CHECKS = [
 # slow, and a followed trace never ends. Disconnecting is valid client behavior.
 TIMEOUT_S = 2
 MAY_WAIT = {"steps", "injectFault", "advanceClock", "trace", "rows", "requests", "waitUntilFired"}
+MAY_WAIT |= {"waitForRecords", "waitUntilConsuming", "waitUntilCaughtUp"}
 
 
 # Thousands of partitions would only slow the test down.
@@ -46,6 +47,7 @@ NAMES |= {"subject": "orders-value", "transactional_id": "payments"}
 QUERIES = {"why": {"partition": "orders-0"}, "exploration": {"faults": "all"}, "findings": {}}
 QUERIES |= {name: {} for name in ["topicSummaries", "groupSummaries", "partitions", "groupLag", "subjects"]}
 QUERIES |= {"requests": {}, "waitUntilFired": {"times": 0}}
+QUERIES |= {"waitForRecords": {"count": 2}, "waitUntilConsuming": {"topic": "orders"}, "waitUntilCaughtUp": {}}
 # Valid bodies for operations whose fields have a syntax of their own.
 BODIES = {"explore": {}, "replayFault": {"token": "rebalance@OffsetCommit:billing-1:billing:orders:0:2"}}
 BODIES |= {"searchRecords": {"contains": "a"}, "produceRecord": {"value": "c"}, "resetOffsets": {"to": "earliest"}}
@@ -62,6 +64,9 @@ def check(api, operation, examples):
     if name == "transactionCoordinator":
         # The first transactional producer creates the coordinators' topic.
         steps = "producer t transactional-id=payments\ntransaction t init"
+        assert requests.post(f"{api}/v1/steps", data=steps, timeout=60).json()["held"]
+    if name in {"waitUntilConsuming", "waitUntilCaughtUp"}:
+        steps = "consumer m group=billing reset=earliest\nsubscribe m orders\npoll m at-least=1\ncommit m"
         assert requests.post(f"{api}/v1/steps", data=steps, timeout=60).json()["held"]
     if name == "subject":
         registry = requests.get(f"{api}/v1/cluster", timeout=60).json()["schema_registry"]

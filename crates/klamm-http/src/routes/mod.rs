@@ -26,6 +26,7 @@ mod timeline_entry;
 mod topic_details;
 mod topics;
 mod trace;
+mod waits;
 
 pub(crate) use self::proxied::Proxied;
 use crate::route::Route;
@@ -43,6 +44,7 @@ pub(crate) fn routes() -> Vec<Route> {
         produce::routes(),
         groups::routes(),
         group_offsets::routes(),
+        waits::routes(),
         coordinators::routes(),
         subjects::routes(),
         metrics::routes(),

@@ -10,6 +10,8 @@ use crate::json::Json as _;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct StoredRecord {
+    /// The index of the record's partition.
+    pub partition: i32,
     /// The record's offset.
     pub offset: i64,
     /// The leader epoch of the record's batch.
@@ -60,6 +62,7 @@ impl StoredRecord {
 
     pub(crate) fn read(value: &JsonValue) -> Self {
         Self {
+            partition: value.at("partition").int_or_minus_one(),
             offset: offset(value.at("offset")),
             leader_epoch: value.at("leader_epoch").int_or_minus_one(),
             control: value.at("control").is_true(),

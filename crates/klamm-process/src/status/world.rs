@@ -112,7 +112,12 @@ impl fmt::Display for World {
         }
         for (id, GroupStatus { group, .. }) in &self.groups {
             let members = group.members.len();
-            writeln!(f, "group {id}  {}  generation {}  {members} members", group.state, group.generation)?;
+            write!(f, "group {id}  {}  generation {}  {members} members", group.state, group.generation)?;
+            let offsets = Vec::from_iter(
+                group.offsets.iter().map(|(partition, offset)| format!("{partition} at {offset}")),
+            );
+            let offsets = if offsets.is_empty() { "none".to_owned() } else { offsets.join(", ") };
+            writeln!(f, "  committed offsets {offsets}")?;
         }
         Ok(())
     }

@@ -11,6 +11,7 @@ mod in_process {
     mod failures;
     mod requests;
     mod suite;
+    mod waits;
 }
 
 #[path = "."]
@@ -22,4 +23,5 @@ mod child_process {
     mod failures;
     mod requests;
     mod suite;
+    mod waits;
 }

@@ -1,0 +1,183 @@
+//! Waits for records and consumer groups, which the server carries out.
+
+use std::time::Duration;
+
+use tinyjson::JsonValue;
+
+use crate::api::path_segment;
+use crate::blocking;
+use crate::cluster::Cluster;
+use crate::error::Error;
+use crate::json::Json as _;
+use crate::spawn_blocking::spawn_blocking;
+use crate::status::StoredRecord;
+use crate::wait::DEFAULT_TIMEOUT;
+
+impl Cluster {
+    /// Waits until a topic has at least `count` records that a `read_committed` consumer would
+    /// read. Returns the records of all partitions, sorted by partition and offset.
+    ///
+    /// The topic does not have to exist yet. The wait continues while a partition has no leader,
+    /// so that the result is complete.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds of real time.
+    pub async fn wait_for_records(&self, topic: &str, count: usize) -> Result<Vec<StoredRecord>, Error> {
+        self.wait_for_records_for(DEFAULT_TIMEOUT, topic, count).await
+    }
+
+    /// Like [`Cluster::wait_for_records`], with a custom timeout in real time.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_for_records`].
+    pub async fn wait_for_records_for(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        count: usize,
+    ) -> Result<Vec<StoredRecord>, Error> {
+        self.send_wait(records_path(topic, count), timeout).await.map(|response| read_records(&response))
+    }
+
+    /// Waits until a group will receive the next record of every partition of a topic, even with
+    /// `auto.offset.reset=latest`. The group and the topic do not have to exist yet.
+    ///
+    /// The group must be stable, and each partition's owner must have fetched it. If klamm cannot
+    /// tell the owner's fetches from those of another consumer, the timeout's message says so.
+    /// Give each consumer its own `client.id` then.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds of real time.
+    /// Returns [`Error::Refused`] for a share or streams group.
+    pub async fn wait_until_consuming(&self, group: &str, topic: &str) -> Result<(), Error> {
+        self.wait_until_consuming_for(DEFAULT_TIMEOUT, group, topic).await
+    }
+
+    /// Like [`Cluster::wait_until_consuming`], with a custom timeout in real time.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_consuming`].
+    pub async fn wait_until_consuming_for(
+        &self,
+        timeout: Duration,
+        group: &str,
+        topic: &str,
+    ) -> Result<(), Error> {
+        self.send_wait(consuming_path(group, topic), timeout).await.map(drop)
+    }
+
+    /// Waits until a group's committed offsets have passed every record that a `read_committed`
+    /// consumer would read. Transaction markers and aborted records may follow them.
+    ///
+    /// This covers the partitions that the group subscribes to, is assigned, or has offsets for. A
+    /// partition with records and no committed offset is not caught up, and neither is a group
+    /// that does not exist yet.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_consuming`].
+    pub async fn wait_until_caught_up(&self, group: &str) -> Result<(), Error> {
+        self.wait_until_caught_up_for(DEFAULT_TIMEOUT, group).await
+    }
+
+    /// Like [`Cluster::wait_until_caught_up`], with a custom timeout in real time.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_consuming`].
+    pub async fn wait_until_caught_up_for(&self, timeout: Duration, group: &str) -> Result<(), Error> {
+        self.send_wait(caught_up_path(group), timeout).await.map(drop)
+    }
+
+    async fn send_wait(&self, path: String, timeout: Duration) -> Result<JsonValue, Error> {
+        self.handle().reporter.track_current_test();
+        let api = self.handle().api.clone();
+        spawn_blocking(move || api.wait(&path, timeout)).await
+    }
+
+    fn send_wait_blocking(&self, path: &str, timeout: Duration) -> Result<JsonValue, Error> {
+        self.handle().reporter.track_current_test();
+        self.handle().api.wait(path, timeout)
+    }
+}
+
+impl blocking::Cluster {
+    /// Blocks until a topic has at least `count` committed records, and returns all of them.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_for_records`].
+    pub fn wait_for_records(&self, topic: &str, count: usize) -> Result<Vec<StoredRecord>, Error> {
+        self.wait_for_records_for(DEFAULT_TIMEOUT, topic, count)
+    }
+
+    /// Like [`Self::wait_for_records`], with a custom timeout in real time.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_for_records`].
+    pub fn wait_for_records_for(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        count: usize,
+    ) -> Result<Vec<StoredRecord>, Error> {
+        self.send_wait_blocking(&records_path(topic, count), timeout).map(|response| read_records(&response))
+    }
+
+    /// Blocks until a group will receive the next record of every partition of a topic.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_consuming`].
+    pub fn wait_until_consuming(&self, group: &str, topic: &str) -> Result<(), Error> {
+        self.wait_until_consuming_for(DEFAULT_TIMEOUT, group, topic)
+    }
+
+    /// Like [`Self::wait_until_consuming`], with a custom timeout in real time.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_consuming`].
+    pub fn wait_until_consuming_for(&self, timeout: Duration, group: &str, topic: &str) -> Result<(), Error> {
+        self.send_wait_blocking(&consuming_path(group, topic), timeout).map(drop)
+    }
+
+    /// Blocks until a group's committed offsets have passed every committed record.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_caught_up`].
+    pub fn wait_until_caught_up(&self, group: &str) -> Result<(), Error> {
+        self.wait_until_caught_up_for(DEFAULT_TIMEOUT, group)
+    }
+
+    /// Like [`Self::wait_until_caught_up`], with a custom timeout in real time.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::wait_until_caught_up`].
+    pub fn wait_until_caught_up_for(&self, timeout: Duration, group: &str) -> Result<(), Error> {
+        self.send_wait_blocking(&caught_up_path(group), timeout).map(drop)
+    }
+}
+
+fn records_path(topic: &str, count: usize) -> String {
+    format!("/v1/topics/{}/committed-records?count={count}", path_segment(topic))
+}
+
+fn consuming_path(group: &str, topic: &str) -> String {
+    format!("/v1/groups/{}/consuming?topic={}", path_segment(group), path_segment(topic))
+}
+
+fn caught_up_path(group: &str) -> String {
+    format!("/v1/groups/{}/caught-up", path_segment(group))
+}
+
+fn read_records(response: &JsonValue) -> Vec<StoredRecord> {
+    response.elements().iter().map(StoredRecord::read).collect()
+}

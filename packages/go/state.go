@@ -1,6 +1,7 @@
 package klamm
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -165,7 +166,12 @@ func (s Snapshot) String() string {
 		}
 	}
 	for _, group := range s.Groups {
-		fmt.Fprintf(&out, "group %s  %s  generation %d  %d members\n", group.ID, group.State, group.Generation, len(group.Members))
+		var offsets []string
+		for _, offset := range group.Offsets {
+			offsets = append(offsets, fmt.Sprintf("%s-%d at %d", offset.Topic, offset.Partition, offset.Offset))
+		}
+		fmt.Fprintf(&out, "group %s  %s  generation %d  %d members  committed offsets %s\n", group.ID, group.State,
+			group.Generation, len(group.Members), cmp.Or(strings.Join(offsets, ", "), "none"))
 	}
 	return strings.TrimSpace(out.String())
 }

@@ -21,7 +21,7 @@ import { Line, type Many, milliseconds, type Scalar, type Time } from "./line.js
 import { Node } from "./node.js";
 import { KlammProcess } from "./process.js";
 import { Recipes } from "./recipes.js";
-import { type RecordsOptions, readRecords } from "./records.js";
+import { type RecordsOptions, readRecords, waitForRecords } from "./records.js";
 import { saveReport } from "./report.js";
 import { type TestContext, testOf } from "./runner.js";
 import { SchemaRegistryRequests } from "./schema-registry.js";
@@ -389,6 +389,30 @@ export class Cluster extends Recipes implements AsyncDisposable {
     } = {},
   ): AsyncGenerator<TraceEvent, void, undefined> {
     return this.api.lines(["trace"], options);
+  }
+
+  /**
+   * Waits in real time until a topic has at least `count` records that a `read_committed` consumer would read.
+   * Returns the records of all partitions, sorted by partition and offset. The topic does not have to exist yet.
+   */
+  waitForRecords(topic: string, count: number, { timeout = "30s" }: { timeout?: Time } = {}): Promise<FullRecord[]> {
+    return waitForRecords(this.api, topic, count, timeout);
+  }
+
+  /**
+   * Waits in real time until a group will receive the next record of every partition of a topic, even if it starts
+   * at the latest offset. The group does not have to exist yet.
+   */
+  async waitUntilConsuming(group: string, topic: string, { timeout = "30s" }: { timeout?: Time } = {}): Promise<void> {
+    await this.api.get(["groups", group, "consuming"], { topic, timeout });
+  }
+
+  /**
+   * Waits in real time until a group's committed offsets have passed every record that a `read_committed` consumer
+   * would read from the group's partitions.
+   */
+  async waitUntilCaughtUp(group: string, { timeout = "30s" }: { timeout?: Time } = {}): Promise<void> {
+    await this.api.get(["groups", group, "caught-up"], { timeout });
   }
 
   /**

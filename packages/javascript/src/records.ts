@@ -1,6 +1,7 @@
-// Reads the records of a partition.
+// Reads the records of a partition or a topic.
 
 import type { Api } from "./api.js";
+import type { Time } from "./line.js";
 import type { FullRecord, StoredRecord } from "./state.js";
 
 /** The number of records to fetch per request. */
@@ -9,7 +10,7 @@ const PAGE_SIZE = 1_000;
 /** The selection of records. */
 export type RecordsOptions = { broker?: number; from?: number; limit?: number };
 
-interface RecordResponse extends StoredRecord, Pick<FullRecord, "timestamp" | "timestampType"> {
+interface RecordResponse extends StoredRecord, Pick<FullRecord, "partition" | "timestamp" | "timestampType"> {
   headers?: { key: string; value: string | null; valueBase64: string | null }[];
 }
 
@@ -29,8 +30,15 @@ export async function readRecords(
   }
 }
 
-function toRecord({ timestamp, timestampType, headers = [], ...record }: RecordResponse): FullRecord {
+/** Fetches the committed records of all partitions, once there are at least `count`. */
+export async function waitForRecords(api: Api, topic: string, count: number, timeout: Time): Promise<FullRecord[]> {
+  const records = await api.get<RecordResponse[]>(["topics", topic, "committed-records"], { count, timeout });
+  return records.map(toRecord);
+}
+
+function toRecord({ partition, timestamp, timestampType, headers = [], ...record }: RecordResponse): FullRecord {
   const details = {
+    partition,
     timestamp,
     timestampType,
     headers: headers.map(({ key, value, valueBase64 }) => ({ key, value: exactBytes(value, valueBase64) })),

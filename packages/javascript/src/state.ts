@@ -83,10 +83,11 @@ export interface StoredRecord {
 }
 
 /**
- * A record with its exact bytes, headers and timestamp. These properties are not enumerable, so they
- * do not take part in deep comparisons.
+ * A record with its partition, exact bytes, headers and timestamp. These properties are not enumerable,
+ * so they do not take part in deep comparisons.
  */
 export interface FullRecord extends StoredRecord {
+  readonly partition: number;
   readonly keyBytes: Buffer | null;
   /** The value, or null for a tombstone. */
   readonly valueBytes: Buffer | null;
@@ -144,7 +145,11 @@ export function describe({ cluster, topics, groups }: Snapshot): string {
     ),
     ...groups.map((group) => {
       const members = group.members.map((member) => member.clientId || member.id).join(", ") || "none";
-      return `group ${group.id}  ${group.state}  generation ${group.generation}  members ${members}`;
+      const offsets = group.offsets.map(({ topic, partition, offset }) => `${topic}-${partition} at ${offset}`);
+      return (
+        `group ${group.id}  ${group.state}  generation ${group.generation}  members ${members}  ` +
+        `committed offsets ${offsets.join(", ") || "none"}`
+      );
     }),
   ].join("\n");
 }

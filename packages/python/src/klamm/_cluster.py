@@ -39,6 +39,7 @@ from klamm._schema_registry import SchemaRegistryRequests
 from klamm._session import Session
 from klamm._state import Event, Group, Partition, Record, Snapshot, Topic, known
 from klamm._steps import StepRunner
+from klamm._waits import Waits
 
 T = TypeVar("T")
 # Hide this module's frames, so that failures point at the test.
@@ -51,7 +52,7 @@ PAGE_SIZE = 1000
 NO_FAILURES = ("GeneratorExit", "SkipTest", "Skipped", "SystemExit")
 
 
-class Cluster(Recipes):
+class Cluster(Recipes, Waits):
     """A Kafka-compatible cluster for a test.
 
     It runs for the duration of a `with` or `async with` block, or from `start()` to `close()`, and

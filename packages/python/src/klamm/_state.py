@@ -132,7 +132,11 @@ class Group:
 
     def __str__(self) -> str:
         members = ", ".join(member.client_id or member.id for member in self.members) or "none"
-        return f"group {self.id}  {self.state}  generation {self.generation}  members {members}"
+        offsets = [f"{entry.topic}-{entry.partition} at {entry.offset}" for entry in self.offsets]
+        return (
+            f"group {self.id}  {self.state}  generation {self.generation}  members {members}  "
+            f"committed offsets {', '.join(offsets) or 'none'}"
+        )
 
 
 @dataclass(frozen=True)
@@ -170,6 +174,8 @@ class Record:
     timestamp_type: str = field(default="CreateTime", compare=False)
     #: The headers as pairs of key and value, in order.
     headers: list[tuple[str, bytes | None]] = field(default_factory=list, compare=False)
+    #: The index of the record's partition.
+    partition: int = field(default=-1, compare=False)
 
     @staticmethod
     def of(response: dict[str, Any]) -> Record:

@@ -167,7 +167,7 @@ final class Api {
     } else {
       request.header("Content-Type", "application/json").method(method, BodyPublishers.ofString(Json.write(body)));
     }
-    boolean isLong = LONG_REQUESTS.contains(path) || path.contains("&timeout=");
+    boolean isLong = LONG_REQUESTS.contains(path) || path.contains("timeout=");
     HttpResponse<byte[]> response = exchange(request.build(), isLong);
     if (response.statusCode() >= 400) {
       throw rejection(new String(response.body(), StandardCharsets.UTF_8), body);

@@ -444,6 +444,77 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
+   * Like {@link #waitForRecords(String, int, Duration)}, with a timeout of 30 seconds.
+   *
+   * @param topic the topic
+   * @param count the minimum number of records
+   * @return the records of all partitions
+   */
+  public List<TopicRecord> waitForRecords(String topic, int count) {
+    return waitForRecords(topic, count, DEFAULT_TIMEOUT);
+  }
+
+  /**
+   * Waits until a topic has a number of records that a {@code read_committed} consumer would read.
+   *
+   * @param topic the topic, which does not have to exist yet
+   * @param count the minimum number of records
+   * @param timeout the maximum real time to wait
+   * @return the records of all partitions, sorted by partition and offset
+   * @throws KlammException after the timeout
+   */
+  public List<TopicRecord> waitForRecords(String topic, int count, Duration timeout) {
+    String query = "?count=" + count + "&timeout=" + Values.time(timeout);
+    Json records = api.get("/v1/topics/" + Api.part(topic) + "/committed-records" + query);
+    return records.list().stream().map(TopicRecord::of).toList();
+  }
+
+  /**
+   * Like {@link #waitUntilConsuming(String, String, Duration)}, with a timeout of 30 seconds.
+   *
+   * @param group the {@code group.id}
+   * @param topic the topic
+   */
+  public void waitUntilConsuming(String group, String topic) {
+    waitUntilConsuming(group, topic, DEFAULT_TIMEOUT);
+  }
+
+  /**
+   * Waits until a group will receive the next record of every partition of a topic, even with {@code
+   * auto.offset.reset=latest}. The group's consumers must keep polling meanwhile.
+   *
+   * @param group the {@code group.id} of a group that does not have to exist yet
+   * @param topic the topic
+   * @param timeout the maximum real time to wait
+   * @throws KlammException after the timeout, or for a share or streams group
+   */
+  public void waitUntilConsuming(String group, String topic, Duration timeout) {
+    String query = "?topic=" + Api.part(topic) + "&timeout=" + Values.time(timeout);
+    api.get("/v1/groups/" + Api.part(group) + "/consuming" + query);
+  }
+
+  /**
+   * Like {@link #waitUntilCaughtUp(String, Duration)}, with a timeout of 30 seconds.
+   *
+   * @param group the {@code group.id}
+   */
+  public void waitUntilCaughtUp(String group) {
+    waitUntilCaughtUp(group, DEFAULT_TIMEOUT);
+  }
+
+  /**
+   * Waits until a group's committed offsets have passed every record that a {@code read_committed} consumer would read
+   * from the group's partitions.
+   *
+   * @param group the {@code group.id}
+   * @param timeout the maximum real time to wait
+   * @throws KlammException after the timeout, or for a share or streams group
+   */
+  public void waitUntilCaughtUp(String group, Duration timeout) {
+    api.get("/v1/groups/" + Api.part(group) + "/caught-up?timeout=" + Values.time(timeout));
+  }
+
+  /**
    * Waits up to 30 seconds for a condition to become true.
    *
    * @param condition the condition to poll

@@ -1,6 +1,7 @@
 package klamm;
 
 import java.util.List;
+import java.util.StringJoiner;
 
 /**
  * The state of the whole cluster at one point in time.
@@ -58,10 +59,14 @@ public record Snapshot(
       }
     }
     for (Group group : groups) {
+      StringJoiner offsets = new StringJoiner(", ").setEmptyValue("none");
+      for (Group.Offset offset : group.offsets()) {
+        offsets.add(offset.topic() + "-" + offset.partition() + " at " + offset.offset());
+      }
       out.append(
           String.format(
-              "group %s  %s  generation %d  %d members%n",
-              group.id(), group.state(), group.generation(), group.members().size()));
+              "group %s  %s  generation %d  %d members  committed offsets %s%n",
+              group.id(), group.state(), group.generation(), group.members().size(), offsets));
     }
     return out.toString().stripTrailing();
   }

@@ -18,7 +18,7 @@ func consumeLatest(t *testing.T, cluster *klamm.Cluster, group string, balancer 
 	t.Helper()
 	client := connect(t, cluster, kgo.ConsumeTopics("orders"), kgo.ConsumerGroup(group), kgo.Balancers(balancer),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()), kgo.HeartbeatInterval(100*time.Millisecond),
-		kgo.AutoCommitInterval(100*time.Millisecond))
+		kgo.AutoCommitInterval(100*time.Millisecond), kgo.FetchMaxWait(500*time.Millisecond))
 	go func() {
 		for {
 			fetches := client.PollFetches(context.Background())

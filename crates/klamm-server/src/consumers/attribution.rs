@@ -212,11 +212,11 @@ impl Evidence<'_> {
             let mut consumers =
                 Vec::from_iter((0..member).filter(|other| self.others[*other].explains(fetcher)));
             if Claim::since(self.ownership.first_assigned).explains(fetcher) {
-                if !self.is_valid_after(fetcher, start) {
+                if !self.is_valid_after(fetcher, Some(self.ownership.assigned)) {
                     // It may be a stale fetch of the member, so it shows nothing about the others.
                     continue;
                 }
-                consumers.push(member);
+                consumers.extend(self.is_valid_after(fetcher, start).then_some(member));
             } else if consumers.is_empty() && self.has_outlived_its_member(fetcher) {
                 consumers
                     .extend((0..member).filter(|other| self.others[*other].covers(fetcher.fetches.last)));

@@ -255,6 +255,17 @@ fn groups_that_start_together_are_consuming_once_both_fetch() {
 }
 
 #[test]
+fn fetch_that_precedes_the_position_of_one_group_counts_for_the_other() {
+    let cluster = start();
+    let [mut first, mut second] =
+        ["first", "second"].map(|group| Consumer::member(&cluster, group, DEFAULT_ID));
+    first.start_fetching();
+    second.start_fetching();
+    assert_consuming(&cluster, "first");
+    assert_consuming(&cluster, "second");
+}
+
+#[test]
 fn distinct_client_ids_tell_groups_apart_even_if_they_seek() {
     let cluster = start();
     let mut first = Consumer::member(&cluster, "first", "one");

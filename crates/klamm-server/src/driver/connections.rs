@@ -80,6 +80,11 @@ impl State {
         self.consumers.on_close(&self.world, connection);
     }
 
+    /// Reports that a client has closed a connection that stays open for its pending requests.
+    pub(crate) fn end_input(&mut self, connection: ConnectionId) {
+        self.consumers.on_close(&self.world, connection);
+    }
+
     /// Reports that the broker is about to close an idle or invalid connection, whose client may
     /// well be running.
     pub(crate) fn expect_reconnect(&mut self, connection: ConnectionId) {

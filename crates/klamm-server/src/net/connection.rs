@@ -343,7 +343,12 @@ impl Connection {
                 return Ok(None);
             }
             match self.wait(active).await? {
-                Woken::Read(0) => self.ended = true,
+                Woken::Read(0) => {
+                    self.ended = true;
+                    if self.in_flight > 0 {
+                        self.driver.with("end of input", |state| state.end_input(self.id));
+                    }
+                }
                 Woken::Read(_) => active = Instant::now(),
                 Woken::Responded | Woken::Writable => {}
                 // This also closes clients that are waiting for a response

@@ -1,7 +1,7 @@
 //! Tests which requests show that a group is consuming. Each consumer sends exactly the requests
 //! that a test specifies, so that the test can stop it at any stage.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::{BufMut as _, Bytes};
 use klamm::blocking::Cluster;
@@ -385,7 +385,14 @@ fn closed_consumer_is_not_consuming_while_it_is_still_a_member() {
     let cluster = start();
     let mut consumer = Consumer::member(&cluster, "g", "shop");
     consumer.start_fetching();
-    close(&cluster, &consumer.leader);
+    // The broker keeps the connection open until it has responded to this fetch.
+    consumer.leader.send(ApiKey::Fetch, 12, &fetch("t", 0, 0, 60_000));
+    consumer.leader.half_close();
+    let deadline = Instant::now() + Duration::from_secs(20);
+    while cluster.wait_until_consuming_for(Duration::ZERO, "g", "t").is_ok() {
+        assert!(Instant::now() < deadline, "the fetch of a closed connection still counts");
+        std::thread::yield_now();
+    }
     assert_blocked(&cluster, "g", NOT_FETCHED);
     close(&cluster, &consumer.coordinator);
     assert_blocked(&cluster, "g", "is not connected to its coordinator");

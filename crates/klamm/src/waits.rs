@@ -54,8 +54,8 @@ impl Cluster {
     /// `auto.offset.reset=latest`. The group and the topic do not have to exist yet.
     ///
     /// The group must be stable, and each partition's owner must have fetched it. If klamm cannot
-    /// tell the owner's fetches from those of another consumer, the timeout's message says so.
-    /// Give each consumer its own `client.id` then.
+    /// distinguish the owner's fetches from those of another consumer, the wait times out. In that
+    /// case, give each consumer its own `client.id`.
     ///
     /// # Errors
     ///

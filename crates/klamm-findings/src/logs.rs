@@ -12,7 +12,7 @@ use crate::faults::FaultRef;
 use crate::fix::Fix;
 use crate::observer::Moment;
 use crate::schemas::{Encoded, Schemas, VALUE_ID_HEADER, has_schema_id};
-use crate::text::excerpt;
+use crate::text::Excerpt;
 
 /// The topics that coordinators write.
 const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
@@ -53,7 +53,7 @@ pub(crate) struct Content {
     pub(crate) headers: Option<u64>,
     /// The same without the [`PER_SEND_HEADERS`].
     pub(crate) lasting_headers: Option<u64>,
-    excerpt: String,
+    excerpt: Excerpt,
     encoded: Option<Encoded>,
     /// Whether there is a value, and it has no schema id.
     is_plain: bool,
@@ -77,7 +77,7 @@ impl Content {
             timestamp: None,
             headers: None,
             lasting_headers: None,
-            excerpt: excerpt(key, value),
+            excerpt: Excerpt::new(key, value),
             is_plain: value.is_some_and(|value| !has_schema_id(value, header(VALUE_ID_HEADER))),
             encoded: Encoded::new(world, key, value, header),
         }
@@ -100,7 +100,7 @@ impl Content {
 
     /// Formats the record on one line, in decoded form if it has a schema.
     pub(crate) fn excerpt(&self, schemas: &Schemas, topic: &str) -> String {
-        self.encoded.as_ref().map_or_else(|| self.excerpt.clone(), |encoded| schemas.excerpt(topic, encoded))
+        self.encoded.as_ref().map_or_else(|| self.excerpt.format(), |encoded| schemas.excerpt(topic, encoded))
     }
 
     /// Returns the reason that the registry's deserializers cannot decode the value.

@@ -25,9 +25,55 @@ pub(crate) fn printable(text: &str) -> String {
     escaped
 }
 
-/// Formats a record on one line, such as `key=customer-2 value={"order": 2}`.
-pub(crate) fn excerpt(key: Option<&[u8]>, value: Option<&[u8]>) -> String {
-    line(key.map(field), value.map(field))
+/// The part of a record that a finding shows. Every record has one and few are ever shown, so it
+/// is formatted only on demand.
+#[derive(Debug, Clone)]
+pub(crate) struct Excerpt {
+    key: Option<FieldExcerpt>,
+    value: Option<FieldExcerpt>,
+}
+
+impl Excerpt {
+    pub(crate) fn new(key: Option<&[u8]>, value: Option<&[u8]>) -> Self {
+        Self { key: key.map(FieldExcerpt::new), value: value.map(FieldExcerpt::new) }
+    }
+
+    /// Formats the record on one line, such as `key=customer-2 value={"order": 2}`.
+    pub(crate) fn format(&self) -> String {
+        line(self.key.as_ref().map(FieldExcerpt::format), self.value.as_ref().map(FieldExcerpt::format))
+    }
+}
+
+/// The start of a key or value.
+#[derive(Debug, Clone)]
+struct FieldExcerpt {
+    start: Box<[u8]>,
+    /// The size of the whole key or value, in bytes.
+    len: usize,
+    is_text: bool,
+}
+
+impl FieldExcerpt {
+    fn new(bytes: &[u8]) -> Self {
+        let text = str::from_utf8(bytes).ok().filter(|_| !bytes.contains(&0));
+        let shown = match text {
+            None => MAX_BYTES,
+            // Decoding characters is slow in an unoptimized build.
+            Some(_) if bytes.len() <= MAX_CHARS || bytes[..MAX_CHARS].is_ascii() => MAX_CHARS,
+            Some(text) => text.char_indices().nth(MAX_CHARS).map_or(text.len(), |(at, _)| at),
+        };
+        Self { start: bytes[..shown.min(bytes.len())].into(), len: bytes.len(), is_text: text.is_some() }
+    }
+
+    fn format(&self) -> String {
+        let start = if self.is_text {
+            printable(&String::from_utf8_lossy(&self.start))
+        } else {
+            let number = self.start.iter().fold(0, |number, byte| number << 8 | u128::from(*byte));
+            format!("0x{number:0digits$x}", digits = 2 * self.start.len())
+        };
+        if self.start.len() < self.len { format!("{start}... ({} bytes)", self.len) } else { start }
+    }
 }
 
 /// Joins a formatted key and value.
@@ -41,19 +87,7 @@ pub(crate) fn line(key: Option<String>, value: Option<String>) -> String {
 
 /// Formats the start of a key or value as text, or as hexadecimal digits if it is binary.
 pub(crate) fn field(bytes: &[u8]) -> String {
-    let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    let (start, len) = match text {
-        Some(text) => {
-            let len = text.char_indices().nth(MAX_CHARS).map_or(text.len(), |(at, _)| at);
-            (printable(&text[..len]), len)
-        }
-        None => {
-            let start = &bytes[..bytes.len().min(MAX_BYTES)];
-            let number = start.iter().fold(0, |number, byte| number << 8 | u128::from(*byte));
-            (format!("0x{number:0digits$x}", digits = 2 * start.len()), MAX_BYTES)
-        }
-    };
-    if len < bytes.len() { format!("{start}... ({} bytes)", bytes.len()) } else { start }
+    FieldExcerpt::new(bytes).format()
 }
 
 /// Formats the offsets of sorted records, such as `offset 1` or `offsets 1, 2 and 5-9`.
@@ -76,6 +110,20 @@ pub(crate) fn offsets(records: &[&Entry]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn excerpt(key: Option<&[u8]>, value: Option<&[u8]>) -> String {
+        Excerpt::new(key, value).format()
+    }
+
+    #[test]
+    fn excerpt_ends_at_a_character_and_depends_on_the_whole_value() {
+        let ascii = "a".repeat(79);
+        assert_eq!(field(b""), "");
+        assert_eq!(field(format!("{ascii}ö").as_bytes()), format!("{ascii}ö"));
+        assert_eq!(field(format!("{ascii}öb").as_bytes()), format!("{ascii}ö... (82 bytes)"));
+        assert_eq!(field(format!("{ascii}bö").as_bytes()), format!("{ascii}b... (82 bytes)"));
+        assert_eq!(field(format!("{ascii}bc\0").as_bytes()), format!("0x{}... (82 bytes)", "61".repeat(16)));
+    }
 
     #[test]
     fn excerpt_is_one_short_line() {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_world::FaultInfo;
 
-use crate::history::{RequestFilter, RequestListError, SentRequest, list_requests};
+use crate::history::{RequestFilter, RequestListError, SentRequest, check_list_len, list_requests};
 
 /// A wait for a number of requests, or for a fault to fire a number of times.
 #[derive(Debug, Clone, Copy)]
@@ -19,36 +19,39 @@ impl Wait {
         Self { count, timeout }
     }
 
-    /// Returns the time until the next poll. It grows, because a poll can replay the whole run.
+    /// Returns the time until the next poll. It grows, so that a long wait polls rarely.
     pub fn backoff(self, elapsed: Duration) -> Duration {
         let backoff = (elapsed / 8).clamp(Duration::from_millis(10), Duration::from_millis(250));
         backoff.min(self.timeout.saturating_sub(elapsed))
     }
 
-    /// Returns the matching requests, or `None` if the wait continues. `elapsed` is the time that
-    /// the caller had waited when it took the recording.
+    /// Returns the matching requests, or `None` if the wait continues.
+    ///
+    /// `sent` is the live cluster's count of those requests, and `elapsed` is the time that the
+    /// caller had waited when it read that count. The `recording` is only taken and replayed once
+    /// the count is reached.
     ///
     /// # Errors
     ///
-    /// Returns an error after the timeout, or if [`list_requests`] does.
+    /// Returns an error after the timeout, or if `recording` or [`list_requests`] does.
     pub fn poll_requests(
         self,
-        recording: &[u8],
         filter: &RequestFilter,
+        sent: u64,
         elapsed: Duration,
+        recording: impl FnOnce() -> Result<Vec<u8>, RequestListError>,
     ) -> Result<Option<Vec<SentRequest>>, RequestListError> {
-        let requests = list_requests(recording, filter)?;
-        if requests.len() as u64 >= self.count {
-            return Ok(Some(requests));
+        check_list_len(sent)?;
+        if sent >= self.count {
+            return list_requests(&recording()?, filter).map(Some);
         }
         if elapsed < self.timeout {
             return Ok(None);
         }
         Err(RequestListError::Timeout(format!(
-            "expected {} within {:?}, but the clients sent {}; the filter matches {filter}",
+            "expected {} within {:?}, but the clients sent {sent}; the filter matches {filter}",
             counted(self.count, "request"),
             self.timeout,
-            requests.len()
         )))
     }
 

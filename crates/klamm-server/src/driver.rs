@@ -501,7 +501,7 @@ impl State {
         for warning in &self.world.fault_warnings()[logged..] {
             tracing::warn!("{warning}");
         }
-        self.record_handled();
+        self.record_handled(&outputs);
         // Submit disk jobs first, because responses wait for the writes submitted before them.
         if self.disks.is_some() {
             for (node, job) in self.world.take_flush_jobs() {

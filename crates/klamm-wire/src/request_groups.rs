@@ -1,7 +1,7 @@
 //! Finds the groups that a client's request refers to.
 
 use crate::messages::GroupId;
-use crate::{ApiKey, Request};
+use crate::{ApiKey, Request, StrBytes};
 
 /// The key type of a group in a FindCoordinator request (`CoordinatorType.GROUP`).
 const GROUP_KEY: i8 = 0;
@@ -36,7 +36,13 @@ pub const GROUP_APIS: [ApiKey; 24] = [
 
 /// Returns `true` if a request names a group, which must not be empty.
 pub fn names_group(request: &Request, group: &str) -> bool {
-    let is_group = |id: &GroupId| *id.0 == *group;
+    any_group_matches(request, &mut |id| **id == *group)
+}
+
+/// Returns `true` if `is_match` accepts any group id in the request. A field that the request's
+/// version does not have is an empty id.
+pub fn any_group_matches(request: &Request, is_match: &mut dyn FnMut(&StrBytes) -> bool) -> bool {
+    let mut is_group = |id: &GroupId| is_match(&id.0);
     match request {
         Request::AddOffsetsToTxn(request) => is_group(&request.group_id),
         Request::AlterShareGroupOffsets(request) => is_group(&request.group_id),
@@ -50,7 +56,7 @@ pub fn names_group(request: &Request, group: &str) -> bool {
         }
         Request::FindCoordinator(request) => {
             let mut keys = std::iter::once(&request.key).chain(&request.coordinator_keys);
-            request.key_type == GROUP_KEY && keys.any(|key| **key == *group)
+            request.key_type == GROUP_KEY && keys.any(is_match)
         }
         Request::Heartbeat(request) => is_group(&request.group_id),
         Request::JoinGroup(request) => is_group(&request.group_id),

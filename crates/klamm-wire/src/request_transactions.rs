@@ -1,7 +1,7 @@
 //! Finds the transactional ids that a client's request refers to.
 
 use crate::messages::TransactionalId;
-use crate::{ApiKey, Request};
+use crate::{ApiKey, Request, StrBytes};
 
 /// The key type of a transactional id in a FindCoordinator request (`CoordinatorType.TRANSACTION`).
 const TRANSACTION_KEY: i8 = 1;
@@ -20,7 +20,13 @@ pub const TRANSACTION_APIS: [ApiKey; 8] = [
 
 /// Returns `true` if a request names a transactional id, which must not be empty.
 pub fn names_transactional_id(request: &Request, transactional_id: &str) -> bool {
-    let is_id = |id: &TransactionalId| *id.0 == *transactional_id;
+    any_transactional_id_matches(request, &mut |id| **id == *transactional_id)
+}
+
+/// Returns `true` if `is_match` accepts any transactional id in the request. A field that the
+/// request's version does not have is an empty id.
+pub fn any_transactional_id_matches(request: &Request, is_match: &mut dyn FnMut(&StrBytes) -> bool) -> bool {
+    let mut is_id = |id: &TransactionalId| is_match(&id.0);
     match request {
         Request::AddOffsetsToTxn(request) => is_id(&request.transactional_id),
         Request::AddPartitionsToTxn(request) => {
@@ -31,7 +37,7 @@ pub fn names_transactional_id(request: &Request, transactional_id: &str) -> bool
         Request::EndTxn(request) => is_id(&request.transactional_id),
         Request::FindCoordinator(request) => {
             let mut keys = std::iter::once(&request.key).chain(&request.coordinator_keys);
-            request.key_type == TRANSACTION_KEY && keys.any(|key| **key == *transactional_id)
+            request.key_type == TRANSACTION_KEY && keys.any(is_match)
         }
         Request::InitProducerId(request) => request.transactional_id.as_ref().is_some_and(is_id),
         Request::Produce(request) => request.transactional_id.as_ref().is_some_and(is_id),

@@ -32,6 +32,8 @@ mod network;
 mod node;
 mod quorum;
 pub mod recording;
+#[doc(hidden)]
+pub mod request_list;
 mod requests;
 mod rpc_errors;
 mod schedule;

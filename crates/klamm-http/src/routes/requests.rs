@@ -1,9 +1,12 @@
 //! The endpoint that lists and waits for the clients' requests.
 
+use std::time::Duration;
+
 use klamm_common::NodeId;
+use klamm_report::Wait;
 use klamm_report::history::{self, RequestFilter, RequestListError};
 use klamm_scenario::syntax;
-use klamm_server::NoRecording;
+use klamm_server::{NoRecording, Server};
 use klamm_wire::ApiKey;
 use klamm_wire::api::APIS;
 use schemars::JsonSchema;
@@ -66,7 +69,7 @@ impl RequestsQuery {
             })?;
             filter.on = filter.on.partition(topic.to_owned(), index);
         }
-        // `list_requests` rejects these filters, whatever their values are.
+        // `RequestFilter::validate` rejects these filters, whatever their values are.
         if self.from.is_some_and(|from| from != "clients") {
             filter.on = filter.on.from_nodes();
         }
@@ -157,20 +160,30 @@ pub(super) fn routes() -> Vec<Route> {
             filter.since = Some(server.findings_start().max(hosted.session_start()));
             let requests = wait::run(wait, request, |elapsed| {
                 wait::check_running(&server)?;
-                let recording = server.recording().map_err(no_recording_error)?;
-                wait.poll_requests(&recording, &filter, elapsed).map_err(list_error)
+                poll(&server, wait, &filter, elapsed).map_err(list_error)
             })?;
             json(Vec::from_iter(requests.into_iter().map(SentRequest::from)))
         },
     )]
 }
 
-fn no_recording_error(reason: NoRecording) -> ApiError {
+fn poll(
+    server: &Server,
+    wait: Wait,
+    filter: &RequestFilter,
+    elapsed: Duration,
+) -> Result<Option<Vec<history::SentRequest>>, RequestListError> {
+    let sent = server.count_requests(filter).map_err(no_recording_error)?;
+    server.inspect(|world| filter.validate(world)).map_err(RequestListError::InvalidFilter)?;
+    wait.poll_requests(filter, sent, elapsed, || server.recording().map_err(no_recording_error))
+}
+
+fn no_recording_error(reason: NoRecording) -> RequestListError {
     let advice = match reason {
         NoRecording::Off => "; unset KLAMM_REPORT, or pass --report to klamm serve",
         NoRecording::OldData | NoRecording::TooLarge => "",
     };
-    list_error(RequestListError::unavailable(format!("{reason}{advice}")))
+    RequestListError::unavailable(format!("{reason}{advice}"))
 }
 
 fn list_error(error: RequestListError) -> ApiError {

@@ -8,7 +8,6 @@ mod attribution;
 mod decoded;
 mod events;
 mod export;
-mod fetch_sessions;
 mod fields;
 mod groups;
 mod logs;
@@ -16,7 +15,6 @@ mod partition;
 mod record;
 mod request_list;
 mod requests;
-mod selection;
 mod sent_request;
 mod summary;
 
@@ -24,8 +22,9 @@ use std::sync::Arc;
 
 use klamm_common::{EventId, NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_findings::{Analysis, Analyzer};
-use klamm_wire::{StrBytes, Uuid};
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
+pub use klamm_world::request_list::RequestFilter;
+use klamm_world::request_list::{partition_of, topic_name};
 use klamm_world::{Input, Output, World};
 
 pub use self::decoded::DecodedPayloads;
@@ -33,9 +32,9 @@ use self::events::Events;
 use self::groups::CommittedOffsets;
 use self::logs::Logs;
 pub use self::partition::LastLog;
+pub(crate) use self::request_list::check_list_len;
 pub use self::request_list::{RequestListError, list_requests};
 use self::requests::Requests;
-pub use self::selection::RequestFilter;
 pub use self::sent_request::{AppliedFault, SentRequest};
 
 /// The maximum number of instants to replay. An instant is a point in time at which something
@@ -72,16 +71,6 @@ pub struct History {
 
 fn millis(time: Timestamp) -> f64 {
     time.since(Timestamp::ZERO).as_secs_f64() * 1e3
-}
-
-/// Returns the name of a topic that a message identifies by name or by id.
-fn topic_name(world: &World, name: &StrBytes, id: Uuid) -> StrBytes {
-    let by_id = || Some(world.metadata()?.topics.by_id(id)?.name.clone());
-    if name.is_empty() { by_id().unwrap_or_else(|| "(unknown topic)".into()) } else { name.clone() }
-}
-
-fn partition_of(world: &World, name: &StrBytes, id: Uuid, index: i32) -> TopicPartition {
-    TopicPartition::new(topic_name(world, name, id), index)
 }
 
 /// Adds a value to a list of changes, unless it is the latest value already.

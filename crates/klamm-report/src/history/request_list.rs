@@ -25,34 +25,34 @@ impl RequestListError {
     }
 }
 
-/// Returns all matching requests of external clients, in the order in which they arrived.
+/// Returns an error if a list with this many requests would be incomplete.
+pub(crate) fn check_list_len(len: u64) -> Result<(), RequestListError> {
+    if len > MAX_REQUESTS as u64 {
+        let reason = format!("more than {MAX_REQUESTS} requests match; add a filter");
+        return Err(RequestListError::unavailable(reason));
+    }
+    Ok(())
+}
+
+/// Returns all requests of external clients that match a [valid](RequestFilter::validate) filter,
+/// in the order in which they arrived.
 ///
 /// # Errors
 ///
-/// Returns an error if the filter is invalid, or if the list would be incomplete.
+/// Returns an error if the list would be incomplete.
 pub fn list_requests(recording: &[u8], filter: &RequestFilter) -> Result<Vec<SentRequest>, RequestListError> {
-    filter.validate().map_err(RequestListError::InvalidFilter)?;
     let mut replay = Replay::start(RecordingReader::start(recording).map_err(RequestListError::unavailable)?);
     replay.world_mut().listen_to_trace(true);
-    let requests = observe_requests(&mut replay, filter).map_err(RequestListError::unavailable)?;
-    if let Some(to) = filter.on.to
-        && !replay.world().status().nodes.iter().any(|node| node.node == to)
-    {
-        return Err(RequestListError::InvalidFilter(format!("broker {} does not exist", to.0)));
-    }
-    Ok(requests.into_list())
-}
-
-fn observe_requests(replay: &mut Replay<&[u8]>, filter: &RequestFilter) -> Result<Requests, String> {
     let mut requests = Requests::matching(filter.clone());
     let decoded = DecodedPayloads::default();
     for _ in 0..MAX_INSTANTS {
         let mut input = None;
-        if !replay.step_instant(|applied| input = Some(applied.clone())).map_err(|error| error.to_string())? {
-            return Ok(requests);
+        let has_more = replay.step_instant(|applied| input = Some(applied.clone()));
+        if !has_more.map_err(RequestListError::unavailable)? {
+            return Ok(requests.into_list());
         }
         if matches!(replay.fidelity(), Fidelity::Departed { .. }) {
-            return Err(replay.fidelity().to_string());
+            return Err(RequestListError::unavailable(replay.fidelity()));
         }
         let events = replay.world_mut().take_buffered_events();
         let instant = Instant {
@@ -65,9 +65,7 @@ fn observe_requests(replay: &mut Replay<&[u8]>, filter: &RequestFilter) -> Resul
         };
         requests.observe_request(&instant);
         requests.observe_responses(&instant);
-        if requests.exceeds_limit() {
-            return Err(format!("more than {MAX_REQUESTS} requests match; add a filter"));
-        }
+        check_list_len(requests.count())?;
     }
-    Err("the run is too long to replay".to_owned())
+    Err(RequestListError::unavailable("the run is too long to replay"))
 }

@@ -8,15 +8,14 @@ use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::fault::FiredRequest;
+use klamm_world::request_list::{FetchSessions, RequestFilter, Resources};
 use klamm_world::{ClientRequest, Input, Output};
 use serde::Serialize;
 
 use super::attribution::ended_unaffected;
 use super::decoded::{DecodedPayloads, Part};
 use super::export::{Details, Location};
-use super::fetch_sessions::FetchSessions;
 use super::record::Content;
-use super::selection::{RequestFilter, Resources, Selection};
 use super::summary::{self, Commit, Span};
 use super::{AppliedFault, Instant, SentRequest, fields, millis, partition_of};
 
@@ -148,6 +147,13 @@ struct Connection {
     pending: Vec<InFlight>,
 }
 
+/// A filter, with the state that it needs during a replay.
+#[derive(Debug)]
+struct Selection {
+    filter: RequestFilter,
+    sessions: FetchSessions,
+}
+
 /// The requests of a run.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
@@ -197,7 +203,10 @@ impl Requests {
         let (id, broker, world) = (self.count, connection.broker, instant.world);
         let api = api_of(&sent.request).name;
         let resources = match &mut self.selection {
-            Some(selection) => selection.select(world, broker, sent),
+            Some(Selection { filter, sessions }) => {
+                let resources = Resources::of(world, broker, sent, sessions);
+                filter.matches(world, broker, sent, &resources).then_some(resources)
+            }
             None => Some(Resources::default()),
         };
         connection.pending.push(InFlight {
@@ -386,9 +395,9 @@ impl Requests {
         self.count as usize - self.kept.len()
     }
 
-    /// Returns whether there are more requests than [`Requests::prune`] keeps.
-    pub(super) const fn exceeds_limit(&self) -> bool {
-        self.count as usize > MAX_REQUESTS
+    /// Returns the number of requests, including those that were dropped.
+    pub(super) const fn count(&self) -> u64 {
+        self.count as u64
     }
 
     /// Returns the requests in order, for a test.

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
 mod recorder;
+mod request_counts;
 mod request_list;
 
 use std::collections::BTreeMap;

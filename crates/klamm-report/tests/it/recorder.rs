@@ -9,13 +9,17 @@ use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceDa
 use klamm_wire::messages::{BrokerId, CreateTopicsRequest, ProduceRequest, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Request};
 use klamm_world::recording::RecordingWriter;
-use klamm_world::{BrokerSpec, ClientRequest, Command, DriverInput, FaultSpec, Input, World, WorldSettings};
+use klamm_world::request_list::RequestCounts;
+use klamm_world::{
+    BrokerSpec, ClientRequest, Command, DriverInput, FaultSpec, Input, Output, World, WorldSettings,
+};
 
 /// The only topic. Broker 1 leads its first partition.
 pub(crate) const TOPIC: &str = "orders";
 
 pub(crate) struct Recorder {
     pub(crate) world: World,
+    pub(crate) counts: RequestCounts,
     writer: RecordingWriter<Vec<u8>>,
     now: Timestamp,
     requests: i32,
@@ -35,7 +39,8 @@ impl Recorder {
         let mut world = World::new(settings.clone(), SortedMap::new());
         world.digest_trace(|_| true);
         let writer = RecordingWriter::start_with_digests(Vec::new(), &settings).unwrap();
-        let mut recorder = Self { world, writer, now: Timestamp::ZERO, requests: 0 };
+        let mut recorder =
+            Self { world, counts: RequestCounts::default(), writer, now: Timestamp::ZERO, requests: 0 };
         for node in [100, 1, 2, 3] {
             recorder.command(Command::Start(NodeId(node)));
         }
@@ -55,9 +60,18 @@ impl Recorder {
         recorder
     }
 
-    fn input(&mut self, input: Input) {
-        self.writer.input(self.now, &input).unwrap();
-        self.world.handle(self.now, input, &mut Vec::new());
+    pub(crate) fn input(&mut self, input: impl Into<DriverInput>) -> Vec<Output> {
+        let input = input.into();
+        self.writer.driver_input(self.now, &input).unwrap();
+        self.drive(input)
+    }
+
+    fn drive(&mut self, input: DriverInput) -> Vec<Output> {
+        let mut outputs = Vec::new();
+        self.counts.input(&input);
+        self.world.drive(self.now, input, &mut outputs);
+        self.counts.handled(&self.world, &outputs);
+        outputs
     }
 
     pub(crate) fn command(&mut self, command: Command) {
@@ -65,9 +79,7 @@ impl Recorder {
     }
 
     pub(crate) fn inject(&mut self, spec: FaultSpec) {
-        let input = DriverInput::inject(self.world.next_fault_id(), spec);
-        self.writer.driver_input(self.now, &input).unwrap();
-        self.world.drive(self.now, input, &mut Vec::new());
+        self.input(DriverInput::inject(self.world.next_fault_id(), spec));
     }
 
     pub(crate) fn send(
@@ -123,7 +135,7 @@ impl Recorder {
     /// Advances time.
     pub(crate) fn advance(&mut self, time: Duration) {
         self.now += time;
-        self.world.handle(self.now, Input::Tick, &mut Vec::new());
+        self.drive(Input::Tick.into());
         self.writer.digest(self.now, self.world.trace().digest()).unwrap();
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_common::{Timestamp, TraceEvent};
-use klamm_world::{DriverInput, Input};
+use klamm_world::{DriverInput, Input, Output};
 
 use super::{Driver, State};
 use crate::recording::recorder::NoRecording;
@@ -21,12 +21,12 @@ impl State {
     }
 
     /// Updates the recorders after the world has handled an input.
-    pub(super) fn record_handled(&mut self) {
+    pub(super) fn record_handled(&mut self, outputs: &[Output]) {
         if let Some(recorder) = &mut self.recorder {
             recorder.handled(&self.world);
         }
         if let Ok(memory_recorder) = &mut self.memory_recorder
-            && let Err(reason) = memory_recorder.handled(&self.world)
+            && let Err(reason) = memory_recorder.handled(&self.world, outputs)
         {
             self.memory_recorder = Err(reason);
             // Fall back to collecting trace events from now on, unless the world already buffers

@@ -1,6 +1,7 @@
 //! Access to a cluster's trace, network capture and recording.
 
 use klamm_common::TraceEvent;
+use klamm_world::request_list::RequestFilter;
 
 use super::{Core, Server};
 #[cfg(doc)]
@@ -41,6 +42,21 @@ impl Server {
         self.core.driver.assert_unlocked();
         self.core.driver.threads.handle_pending_io();
         self.core.driver.recording()
+    }
+
+    /// Returns the number of requests in [`Server::recording`] that match a filter, without a
+    /// replay.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if there is no in-memory recording.
+    pub fn count_requests(&self, filter: &RequestFilter) -> Result<u64, NoRecording> {
+        self.core.driver.assert_unlocked();
+        self.core.driver.threads.handle_pending_io();
+        self.core.driver.read(|state| match &state.memory_recorder {
+            Ok(memory_recorder) => Ok(memory_recorder.request_counts.count(filter)),
+            Err(reason) => Err(*reason),
+        })
     }
 
     /// Records the end of a test, and returns that trace event. The latest event before it would

@@ -4,9 +4,9 @@
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, Response, StrBytes};
-use klamm_world::{ClientRequest, Output, World};
 
 use super::partition_of;
+use crate::{ClientRequest, Output, World};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum SessionKey {
@@ -23,7 +23,7 @@ struct NewSession {
 
 /// The sessions as the clients know them. A session that a broker has evicted remains here.
 #[derive(Debug, Default)]
-pub(super) struct FetchSessions {
+pub struct FetchSessions {
     sessions: SortedMap<SessionKey, SortedSet<TopicPartition>>,
     /// The requested sessions, by connection and correlation id.
     requested: SortedMap<(ConnectionId, i32), NewSession>,
@@ -75,7 +75,7 @@ impl FetchSessions {
     }
 
     /// Adds the session that a response creates.
-    pub(super) fn observe_output(&mut self, output: &Output) {
+    pub fn observe_output(&mut self, output: &Output) {
         if let Output::Response { connection, correlation_id, response, .. }
         | Output::Damaged { connection, correlation_id, response, .. } = output
             && let Some(NewSession { broker, partitions }) =

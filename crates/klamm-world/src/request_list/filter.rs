@@ -2,15 +2,11 @@
 
 use std::fmt;
 
-use klamm_common::{EventId, NodeId, TopicPartition};
-use klamm_sorted::SortedSet;
-use klamm_wire::StrBytes;
-use klamm_wire::request_topics::{TopicRef, any_topic_matches};
-use klamm_world::fault::{RequestFaultOptions, RequestMatch, RequestOrigin};
-use klamm_world::{ClientRequest, World};
+use klamm_common::{EventId, NodeId};
 
-use super::fetch_sessions::FetchSessions;
-use super::topic_name;
+use super::Resources;
+use crate::fault::{RequestFaultOptions, RequestMatch, RequestOrigin};
+use crate::{ClientRequest, World};
 
 /// The filters of a list of requests. A request must match all of them.
 #[derive(Debug, Clone, Default)]
@@ -25,7 +21,11 @@ pub struct RequestFilter {
 
 impl RequestFilter {
     /// Rejects the filters that apply only to faults, or that no request can match.
-    pub(super) fn validate(&self) -> Result<(), String> {
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user.
+    pub fn validate(&self, world: &World) -> Result<(), String> {
         let on = &self.on;
         if on.skip > 0 || on.count.is_some() || on.chance.is_some() {
             return Err(
@@ -35,14 +35,30 @@ impl RequestFilter {
         if matches!(on.from, Some(RequestOrigin::Nodes | RequestOrigin::Node(_))) {
             return Err("only the requests of clients can be listed; remove the filter for the sender".into());
         }
-        self.options.validate(on.api)
+        if on.connection.is_some() || (on.partition.is_some() && on.topic.is_none()) {
+            return Err("a list cannot select a connection, or a partition without its topic".into());
+        }
+        self.options.validate(on.api)?;
+        match on.to {
+            Some(to) if !world.nodes().iter().any(|node| node.node == to) => {
+                Err(format!("broker {} does not exist", to.0))
+            }
+            _ => Ok(()),
+        }
     }
 
-    fn matches(&self, broker: NodeId, sent: &ClientRequest, resources: &Resources) -> bool {
+    /// Returns whether a request matches. `world` is the state after it has arrived at `broker`.
+    pub fn matches(
+        &self,
+        world: &World,
+        broker: NodeId,
+        sent: &ClientRequest,
+        resources: &Resources,
+    ) -> bool {
         let on = &self.on;
-        on.api.is_none_or(|api| api == sent.api_key)
+        self.since.is_none_or(|since| world.trace().recorded() >= since.0)
+            && on.api.is_none_or(|api| api == sent.api_key)
             && on.to.is_none_or(|to| to == broker)
-            && on.connection.is_none_or(|connection| connection == sent.connection)
             && (on.client_id.is_none() || on.client_id == sent.client_id)
             && (!on.names_topics() || resources.matches(on))
             && self.options.matches(&sent.request)
@@ -59,65 +75,5 @@ impl fmt::Display for RequestFilter {
             write!(f, " of transactional id {id}")?;
         }
         Ok(())
-    }
-}
-
-/// The topics and partitions that a request is about.
-#[derive(Debug, Default)]
-pub(super) struct Resources {
-    /// The topics that are named without a partition, as in a Metadata request.
-    whole_topics: SortedSet<StrBytes>,
-    pub(super) partitions: SortedSet<TopicPartition>,
-}
-
-impl Resources {
-    /// Returns the names of all topics, sorted.
-    pub(super) fn topics(&self) -> Vec<String> {
-        let mut topics = self.whole_topics.clone();
-        for partition in &self.partitions {
-            topics.insert(partition.topic.clone());
-        }
-        topics.iter().map(ToString::to_string).collect()
-    }
-
-    fn matches(&self, on: &RequestMatch) -> bool {
-        let is_topic = |name: &StrBytes| on.topic.as_ref().is_none_or(|topic| topic == name);
-        let is_partition = |partition: &TopicPartition| {
-            is_topic(&partition.topic) && on.partition.is_none_or(|index| index == partition.partition)
-        };
-        self.whole_topics.iter().any(is_topic) || self.partitions.iter().any(is_partition)
-    }
-}
-
-/// A filter, with the state that it needs during a replay.
-#[derive(Debug)]
-pub(super) struct Selection {
-    pub(super) filter: RequestFilter,
-    pub(super) sessions: FetchSessions,
-}
-
-impl Selection {
-    /// Observes a request, and returns its resources if it matches.
-    pub(super) fn select(
-        &mut self,
-        world: &World,
-        broker: NodeId,
-        sent: &ClientRequest,
-    ) -> Option<Resources> {
-        let mut resources = Resources::default();
-        any_topic_matches(&sent.request, &mut |topic, index| {
-            let name = match topic {
-                TopicRef::Name(name) => name.clone(),
-                TopicRef::Id(id) => topic_name(world, &StrBytes::default(), id),
-            };
-            match index {
-                Some(index) => resources.partitions.insert(TopicPartition::new(name, index)),
-                None => resources.whole_topics.insert(name),
-            };
-            false
-        });
-        resources.partitions = self.sessions.observe_request(world, broker, sent, resources.partitions);
-        let is_current = self.filter.since.is_none_or(|since| world.trace().recorded() >= since.0);
-        (is_current && self.filter.matches(broker, sent, &resources)).then_some(resources)
     }
 }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use klamm_report::Wait;
 use klamm_report::history::{RequestFilter, RequestListError, SentRequest};
-use klamm_server::{NoRecording, Server, block_on};
+use klamm_server::{NoRecording, block_on};
 
 use super::RequestRule;
 use crate::error::Error;
@@ -36,7 +36,9 @@ impl RequestRule<'_> {
             let poll = move || {
                 std::thread::sleep(backoff);
                 let elapsed = start.elapsed();
-                wait.poll_requests(&recording(&server)?, &filter, elapsed)
+                let sent = server.count_requests(&filter).map_err(no_recording_error)?;
+                server.inspect(|world| filter.validate(world)).map_err(RequestListError::InvalidFilter)?;
+                wait.poll_requests(&filter, sent, elapsed, || server.recording().map_err(no_recording_error))
             };
             match self.handle.run_blocking(poll).await {
                 Ok(Some(requests)) => return Ok(requests),
@@ -74,11 +76,11 @@ impl RequestRule<'_> {
     }
 }
 
-fn recording(server: &Server) -> Result<Vec<u8>, RequestListError> {
-    server.recording().map_err(|reason| match reason {
+fn no_recording_error(reason: NoRecording) -> RequestListError {
+    match reason {
         NoRecording::Off => {
             RequestListError::unavailable(format!("{reason}; remove report(false), and unset KLAMM_REPORT"))
         }
         _ => RequestListError::unavailable(reason),
-    })
+    }
 }

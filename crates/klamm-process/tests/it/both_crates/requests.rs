@@ -27,7 +27,10 @@ fn held_request_is_listed_with_its_fault() -> Result<(), Error> {
     assert_eq!((request.outcome.as_str(), request.faults[0].id), ("pending", held.id().0));
     assert_eq!(request.partitions, ["t-0"]);
     assert_eq!(writes.requests()?[0].outcome, "responded");
+    let timeout_state = || writes.wait_for_requests_blocking(2, Duration::ZERO).unwrap_err().to_string();
+    assert!(timeout_state().contains("the clients sent 1;"), "{}", timeout_state());
     cluster.clear_findings();
+    assert!(timeout_state().contains("the clients sent 0;"), "{}", timeout_state());
     assert_eq!(writes.requests()?, []);
     Ok(())
 }
@@ -44,6 +47,8 @@ fn waits_time_out_if_only_followers_fetch() -> Result<(), Error> {
     ] {
         assert!(matches!(&error, Error::Timeout { state, .. } if state.contains(expected)), "{error}");
     }
+    let error = fetches.clone().to(9).wait_for_requests_blocking(1, TIMEOUT).unwrap_err();
+    assert!(error.to_string().contains("broker 9 does not exist"), "{error}");
     assert!(fetches.nth(1).requests().unwrap_err().to_string().contains("apply only to faults"));
     Ok(())
 }

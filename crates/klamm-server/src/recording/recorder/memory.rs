@@ -3,7 +3,8 @@
 use std::io::{self, Write};
 
 use klamm_common::Timestamp;
-use klamm_world::{DriverInput, World, WorldSettings};
+use klamm_world::request_list::RequestCounts;
+use klamm_world::{DriverInput, Output, World, WorldSettings};
 
 use super::Recorder;
 
@@ -26,29 +27,36 @@ pub enum NoRecording {
 
 /// A recorder that writes to memory, up to a size limit.
 #[derive(Debug)]
-pub(crate) struct MemoryRecorder(Recorder<Memory>);
+pub(crate) struct MemoryRecorder {
+    recorder: Recorder<Memory>,
+    /// The number of requests in the recording.
+    pub(crate) request_counts: RequestCounts,
+}
 
 impl MemoryRecorder {
     /// See [`Recorder::new`].
     pub(crate) fn new(settings: &WorldSettings) -> Result<Self, NoRecording> {
-        Recorder::new(Memory(Vec::new()), settings).map(Self).map_err(|_| NoRecording::TooLarge)
+        let recorder = Recorder::new(Memory(Vec::new()), settings).map_err(|_| NoRecording::TooLarge)?;
+        Ok(Self { recorder, request_counts: RequestCounts::default() })
     }
 
     /// See [`Recorder::input`].
     pub(crate) fn input(&mut self, now: Timestamp, input: &DriverInput) {
-        self.0.input(now, input);
+        self.recorder.input(now, input);
+        self.request_counts.input(input);
     }
 
     /// Like [`Recorder::handled`]. Returns an error if the recording has been abandoned.
-    pub(crate) fn handled(&mut self, world: &World) -> Result<(), NoRecording> {
-        self.0.handled(world);
-        self.0.out().map(drop).ok_or(NoRecording::TooLarge)
+    pub(crate) fn handled(&mut self, world: &World, outputs: &[Output]) -> Result<(), NoRecording> {
+        self.recorder.handled(world);
+        self.request_counts.handled(world, outputs);
+        self.recorder.out().map(drop).ok_or(NoRecording::TooLarge)
     }
 
     /// Returns a copy of the recording so far. Recording continues.
     pub(crate) fn snapshot(&mut self, world: &World) -> Result<Vec<u8>, NoRecording> {
-        self.0.checkpoint(world);
-        self.0.out().map(|memory| memory.0.clone()).ok_or(NoRecording::TooLarge)
+        self.recorder.checkpoint(world);
+        self.recorder.out().map(|memory| memory.0.clone()).ok_or(NoRecording::TooLarge)
     }
 }
 

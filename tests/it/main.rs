@@ -23,6 +23,7 @@ mod dump_log;
 mod engine;
 mod failover;
 mod fast;
+mod fast_oracle;
 mod fault_oracle;
 mod faults_clients;
 mod faults_harness;

@@ -292,6 +292,7 @@ fn go() -> Result<()> {
         "./franz",
         "./franz-relay",
         "./franz-serializers",
+        "./franz-slow-consumers",
         "./franz-token",
         "./franz-transactions",
         "./franz-typical",

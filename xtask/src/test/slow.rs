@@ -59,6 +59,8 @@ const SLOW_TESTS: &[&str] = &[
     // These wait for real consumers to close or to be evicted.
     "fast::only_the_member_that_was_never_closed",
     "fast::slow_closes_cause_one_hint",
+    // This runs three clients under every recipe. The default run has one client and one recipe.
+    "fast_oracle::no_recipe_",
     // This starts Spring Boot many times. The default run has the Java package's own tests.
     "java::integrations_pass_their_tests",
     // This waits for the tests of the Java package, which use the same Maven build. The default run

@@ -72,11 +72,12 @@ impl State {
 
     /// Reports that a connection's client has disconnected.
     pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
-        let is_by_client = self.connections.remove(&connection).is_some();
-        if is_by_client {
+        if let Some((broker, _)) = self.connections.remove(&connection) {
             self.input(Input::Disconnect { connection });
+            self.waits.on_close_by_client(&self.world, connection, broker);
+        } else {
+            self.waits.on_close_by_broker(self.world.now(), connection);
         }
-        self.waits.on_close(&self.world, connection, is_by_client);
         self.consumers.on_close(&self.world, connection);
     }
 
@@ -88,7 +89,7 @@ impl State {
     /// Reports that the broker is about to close an idle or invalid connection, whose client may
     /// well be running.
     pub(crate) fn expect_reconnect(&mut self, connection: ConnectionId) {
-        self.waits.on_close(&self.world, connection, false);
+        self.waits.on_close_by_broker(self.world.now(), connection);
     }
 
     /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.

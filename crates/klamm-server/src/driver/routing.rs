@@ -1,7 +1,6 @@
 //! Routes the world's outputs to connections, listeners and the log.
 
 use klamm_common::{ConnectionId, NodeId};
-use klamm_wire::Response;
 use klamm_world::fault::RequestAction;
 use klamm_world::{FaultSpec, Output};
 
@@ -14,9 +13,7 @@ impl State {
     pub(super) fn route(&mut self, output: Output) {
         match output {
             Output::Response { connection, correlation_id, api_key, api_version, response } => {
-                if let Response::Fetch(fetch) = &response {
-                    self.waits.on_fetch_response(self.world.now(), connection, fetch);
-                }
+                self.waits.on_response(self.world.now(), connection, correlation_id, &response);
                 self.consumers.on_response(&self.world, connection, correlation_id, &response);
                 self.send_reply(
                     connection,
@@ -24,6 +21,7 @@ impl State {
                 );
             }
             Output::Damaged { connection, correlation_id, api_key, api_version, response, damage } => {
+                self.waits.on_corrupt_response(self.world.now(), connection);
                 let reply = Reply::Damaged { correlation_id, api_key, api_version, response, damage };
                 self.send_reply(connection, reply);
             }

@@ -3,18 +3,21 @@
 //!
 //! It changes only the world's settings and inputs, so a recording replays without it.
 
+mod clients;
+mod failures;
 mod fetches;
 mod members;
 mod mode;
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, Timestamp};
-use klamm_wire::FetchResponse;
+use klamm_common::{ConnectionId, NodeId, Timestamp};
+use klamm_wire::Response;
 use klamm_world::{ClientRequest, DriverInput, World};
 
+use self::clients::Clients;
 use self::fetches::Fetches;
-use self::members::{Member, Members};
+use self::members::{Disconnected, Member, Members};
 pub(crate) use self::mode::Mode;
 use crate::clock::Clock;
 
@@ -27,6 +30,8 @@ pub(crate) struct Waits {
     mode: Mode,
     fetches: Fetches,
     members: Members,
+    /// Tracked only in fast mode.
+    clients: Clients,
 }
 
 impl Waits {
@@ -36,14 +41,18 @@ impl Waits {
 
     /// Tracks a request before the world receives it. In fast mode, lowers a fetch's maximum wait.
     pub(crate) fn on_request(&mut self, world: &World, clock: &Clock, request: &mut ClientRequest) {
-        let ClientRequest { connection, request, .. } = request;
+        let connection = request.connection;
         match self.mode {
             Mode::Off => return,
-            Mode::Hint => self.fetches.track_close(clock, *connection, request),
-            Mode::Fast => self.fetches.shorten(clock, *connection, request),
+            Mode::Hint => self.fetches.track_close(clock, connection, &request.request),
+            Mode::Fast => self.fetches.shorten(clock, connection, &mut request.request),
         }
-        if let Some(member) = Member::of(request)
-            && self.members.connect(*connection, &member)
+        let member = Member::of(&request.request);
+        if self.mode == Mode::Fast {
+            self.clients.on_request(clock.now(), request, member.is_some());
+        }
+        if let Some(member) = member
+            && self.members.connect(clock.now(), connection, &member)
             && self.mode == Mode::Hint
             && self.members.has_disconnected(world, &member.group)
         {
@@ -52,15 +61,19 @@ impl Waits {
                 &*member.group
             ));
         }
+        self.members.on_request(clock, request);
     }
 
-    pub(crate) fn on_fetch_response(
+    pub(crate) fn on_response(
         &mut self,
         now: Timestamp,
         connection: ConnectionId,
-        response: &FetchResponse,
+        correlation_id: i32,
+        response: &Response,
     ) {
-        self.fetches.on_response(now, connection, response);
+        self.members.on_response(now, connection, correlation_id, response);
+        let Response::Fetch(fetch) = response else { return };
+        self.fetches.on_response(now, connection, fetch);
         let waited = self.fetches.time_to_close();
         if waited >= HINT_THRESHOLD {
             self.hint(&format!(
@@ -70,10 +83,23 @@ impl Waits {
         }
     }
 
-    /// Forgets a connection. If the broker closed it, its members are expected to reconnect.
-    pub(crate) fn on_close(&mut self, world: &World, connection: ConnectionId, is_by_client: bool) {
+    /// Tracks a response that a fault has truncated or corrupted.
+    pub(crate) fn on_corrupt_response(&mut self, now: Timestamp, connection: ConnectionId) {
+        self.members.on_failure(now, connection);
+    }
+
+    /// Forgets a connection that the broker closed. Its members are expected to reconnect.
+    pub(crate) fn on_close_by_broker(&mut self, now: Timestamp, connection: ConnectionId) {
         self.fetches.remove(connection);
-        self.members.disconnect(world, connection, is_by_client);
+        self.clients.on_close_by_broker(connection);
+        self.members.on_close_by_broker(now, connection);
+    }
+
+    /// Forgets a connection to `broker` that the client closed.
+    pub(crate) fn on_close_by_client(&mut self, world: &World, connection: ConnectionId, broker: NodeId) {
+        self.fetches.remove(connection);
+        let close = self.clients.on_close_by_client(world.now(), connection);
+        self.members.on_close_by_client(world, connection, broker, close.as_ref());
     }
 
     /// Returns the time at which [`Self::pop_due`] has its next input.
@@ -83,9 +109,13 @@ impl Waits {
 
     /// Returns the input that expires the next member that has not reconnected in time.
     pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<DriverInput> {
-        self.next_deadline().filter(|deadline| *deadline <= now)?;
-        let Member { group, id } = self.members.pop_disconnected()?;
-        Some(DriverInput::MemberDisconnected { group, member: id })
+        while self.next_deadline()? <= now {
+            let Disconnected { member, close, .. } = self.members.pop_disconnected()?;
+            if !close.is_some_and(|close| self.clients.is_still_running(&close)) {
+                return Some(DriverInput::MemberDisconnected { group: member.group, member: member.id });
+            }
+        }
+        None
     }
 
     /// Logs the hint, and stops tracking.

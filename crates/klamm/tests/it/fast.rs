@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm::Builder;
 use klamm::blocking::Cluster;
+use klamm::{Builder, ErrorCode};
 use klamm_server::replay_world;
 use klamm_wire::messages::{
     ConsumerGroupHeartbeatRequest, FindCoordinatorRequest, GroupId, ResponseKind, TopicName,
@@ -16,10 +16,7 @@ fn builder() -> Builder {
     klamm::Cluster::builder().fast().brokers(1).topic("t", 1, 1)
 }
 
-/// Joins group `g` on a new connection. Returns that, and the heartbeat interval.
-fn join(bootstrap: &str, member: &'static str, instance: Option<&'static str>) -> (Client, i32) {
-    let mut client = Client::connect(bootstrap);
-    client.call(ApiKey::FindCoordinator, 3, &FindCoordinatorRequest::default().with_key("g".into()).into());
+fn heartbeat(member: &'static str, instance: Option<&'static str>) -> Request {
     let request = ConsumerGroupHeartbeatRequest::default()
         .with_group_id(GroupId("g".into()))
         .with_member_id(member.into())
@@ -27,8 +24,15 @@ fn join(bootstrap: &str, member: &'static str, instance: Option<&'static str>) -
         .with_rebalance_timeout_ms(60_000)
         .with_subscribed_topic_names(Some(vec![TopicName("t".into())]))
         .with_topic_partitions(Some(Vec::new()));
+    request.into()
+}
+
+/// Joins group `g` on a new connection. Returns that, and the heartbeat interval.
+fn join(bootstrap: &str, member: &'static str, instance: Option<&'static str>) -> (Client, i32) {
+    let mut client = Client::connect(bootstrap);
+    client.call(ApiKey::FindCoordinator, 3, &FindCoordinatorRequest::default().with_key("g".into()).into());
     let ResponseKind::ConsumerGroupHeartbeat(response) =
-        client.call(ApiKey::ConsumerGroupHeartbeat, 1, &request.into())
+        client.call(ApiKey::ConsumerGroupHeartbeat, 1, &heartbeat(member, instance))
     else {
         panic!("the response is of another API")
     };
@@ -89,6 +93,78 @@ fn only_a_dynamic_member_that_closed_its_last_connection_expires_early() {
     assert_eq!(cluster.inspect(members), remaining);
     cluster.end_recording();
     assert_eq!(members(&replay_world(&file).unwrap()), remaining);
+}
+
+#[test]
+fn member_that_closes_a_failed_connection_keeps_its_session() {
+    let cluster = builder().start_blocking().unwrap();
+    let [mut rejected, mut timed_out, mut gone] =
+        ["rejected", "timed-out", "gone"].map(|member| join(&cluster.bootstrap_servers(), member, None).0);
+    cluster.clock().pause();
+    let api = ApiKey::ConsumerGroupHeartbeat;
+    let _error = cluster.faults().on(api).first(2).error(ErrorCode::NotCoordinator).unwrap();
+    rejected.call(api, 1, &heartbeat("rejected", None));
+    gone.call(api, 1, &heartbeat("gone", None));
+    // A client may have sent this request before it read the error.
+    rejected.call(api, 1, &heartbeat("rejected", None));
+    let hold = cluster.faults().on(api).nth(1).hold().unwrap();
+    timed_out.send(api, 1, &heartbeat("timed-out", None));
+    hold.wait_until_fired_blocking(1, Duration::from_secs(30)).unwrap();
+    cluster.clock().advance(Duration::from_millis(100));
+    gone.call(api, 1, &heartbeat("gone", None));
+
+    close(&cluster, rejected);
+    // The broker closes its side once it has sent the late response.
+    drop(timed_out);
+    hold.heal();
+    cluster.wait_until(|world| world.connections() == 1).unwrap();
+    close(&cluster, gone);
+    // A member has longer to reconnect after a failure.
+    cluster.clock().advance(Duration::from_secs(6));
+    cluster.wait_until(|world| members(world).len() < 3).unwrap();
+    assert_eq!(cluster.inspect(members), ["rejected", "timed-out"]);
+}
+
+#[test]
+fn member_that_leaves_its_former_coordinator_expires_only_if_it_cannot_know_the_new_one() {
+    let cluster = builder().brokers(2).config("offsets.topic.num.partitions", "1").start_blocking().unwrap();
+    let lookup: Request = FindCoordinatorRequest::default().with_key("g".into()).into();
+    let mut other = Client::connect(cluster.broker(1).unwrap().address());
+    other.call(ApiKey::FindCoordinator, 3, &lookup);
+    let former = cluster.inspect(|world| world.group_coordinator("g")).unwrap();
+    let address = cluster.broker(former).unwrap().address().to_owned();
+    let [informed, gone] = ["informed", "gone"].map(|member| join(&address, member, None).0);
+    cluster.move_group_coordinator("g").unwrap();
+    cluster.wait_until(|world| world.groups().values().any(|group| group.coordinator != former)).unwrap();
+    cluster.clock().pause();
+
+    close(&cluster, gone);
+    other.call(ApiKey::FindCoordinator, 3, &lookup);
+    close(&cluster, informed);
+    close(&cluster, other);
+    cluster.clock().advance(Duration::from_millis(600));
+    cluster.wait_until(|world| members(world).len() < 2).unwrap();
+    assert_eq!(cluster.inspect(members), ["informed"]);
+}
+
+#[test]
+fn member_expires_only_if_its_client_also_closes_another_connection() {
+    let cluster = builder().start_blocking().unwrap();
+    let [running, gone] =
+        ["running", "gone"].map(|member| join(&cluster.bootstrap_servers(), member, None).0);
+    let [_open, closed] = [(); 2].map(|()| {
+        let mut client = Client::connect(&cluster.bootstrap_servers());
+        client.call(ApiKey::Fetch, 12, &fetch("t", 0, 0, 0));
+        client
+    });
+    cluster.clock().pause();
+    close(&cluster, running);
+    cluster.clock().advance(Duration::from_millis(600));
+    close(&cluster, gone);
+    close(&cluster, closed);
+    cluster.clock().advance(Duration::from_millis(600));
+    cluster.wait_until(|world| members(world).len() < 2).unwrap();
+    assert_eq!(cluster.inspect(members), ["running"]);
 }
 
 #[test]

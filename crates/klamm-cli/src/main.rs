@@ -3,6 +3,7 @@
 mod browser;
 mod client;
 mod consume;
+mod default_replication;
 mod doctor;
 mod duration;
 #[cfg(feature = "http")]

@@ -15,6 +15,7 @@ use klamm_wire::messages::{BrokerId, CreateTopicsRequest, DeleteTopicsRequest, T
 use serde_json::{Value, json};
 
 use crate::client::{ClientOptions, Cluster, check_error};
+use crate::default_replication;
 use crate::errors::{UsageError, for_each_reporting};
 use crate::help::HelpLayout as _;
 use crate::output::{self, Table};
@@ -166,8 +167,13 @@ fn create(cluster: &mut Cluster, specs: &[String], config: &[String], json: bool
             .with_configs(configs)
     };
     // Parse all specs first, so that nothing is created if one is invalid.
-    let read = specs.iter().map(|spec| crate::serve::topic(spec, brokers).map(topic));
-    let topics = read.collect::<Result<Vec<_>, _>>()?;
+    let parsed = specs.iter().map(|spec| crate::serve::topic(spec, brokers));
+    let mut parsed = parsed.collect::<Result<Vec<_>, _>>()?;
+    if parsed.iter().any(|spec| spec.replication == -1) {
+        let factor = default_replication::find(cluster, brokers.into())?;
+        crate::serve::set_default_replication(&mut parsed, factor);
+    }
+    let topics = Vec::from_iter(parsed.into_iter().map(topic));
     for_each_reporting(topics, |topic| {
         let name = topic.name.0.clone();
         let request = CreateTopicsRequest::default().with_topics(vec![topic]).with_timeout_ms(30_000);

@@ -1,6 +1,7 @@
 //! The cluster as a whole.
 
 use klamm_common::NodeId;
+use klamm_common::config::{broker, declared_replication_factor};
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -25,6 +26,8 @@ pub struct Cluster {
     kafka_version: String,
     /// The klamm version.
     klamm_version: &'static str,
+    /// The replication factor of a topic that `--topic` declares without one. Null for a proxy.
+    declared_replication_factor: Option<i16>,
     /// The node id of the active controller, or null if there is none.
     active_controller: Option<i32>,
     /// Whether every node is running and ready.
@@ -36,6 +39,9 @@ pub struct Cluster {
 impl Cluster {
     /// Builds the summary. `addresses` has each broker's id and advertised `host:port`.
     pub fn new(world: &World, addresses: &[(i32, String)]) -> Self {
+        let settings = world.settings();
+        let configured = settings.config.get(broker::DEFAULT_REPLICATION_FACTOR.name());
+        let factor = declared_replication_factor(configured.map(String::as_str), settings.brokers.len());
         Self {
             bootstrap_servers: addresses.iter().map(|(_, at)| at.as_str()).collect::<Vec<_>>().join(","),
             bootstrap_controllers: world.settings().bootstrap_controllers(),
@@ -44,6 +50,7 @@ impl Cluster {
             seed: Some(world.settings().seed.to_string()),
             kafka_version: world.settings().kafka_version.to_string(),
             klamm_version: env!("CARGO_PKG_VERSION"),
+            declared_replication_factor: Some(factor),
             active_controller: world.active_controller().map(|NodeId(id)| id),
             ready: world.is_ready(),
             nodes: nodes(world, addresses),

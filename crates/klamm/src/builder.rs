@@ -224,7 +224,7 @@ impl Builder {
 
     /// Loads a file's records into a topic at startup and after each reset. The file has plain
     /// lines, or the JSON of `klamm consume --json` or `kcat -J`. A topic that is not declared is
-    /// created with up to three replicas.
+    /// created with `default.replication.factor` replicas if you set that, or else with up to three.
     ///
     /// `"orders:values"` or `"orders:dump"` as the topic states the format, instead of guessing it.
     pub fn records(mut self, topic: &str, file: impl Into<PathBuf>) -> Self {
@@ -401,10 +401,6 @@ impl Builder {
         let mut files = Vec::new();
         for option in &self.records {
             files.push(RecordsFile::read(option).map_err(StartError::Settings)?);
-            if settings.topics.iter().all(|topic| topic.name != option.topic) {
-                let replication = i16::try_from(settings.brokers.min(3)).unwrap_or(3);
-                settings.topics.push(TopicSpec::new(&option.topic, -1, replication));
-            }
         }
         settings.records = (!files.is_empty()).then(|| file::initial(files));
         let mut properties = match &self.properties {
@@ -416,6 +412,12 @@ impl Builder {
         }
         if let Some(notes) = settings.apply_properties(properties, &self.topology)? {
             tracing::warn!("server properties: {notes}");
+        }
+        for option in &self.records {
+            if settings.topics.iter().all(|topic| topic.name != option.topic) {
+                let replication = settings.declared_replication_factor();
+                settings.topics.push(TopicSpec::new(&option.topic, -1, replication));
+            }
         }
         let needs_default_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| needs_default_sasl.then_some(SecurityProtocol::SaslPlaintext));

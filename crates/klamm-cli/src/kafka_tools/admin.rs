@@ -29,7 +29,7 @@ pub(super) const REQUEST_TIMEOUT_MS: i32 = 30_000;
 /// The id of `ConfigResource.Type.TOPIC`.
 pub(super) const TOPIC_RESOURCE: i8 = 2;
 /// The id of `ConfigResource.Type.BROKER`.
-pub(super) const BROKER_RESOURCE: i8 = 4;
+pub(crate) const BROKER_RESOURCE: i8 = 4;
 
 /// The connection options of most tools.
 #[derive(Args)]

@@ -29,8 +29,10 @@ use clap::{ArgAction, Parser};
 use klamm_net_client::client::InProcess;
 use klamm_wire::KafkaVersion;
 
+pub(crate) use self::admin::BROKER_RESOURCE;
 use self::session::Session;
 pub(crate) use self::storage::Storage;
+pub(crate) use self::topic_description::DEFAULT_CONFIG;
 use crate::errors::{self, UsageError};
 use crate::serve;
 

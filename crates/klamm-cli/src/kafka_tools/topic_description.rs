@@ -17,7 +17,7 @@ use super::session::Session;
 use crate::client::{Cluster, check_error};
 
 /// The id of `ConfigSource.DEFAULT_CONFIG`.
-const DEFAULT_CONFIG: i8 = 5;
+pub(crate) const DEFAULT_CONFIG: i8 = 5;
 
 /// The options that select what `--describe` shows.
 #[derive(Args)]

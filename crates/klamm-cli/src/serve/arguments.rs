@@ -14,7 +14,7 @@ use super::clients::ClientConfigs;
 use super::compose::ContainerConfig;
 use super::records;
 use super::schema_registry::{self, SchemaRegistryOptions};
-use super::topic;
+use super::{set_default_replication, topic};
 use crate::errors::UsageError;
 use crate::help::{Group, HelpLayout as _};
 
@@ -138,7 +138,8 @@ pub(crate) struct Arguments {
     pub(super) secure_dir: Option<PathBuf>,
     /// Create a topic: NAME, NAME:PARTITIONS or NAME:PARTITIONS:REPLICATION
     ///
-    /// Append :KEY=VALUE,… for its configuration. Can be repeated.
+    /// REPLICATION defaults to default.replication.factor if that is set, or else to 3, and to at
+    /// most the number of brokers. Append :KEY=VALUE,… for its configuration. Can be repeated.
     #[arg(long, value_name = "SPEC")]
     pub(super) topic: Vec<String>,
     /// Load a file's records into a topic
@@ -322,7 +323,11 @@ impl Arguments {
             .filter(|name| settings.topics.iter().all(|topic| topic.name != **name));
         let unspecified =
             SortedSet::from_iter(unspecified).into_iter().map(|name| topic(name, settings.brokers));
-        let unspecified = unspecified.collect::<Result<Vec<_>, _>>()?;
+        let mut unspecified = unspecified.collect::<Result<Vec<_>, _>>()?;
+        let factor = settings.declared_replication_factor();
+        set_default_replication(&mut unspecified, factor);
+        // The topics of a compose file come after those of `--topic`, and have Kafka's defaults.
+        set_default_replication(&mut settings.topics[..self.topic.len()], factor);
         match containers.filter(|containers| containers.has_scripts()) {
             Some(containers) => settings.setup = Some(containers.setup(unspecified)),
             None => settings.topics.extend(unspecified),

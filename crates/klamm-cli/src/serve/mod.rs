@@ -40,7 +40,7 @@ pub(crate) use cluster::{Cluster, Defaults, Owner};
 pub(crate) use shutdown::ShutdownSignal;
 #[cfg(feature = "http")]
 pub(crate) use size::size;
-pub(crate) use topic::topic;
+pub(crate) use topic::{set_default_replication, topic};
 
 pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     run_with(arguments, |_| {})

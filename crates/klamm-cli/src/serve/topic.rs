@@ -6,8 +6,7 @@ use klamm_server::TopicSpec;
 
 use crate::errors::UsageError;
 
-/// Parses `NAME[:PARTITIONS[:REPLICATION]][:KEY=VALUE,…]`. The replication factor defaults to 3, or
-/// to the number of brokers if that is lower.
+/// Parses `NAME[:PARTITIONS[:REPLICATION]][:KEY=VALUE,…]`. A count that is omitted is -1.
 pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
     let invalid = |reason: &str| {
         UsageError(format!(
@@ -29,7 +28,7 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
         },
     };
     let replication = match parts.next() {
-        None => i16::try_from(brokers.min(3)).unwrap_or(3),
+        None => -1,
         Some(text) => match text.parse::<i16>() {
             Ok(count) if count > 0 && i32::from(count) <= i32::from(brokers) => count,
             Ok(count) if count > 0 => {
@@ -44,6 +43,13 @@ pub(crate) fn topic(spec: &str, brokers: u16) -> Result<TopicSpec, UsageError> {
         return Err(invalid("too many colons"));
     }
     Ok(TopicSpec { config: configuration(config), ..TopicSpec::new(name, partitions, replication) })
+}
+
+/// Sets the replication factor of the topics that were declared without one.
+pub(crate) fn set_default_replication(topics: &mut [TopicSpec], factor: i16) {
+    for topic in topics.iter_mut().filter(|topic| topic.replication == -1) {
+        topic.replication = factor;
+    }
 }
 
 /// Parses `KEY=VALUE,…`. A part without `=` continues a list, as in
@@ -80,12 +86,12 @@ mod tests {
 
     #[test]
     fn parses_and_validates_a_topic_spec() {
-        assert_eq!(topic("orders", 3).unwrap(), TopicSpec::new("orders", -1, 3));
-        assert_eq!(topic("orders:6", 1).unwrap(), TopicSpec::new("orders", 6, 1));
+        assert_eq!(topic("orders", 3).unwrap(), TopicSpec::new("orders", -1, -1));
+        assert_eq!(topic("orders:6", 1).unwrap(), TopicSpec::new("orders", 6, -1));
         assert_eq!(topic("orders:6:2", 3).unwrap(), TopicSpec::new("orders", 6, 2));
         assert_eq!(
             topic("a:2:cleanup.policy=compact,delete,retention.ms=5", 3).unwrap(),
-            TopicSpec::new("a", 2, 3).config("cleanup.policy", "compact,delete").config("retention.ms", "5")
+            TopicSpec::new("a", 2, -1).config("cleanup.policy", "compact,delete").config("retention.ms", "5")
         );
         for (spec, reason) in [
             ("", "the name is empty"),

@@ -102,6 +102,27 @@ fn creates_the_topics_given_on_the_command_line() {
 }
 
 #[test]
+fn topics_without_a_replication_factor_get_the_configured_default() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("records");
+    std::fs::write(&file, "a\n").unwrap();
+    let records = format!("loaded={}", file.display());
+    for (config, expected) in [
+        ("num.partitions=1", "3"),
+        ("default.replication.factor=1", "1"),
+        ("default.replication.factor=2", "2"),
+        ("default.replication.factor=5", "3"),
+    ] {
+        let served = KlammProcess::start(&["--config", config, "--topic", "flag", "--records", &records]);
+        klamm_ok(&["topics", "create", "command", "--bootstrap", served.bootstrap()], "");
+        let listed = klamm_ok(&["topics", "--bootstrap", served.bootstrap()], "");
+        let replicas =
+            Vec::from_iter(listed.lines().skip(1).filter_map(|line| line.split_whitespace().nth(2)));
+        assert_eq!(replicas, [expected; 3], "{config}\n{listed}");
+    }
+}
+
+#[test]
 fn plugin_class_config_is_ignored_with_a_note() {
     let class = "replica.selector.class=com.example.NearestReplica";
     let log = KlammProcess::start(&["--brokers", "1", "--config", class]).log();

@@ -9,6 +9,7 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use klamm_common::WallTime;
+use klamm_common::config::{broker, declared_replication_factor};
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 
@@ -161,6 +162,13 @@ impl Default for ServerSettings {
 }
 
 impl ServerSettings {
+    /// Returns the replication factor for a topic that is declared without one. Call this after the
+    /// server properties have been applied.
+    pub fn declared_replication_factor(&self) -> i16 {
+        let configured = self.config.get(broker::DEFAULT_REPLICATION_FACTOR.name());
+        declared_replication_factor(configured.map(String::as_str), self.brokers.into())
+    }
+
     /// Returns these settings with the ports that `server` is using.
     #[must_use]
     pub fn with_ports_of(mut self, server: &Server) -> Self {

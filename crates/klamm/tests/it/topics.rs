@@ -93,3 +93,14 @@ fn create_topic_timeout_includes_cluster_state() {
     assert_eq!(topic, "t");
     assert!(message.starts_with("not ready after 20ms; cluster state:\nbroker 1: down"), "{message}");
 }
+
+#[test]
+fn topic_of_initial_records_gets_the_configured_replication_factor() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "a book\n").unwrap();
+    let builder = || Cluster::builder().records("orders", file.path());
+    for (builder, replicas) in [(builder(), 3), (builder().config("default.replication.factor", "2"), 2)] {
+        let cluster = builder.start_blocking().unwrap();
+        assert_eq!(cluster.partition("orders", 0).unwrap().replicas.len(), replicas);
+    }
+}

@@ -28,6 +28,7 @@ pub(super) fn cluster(proxy: &Proxy, metadata: &MetadataResponse) -> Value {
         "seed": null,
         "kafka_version": "unknown",
         "klamm_version": env!("CARGO_PKG_VERSION"),
+        "declared_replication_factor": null,
         // In KRaft mode, Metadata responses name an arbitrary broker as the controller.
         "active_controller": null,
         "ready": metadata.brokers.len() == proxy.brokers().len(),

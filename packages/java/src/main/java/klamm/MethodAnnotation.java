@@ -11,8 +11,6 @@ final class MethodAnnotation {
   static final int DEFAULT_BROKERS = 3;
   static final int DEFAULT_CONTROLLERS = 1;
   static final int DEFAULT_FIRST_BROKER_ID = 1;
-  /** The replication factor that {@code klamm serve --topic} uses if there are enough brokers. */
-  private static final int DEFAULT_REPLICATION = 3;
 
   private MethodAnnotation() {}
 
@@ -34,9 +32,9 @@ final class MethodAnnotation {
     int firstBrokerId = method.firstBrokerId();
     require("firstBrokerId", firstBrokerId == DEFAULT_FIRST_BROKER_ID || firstBrokerId == ofClass.firstBrokerId());
     require("args", List.of(ofClass.args()).containsAll(List.of(method.args())));
-    int brokers = klamm.bootstrapServers().split(",", -1).length;
+    long replication = klamm.api().get("/v1/cluster").get("declared_replication_factor").number();
     for (String topic : method.topics()) {
-      createTopic(klamm, resolve.apply(topic), Math.min(brokers, DEFAULT_REPLICATION));
+      createTopic(klamm, resolve.apply(topic), replication);
     }
   }
 
@@ -50,7 +48,7 @@ final class MethodAnnotation {
   }
 
   /** Creates a topic, unless an earlier test has created it with the same layout. */
-  private static void createTopic(Klamm klamm, String spec, int defaultReplication) {
+  private static void createTopic(Klamm klamm, String spec, long defaultReplication) {
     if (!spec.matches("[^:]+(:\\d{1,9}){0,2}")) {
       throw new ExtensionConfigurationException(
           "invalid topic \"" + spec + "\"; expected NAME[:PARTITIONS[:REPLICATION]]");

@@ -178,6 +178,20 @@ class SpringExtensionTest {
     assertFailure(TopicConflicts.class, "already has orders:1:3");
   }
 
+  @SpringJUnitConfig(Empty.class)
+  @KlammTest(config = "default.replication.factor=2")
+  static class DefaultReplication {
+    @KlammTest(topics = "orders")
+    void topic(Klamm klamm) {
+      assertEquals(2, klamm.topic("orders").partitions().get(0).replicas().size());
+    }
+  }
+
+  @Test
+  void methodTopicGetsTheConfiguredReplicationFactor() {
+    assertPasses(DefaultReplication.class, 1);
+  }
+
   @KlammTest(brokers = 1, shared = true)
   static class WithoutSpring {
     @Test

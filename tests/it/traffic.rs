@@ -78,3 +78,8 @@ fn late_topic_is_not_tried_if_the_service_creates_too_few_partitions() {
     let expected = ["PASSED: 1 fault did no harm, 1 fault not tried", "created the topic in itself"];
     explore("creates", "--create", &["--faults=late-topic,storage-error"], &expected);
 }
+
+#[test]
+fn old_client_does_not_create_a_deleted_topic_with_the_default_layout() {
+    explore("old", "--old-lookups", &["--faults=late-topic,recreate-topic"], &["PASSED under 2 faults"]);
+}

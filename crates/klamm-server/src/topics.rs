@@ -7,11 +7,13 @@ use klamm_common::NodeId;
 use klamm_common::config::{suggest_key, topic_key};
 use klamm_metadata::{ConfigResource, PartitionRegistration};
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
-use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+use klamm_wire::messages::create_topics_request::{
+    CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
+};
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::delete_topics_request::DeleteTopicState;
 use klamm_wire::messages::{
-    CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, ResponseKind, TopicName,
+    BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, ResponseKind, TopicName,
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 use klamm_world::{NodeRole, NodeState, World};
@@ -38,7 +40,7 @@ pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result
         return Ok(());
     }
     let broker = driver.inspect("topics", |state| state.world.settings().brokers[0].node);
-    for result in send_create_topics(driver, broker, topics).await? {
+    for result in send_create_topics(driver, broker, topics.iter().map(creatable).collect()).await? {
         if result.error_code != ErrorCode::TopicAlreadyExists.code() {
             check_created(topics, &result)?;
         }
@@ -57,12 +59,46 @@ pub(crate) async fn add(
     topic: &TopicSpec,
     deadline: Duration,
 ) -> Result<(), StartError> {
-    let ready = async {
-        let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
-        let topics = std::slice::from_ref(topic);
-        for result in send_create_topics(driver, broker, topics).await? {
-            check_created(topics, &result)?;
+    let created = async {
+        for result in send_to_live_broker(driver, creatable(topic)).await? {
+            check_created(std::slice::from_ref(topic), &result)?;
         }
+        Ok(())
+    };
+    wait_until_ready(driver, topic, created, deadline).await
+}
+
+/// Creates a deleted topic again, and waits until each partition has a leader. If a client has
+/// created it meanwhile, possibly with the default settings, that topic is replaced.
+pub(crate) async fn restore(
+    driver: &Arc<Driver>,
+    layout: &TopicLayout,
+    deadline: Duration,
+) -> Result<(), StartError> {
+    let topic = &layout.spec;
+    let created = async {
+        loop {
+            let results = send_to_live_broker(driver, layout.creatable()).await?;
+            if results.iter().all(|result| result.error_code != ErrorCode::TopicAlreadyExists.code()) {
+                return results
+                    .iter()
+                    .try_for_each(|result| check_created(std::slice::from_ref(topic), result));
+            }
+            delete(driver, &topic.name, deadline).await?;
+        }
+    };
+    wait_until_ready(driver, topic, created, deadline).await
+}
+
+/// Awaits the creation of a topic, and then a leader for each partition.
+async fn wait_until_ready(
+    driver: &Arc<Driver>,
+    topic: &TopicSpec,
+    created: impl Future<Output = Result<(), StartError>>,
+    deadline: Duration,
+) -> Result<(), StartError> {
+    let ready = async {
+        created.await?;
         driver.wait_for("topics", |state| state.world.is_topic_ready(&topic.name).then_some(())).await;
         Ok(())
     };
@@ -115,8 +151,9 @@ pub(crate) async fn add_partition(
         |reason: String| StartError::Settings(format!("cannot add a partition to {topic}: {reason}"));
     let added = async {
         let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
-        let index =
-            driver.inspect("topics", |state| describe(&state.world, topic)).map_or(0, |spec| spec.partitions);
+        let index = driver
+            .inspect("topics", |state| describe(&state.world, topic))
+            .map_or(0, |layout| layout.spec.partitions);
         let name = TopicName(StrBytes::from(topic.to_owned()));
         let change =
             CreatePartitionsTopic::default().with_name(name).with_count(index + 1).with_assignments(None);
@@ -132,14 +169,36 @@ pub(crate) async fn add_partition(
     timeout(deadline, added).await.unwrap_or_else(|_| Err(failed(format!("not ready after {deadline:?}"))))
 }
 
-/// Returns the specification of an existing topic.
-pub(crate) fn describe(world: &World, name: &str) -> Option<TopicSpec> {
+/// What is needed to create an existing topic again.
+#[derive(Debug)]
+pub(crate) struct TopicLayout {
+    pub(crate) spec: TopicSpec,
+    assignments: Vec<CreatableReplicaAssignment>,
+}
+
+impl TopicLayout {
+    fn creatable(&self) -> CreatableTopic {
+        // Kafka rejects counts alongside an assignment.
+        let topic = creatable(&self.spec).with_num_partitions(-1).with_replication_factor(-1);
+        topic.with_assignments(self.assignments.clone())
+    }
+}
+
+/// Returns the layout and the configuration of an existing topic.
+pub(crate) fn describe(world: &World, name: &str) -> Option<TopicLayout> {
     let metadata = world.metadata()?;
-    let partitions = metadata.topics.by_name(name)?.iter().count();
-    let replicas = world.partition(name, 0)?.replicas.len();
-    let spec = TopicSpec::new(name, partitions.try_into().ok()?, replicas.try_into().ok()?);
-    let configs = metadata.configs.get(&ConfigResource::topic(name.to_owned())).into_iter().flatten();
-    Some(configs.fold(spec, |spec, (key, value)| spec.config(&**key, &**value)))
+    let mut assignments = Vec::new();
+    for (index, partition) in metadata.topics.by_name(name)?.iter() {
+        let brokers = partition.replicas.iter().map(|replica| BrokerId(replica.0)).collect();
+        assignments
+            .push(CreatableReplicaAssignment::default().with_partition_index(index).with_broker_ids(brokers));
+    }
+    let replicas = assignments.first()?.broker_ids.len();
+    let mut spec = TopicSpec::new(name, assignments.len().try_into().ok()?, replicas.try_into().ok()?);
+    for (key, value) in metadata.configs.get(&ConfigResource::topic(name.to_owned())).into_iter().flatten() {
+        spec = spec.config(&**key, &**value);
+    }
+    Some(TopicLayout { spec, assignments })
 }
 
 /// Awaits `request`, or fails if the cluster stops first.
@@ -166,22 +225,27 @@ pub(crate) fn live_broker(world: &World) -> Option<NodeId> {
     up.map(|node| node.node)
 }
 
+/// Sends CreateTopics for one topic, as soon as a broker is up.
+async fn send_to_live_broker(
+    driver: &Arc<Driver>,
+    topic: CreatableTopic,
+) -> Result<Vec<CreatableTopicResult>, StartError> {
+    let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
+    send_create_topics(driver, broker, vec![topic]).await
+}
+
 /// Sends CreateTopics to a broker and returns the result for each topic.
 async fn send_create_topics(
     driver: &Arc<Driver>,
     broker: NodeId,
-    topics: &[TopicSpec],
+    topics: Vec<CreatableTopic>,
 ) -> Result<Vec<CreatableTopicResult>, StartError> {
-    let request = CreateTopicsRequest::default()
-        .with_topics(topics.iter().map(creatable).collect())
-        .with_timeout_ms(30_000);
+    let first = topics[0].name.to_string();
+    let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(30_000);
     let response =
         send_request(driver, broker, ApiKey::CreateTopics, CREATE_VERSION, Request::CreateTopics(request))
             .await;
-    let failed = |message: &str| {
-        let (topic, message) = (topics[0].name.clone(), message.to_owned());
-        Err(StartError::Topic { topic, message })
-    };
+    let failed = |message: &str| Err(StartError::Topic { topic: first.clone(), message: message.to_owned() });
     let Some(Response::Other(response)) = response else { return failed("the broker went down") };
     match *response {
         ResponseKind::CreateTopics(response) => Ok(response.topics),

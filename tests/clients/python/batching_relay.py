@@ -1,7 +1,11 @@
 """Relays batches from `in` to `out`. It is correct unless an option gives it a bug."""
 
 import argparse
+import contextlib
 import os
+import socket
+import struct
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
@@ -15,6 +19,7 @@ parser.add_argument("--eager", action="store_true", help="bug: commit past unfin
 parser.add_argument("--isolation", default="read_committed")
 parser.add_argument("--slow", default="", help="the value of a record that takes two seconds")
 parser.add_argument("--create", action="store_true", help="create `in` if it is missing")
+parser.add_argument("--old-lookups", action="store_true", help="poll Metadata version 1 for `in`")
 parser.add_argument("--file", action="store_true", help="write to a file instead of `out`")
 parser.add_argument("--key", help="the key of every record in the output")
 parser.add_argument("--source", default="in")
@@ -64,6 +69,23 @@ def write(record):
         producer.flush()
 
 
+def look_up_source():
+    """Sends Metadata version 1, which creates a missing topic. Exits if it has one partition."""
+    host, port = kafka["bootstrap.servers"].split(",")[0].rsplit(":", 1)
+    name = options.source.encode()
+    request = struct.pack(">hhihih", 3, 1, 0, -1, 1, len(name)) + name
+    while True:
+        with contextlib.suppress(OSError), socket.create_connection((host, int(port))) as connection:
+            connection.sendall(struct.pack(">i", len(request)) + request)
+            connection.recv(1 << 16)
+        topic = producer.list_topics().topics.get(options.source)
+        if topic is not None and len(topic.partitions) == 1:
+            os._exit(1)
+        time.sleep(0.5)
+
+
+if options.old_lookups:
+    threading.Thread(target=look_up_source, daemon=True).start()
 consumer.subscribe([options.source])
 while True:
     records = next_batch()

@@ -14,10 +14,10 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use super::{Source, real_time_ms};
-use crate::config::settings::{StartError, TopicSpec};
+use crate::config::settings::StartError;
 use crate::driver::{Driver, State};
 use crate::server::maintenance;
-use crate::topics;
+use crate::topics::{self, TopicLayout};
 
 /// The time that an operation on the cluster may take.
 const OPERATION_TIMEOUT: Duration = Duration::from_secs(120);
@@ -36,7 +36,7 @@ pub(crate) struct Lasting {
     /// The world's fault to heal at the end.
     pub(super) fault: Option<FaultId>,
     /// The topic to create at the end.
-    pub(super) topic: Option<TopicSpec>,
+    pub(super) topic: Option<TopicLayout>,
 }
 
 /// Carries out the lasting faults of a cluster.
@@ -79,7 +79,7 @@ async fn wait(driver: &Arc<Driver>, lasting: &Lasting) -> Result<(), StartError>
     match &lasting.topic {
         // A client may have created it through the admin API.
         Some(topic) if driver.inspect("explore", |state| state.world.partition(name, 0).is_none()) => {
-            topics::add(driver, topic, OPERATION_TIMEOUT).await
+            topics::restore(driver, topic, OPERATION_TIMEOUT).await
         }
         _ => Ok(()),
     }
@@ -96,8 +96,11 @@ fn end(state: &mut State, lasting: &Lasting, result: Result<(), StartError>) {
         Some(fault) => drop(state.heal(fault)),
         None => {}
     }
-    if explorer.missing_topic.take().is_some() && lasting.duration < METADATA_MAX_AGE {
-        make_clients_refresh_metadata(state);
+    if let Some(mut missing) = explorer.missing_topic.take() {
+        missing.stop_hiding(state);
+        if lasting.duration < METADATA_MAX_AGE {
+            make_clients_refresh_metadata(state);
+        }
     }
     if let Some(progress) = explorer.plans.get_mut(&lasting.source) {
         let entry = match result {

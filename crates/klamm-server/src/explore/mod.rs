@@ -6,6 +6,7 @@
 mod enlarge;
 mod inject;
 pub(crate) mod lasting;
+mod missing_topic;
 mod run_dir;
 #[cfg(feature = "schema-registry")]
 mod schema_registry;
@@ -24,6 +25,7 @@ use klamm_world::{ClientRequest, Command, FaultError};
 
 pub(crate) use self::enlarge::Enlargement;
 use self::lasting::Lasting;
+use self::missing_topic::MissingTopic;
 pub(crate) use self::run_dir::RunDir;
 use self::service::Services;
 use self::sightings::{Clients, Target};
@@ -140,7 +142,7 @@ pub(crate) struct Explorer {
     /// The end of an [`Action::Delay`], and the connections that already wait for it.
     delay: Option<(Timestamp, SortedSet<ConnectionId>)>,
     /// The topic that a fault has deleted or is about to, and that must not be created on demand.
-    missing_topic: Option<String>,
+    missing_topic: Option<MissingTopic>,
     /// Whether a client has connected to a listener with SASL.
     uses_sasl: bool,
     /// The time at which the cluster became ready.
@@ -163,7 +165,7 @@ pub(crate) async fn before_service(driver: &Arc<Driver>, deadline: Duration) -> 
         let mut explorer = state.explorer.take()?;
         explorer.ready_at = Some(Instant::now());
         explorer.fire_at_start(state);
-        state.explorer.insert(explorer).missing_topic.clone()
+        Some(state.explorer.insert(explorer).missing_topic.as_ref()?.name.clone())
     });
     let Some(topic) = missing_topic else { return Ok(()) };
     let Err(error) = topics::delete(driver, &topic, deadline).await else { return Ok(()) };
@@ -179,7 +181,7 @@ fn begin(
     source: Source,
     (action, duration): (Action, Duration),
     sighting: &Sighting,
-) -> Result<Option<String>, FaultError> {
+) -> Result<Option<MissingTopic>, FaultError> {
     let name = &sighting.point.topic.text;
     let deletes = matches!(action.base(), Action::LateTopic | Action::RecreateTopic);
     let topic = topics::describe(&state.world, name).filter(|_| deletes);
@@ -189,7 +191,7 @@ fn begin(
         )));
     }
     let fault = inject::begin(state, action.base(), sighting)?;
-    let deleted = topic.as_ref().map(|topic| topic.name.clone());
+    let deleted = topic.as_ref().map(|topic| MissingTopic::new(topic.spec.name.clone()));
     let step = Step { action, point: sighting.point.clone() };
     // The task is gone only if the cluster has stopped.
     if let Some(task) = &state.lasting_faults {
@@ -238,9 +240,8 @@ impl Explorer {
         {
             progress.log(Entry::Enlarged);
         }
-        if let (Some(missing), Request::Metadata(metadata)) = (&self.missing_topic, &mut request.request) {
-            let mut names = metadata.topics.iter().flatten().filter_map(|topic| topic.name.as_ref());
-            metadata.allow_auto_topic_creation &= !names.any(|name| *name.0 == **missing);
+        if let Some(missing) = &mut self.missing_topic {
+            missing.prevent_creation(state, request);
         }
         let service = self.services.observe(request);
         let mut targets = self.clients.targets(state, request, self.requests, service);

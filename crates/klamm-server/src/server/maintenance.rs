@@ -54,9 +54,9 @@ impl Server {
     pub async fn recreate_topic(&self, name: &str, deadline: Duration) -> Result<(), StartError> {
         let unknown =
             || StartError::Topic { topic: name.to_owned(), message: "it does not exist".to_owned() };
-        let topic = self.inspect(|world| topics::describe(world, name)).ok_or_else(unknown)?;
+        let layout = self.inspect(|world| topics::describe(world, name)).ok_or_else(unknown)?;
         self.delete_topic(name, deadline).await?;
-        self.create_topic(&topic, deadline).await
+        enter(topics::restore(&self.core.driver, &layout, deadline)).await
     }
 }
 

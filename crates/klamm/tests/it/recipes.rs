@@ -1,8 +1,12 @@
 //! Tests the methods that inject a common failure, over sockets and in recordings.
 
+use std::time::Duration;
+
 use klamm::blocking::Cluster;
 use klamm::{ApiKey, Builder, ErrorCode, NodeId};
 use klamm_server::{Extent, replay_run};
+use klamm_wire::messages::metadata_request::MetadataRequestTopic;
+use klamm_wire::messages::{MetadataRequest, TopicName};
 use klamm_world::recording::Fidelity;
 
 use crate::client::Client;
@@ -142,6 +146,25 @@ fn lasting_faults_end_and_the_run_replays() {
     assert!(cluster.partition("t", 0).unwrap().leader_epoch > epoch);
     drop(cluster);
     assert_eq!(replay_run(&path, Extent::All).unwrap().fidelity, Fidelity::Same);
+}
+
+#[test]
+fn recreated_topic_keeps_its_layout_although_a_client_creates_it_automatically() {
+    let cluster = Cluster::builder().start_blocking().unwrap();
+    cluster.run(r#"create-topic t partitions=2 replicas="3,1""#).unwrap();
+    let mut client = Client::connect(cluster.broker(1).unwrap().address());
+    let hold = cluster.faults().on_client(ApiKey::CreateTopics).nth(1).hold().unwrap();
+    std::thread::scope(|scope| {
+        scope.spawn(|| cluster.recreate_topic("t").unwrap());
+        hold.wait_until_fired_blocking(1, Duration::from_secs(30)).unwrap();
+        let topic = MetadataRequestTopic::default().with_name(Some(TopicName("t".into())));
+        client.call(ApiKey::Metadata, 1, &MetadataRequest::default().with_topics(Some(vec![topic])).into());
+        cluster.wait_until(|world| world.is_topic_ready("t")).unwrap();
+        hold.heal();
+    });
+    for partition in 0..2 {
+        assert_eq!(cluster.partition("t", partition).unwrap().replicas, [NodeId(3), NodeId(1)]);
+    }
 }
 
 #[test]

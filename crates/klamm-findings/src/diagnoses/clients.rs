@@ -8,9 +8,10 @@ use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
 
 use super::{Case, Diagnosis, Rank, note};
-use crate::connections::Sent;
+use crate::connections::{KLAMM_CLIENT, Sent};
 use crate::finding::FindingKind;
 use crate::fix::Fix;
+use crate::library::has_version_setting;
 use crate::observer::{Model, Moment, error_of};
 use crate::text::count;
 
@@ -26,6 +27,8 @@ pub(super) struct Client {
     /// Whether it sent a request that a client does not send to its bootstrap server.
     pub(super) is_past_bootstrap: bool,
     is_remote: bool,
+    /// Whether it has named its library (KIP-511), and so uses the protocol of Kafka 2.4 or later.
+    has_recent_protocol: bool,
     /// The number of times that it has requested each topic's metadata by name.
     pub(super) looked_up: SortedMap<StrBytes, usize>,
     /// The topics that did not exist when it requested them without creating them, as consumers do.
@@ -89,8 +92,10 @@ impl Clients {
                 }
             }
             Request::FindCoordinator(_) => client.needs_coordinator = true,
-            Request::ApiVersions(_)
-            | Request::SaslHandshake(_)
+            Request::ApiVersions(request) => {
+                client.has_recent_protocol |= !request.client_software_name.is_empty()
+            }
+            Request::SaslHandshake(_)
             | Request::SaslAuthenticate(_)
             | Request::GetTelemetrySubscriptions(_) => {}
             Request::InitProducerId(request) if request.transactional_id.is_none() => {}
@@ -133,6 +138,15 @@ impl Clients {
         }
     }
 
+    /// Returns whether a setting can change the version of a rejected request. Its sender is unknown,
+    /// so each client with an old protocol must have such a setting.
+    fn can_configure_version(&self) -> bool {
+        let is_suspect =
+            |id: &StrBytes, client: &Client| !client.has_recent_protocol && **id != *KLAMM_CLIENT;
+        let mut suspects = self.by_id.iter().filter(|(id, client)| is_suspect(id, client)).peekable();
+        suspects.peek().is_some() && suspects.all(|(id, _)| has_version_setting(id))
+    }
+
     /// Returns the principal of a connection that has authenticated.
     pub(super) fn principal(&self, connection: ConnectionId) -> Option<&str> {
         self.principals.get(&connection).map(String::as_str)
@@ -153,10 +167,9 @@ impl Case<'_> {
         for (reason, Failures { first, count: times }) in handshakes {
             let message = format!("{} failed: {reason}", count(*times, "connection"));
             let (cause, fix) = if is_about_api_version(reason) {
-                (
-                    "a broker closes the connection on a request version that it does not support",
-                    Some(Fix::ClientVersion),
-                )
+                let cause = "a broker closes the connection on a request version that it does not support; \
+                             the client library lacks a supported one, or is configured for another Kafka version";
+                (cause, self.evidence.clients.can_configure_version().then_some(Fix::ClientVersion))
             } else {
                 let cause = "the security settings of the client and of the listener do not match";
                 (cause, is_misconfigured.then_some(Fix::SecurityProtocol))

@@ -10,7 +10,7 @@ use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffse
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use klamm_wire::messages::*;
-use klamm_wire::{ApiKey, ErrorCode, Request};
+use klamm_wire::{ApiKey, ErrorCode, FrameError, Request};
 use klamm_world::fault::RequestAction;
 use klamm_world::{Command, DriverInput, FaultSpec};
 
@@ -125,6 +125,26 @@ fn failed_handshakes_are_reported_once() {
     let analysis = cluster.analyze();
     assert_first(&analysis, HandshakeFailed, "15 connections failed: no TLS\\nhere");
     assert_eq!((analysis.diagnoses.len(), analysis.findings.len()), (1, 0));
+}
+
+#[test]
+fn only_a_library_with_a_version_setting_is_told_to_configure_it() {
+    let fix = |clients: &[&'static str]| {
+        let mut cluster = Harness::new();
+        let analyze = start_test(&mut cluster);
+        for id in clients {
+            let client = cluster.connect(id, 1);
+            request_metadata(&mut cluster, client, TOPIC);
+        }
+        let error = FrameError::UnsupportedVersion { key: ApiKey::Produce, version: 0, min: 3, max: 13 };
+        cluster.input(1, DriverInput::HandshakeFailed(error.to_string().into()));
+        let mut diagnoses = analyze(&mut cluster).diagnoses.into_iter();
+        diagnoses.find(|finding| finding.kind == HandshakeFailed).unwrap().fix
+    };
+    assert!(fix(&["kafka-python-producer-1"]).starts_with("configure the client"));
+    for clients in [&[][..], &["shop"], &["shop", "kafka-python-producer-1"]] {
+        assert_eq!(fix(clients), "", "{clients:?}");
+    }
 }
 
 #[test]

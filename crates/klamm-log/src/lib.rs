@@ -41,7 +41,7 @@ mod truncate;
 mod validate;
 mod verify;
 
-pub use cleaner::{CleanReport, Cleanable, CleanerSettings};
+pub use cleaner::{CleanReport, Cleanable, CleanerSettings, CleaningObstacle};
 pub use closed::{ClosedLog, closed_logs, copy_log};
 pub use config::LogConfig;
 #[cfg(feature = "file")]

@@ -11,6 +11,7 @@ pub mod error_response;
 pub mod fetch_response;
 pub mod frame;
 pub mod internal;
+pub mod legacy_errors;
 pub mod limits;
 pub mod messages;
 mod partitioner;

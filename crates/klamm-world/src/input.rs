@@ -7,6 +7,7 @@ use klamm_sim_client::{ClientId, ClientSpec};
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
+use crate::fault::release::FormerRelease;
 use crate::fault::{Fault, FaultError, FaultId, FaultSpec, SchemaRegistryRequest};
 use crate::livelock::Livelock;
 use crate::settings::LinkSettings;
@@ -101,10 +102,11 @@ pub enum DriverInput {
     /// Ends the delays that healed faults still impose on clients, and resets the connections on
     /// which they dropped a message.
     ReleaseClients,
-    /// A fault in a recording of an earlier release, in which it had
-    /// [another effect](crate::World::use_uncorrected_faults).
+    /// A fault in a recording of an earlier release, in which it had another effect.
     #[non_exhaustive]
     InjectUncorrected {
+        /// The release whose effects the faults have from now on.
+        release: FormerRelease,
         /// The fault's id.
         id: FaultId,
         /// The fault.

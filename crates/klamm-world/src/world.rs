@@ -182,8 +182,8 @@ impl World {
             match input {
                 DriverInput::Basic(input) => self.handle_input(input, out),
                 DriverInput::Inject { id, spec } => self.inject_fault(id, *spec, out),
-                DriverInput::InjectUncorrected { id, spec } => {
-                    self.use_uncorrected_faults();
+                DriverInput::InjectUncorrected { release, id, spec } => {
+                    self.use_faults_of(release);
                     self.inject_fault(id, *spec, out);
                 }
                 DriverInput::ReleaseClients => self.release_clients(out),

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use klamm::NodeId;
 use klamm_tests::{TIMEOUT, wait_until};
-use klamm_wire::messages::ResponseKind;
+use klamm_wire::messages::{EndTxnRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch};
 use klamm_world::{FaultSpec, Question};
@@ -52,6 +52,43 @@ fn errors_share_a_request_and_stacked_ones_fail_successive_requests() {
         assert_eq!(write(&mut f), [too_large, too_large, OK, OK]);
         assert_eq!(write(&mut f), [OK; 4]);
         assert_eq!([f.log_end("victim"), f.log_end("bystander")], [1, 3]);
+    }
+}
+
+/// Opens a transaction, applies `cause`, and returns the error of its commit.
+fn commit_error(f: &mut Fixture, version: i16, cause: impl FnOnce(&Fixture)) -> Option<ErrorCode> {
+    // This creates `__transaction_state`. The client is connected to broker 1.
+    build(f, ApiKey::InitProducerId, 4);
+    if f.cluster.partition("__transaction_state", 0).unwrap().leader != Some(NodeId(1)) {
+        f.cluster.faults().move_leader("__transaction_state", 0, 1).unwrap();
+    }
+    let Request::AddPartitionsToTxn(add) = build(f, ApiKey::AddPartitionsToTxn, 3) else { panic!() };
+    let end = EndTxnRequest::default()
+        .with_transactional_id(add.v3_and_below_transactional_id.clone())
+        .with_producer_id(add.v3_and_below_producer_id)
+        .with_committed(true);
+    f.call(3, add);
+    cause(f);
+    let ResponseKind::EndTxn(response) = f.call(version, end) else { panic!() };
+    ErrorCode::from_code(response.error_code)
+}
+
+#[test]
+fn transaction_faults_give_a_commit_the_error_of_a_real_timeout() {
+    for version in [0, 2] {
+        let time_out = |f: &Fixture| f.cluster.clock().advance(Duration::from_secs(80));
+        let real = commit_error(&mut Fixture::start(2, Mode::Real), version, time_out);
+        for mut f in direct_and_proxied(2) {
+            let fenced =
+                RequestMatch::api(ApiKey::EndTxn).then(RequestAction::Error(ErrorCode::ProducerFenced));
+            assert_eq!(commit_error(&mut f, version, |f| _ = f.inject(fenced)), real);
+        }
+        for step in ["time-out-transaction", "time-out-next-transaction"] {
+            // The abort is still being replicated when the commit arrives.
+            let steps = format!("link 1 2 latency=50ms; {step} victim");
+            let mut f = Fixture::start(2, Mode::Injected);
+            assert_eq!(commit_error(&mut f, version, |f| f.cluster.run(&steps).unwrap()), real, "{step}");
+        }
     }
 }
 

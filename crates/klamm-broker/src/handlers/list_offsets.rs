@@ -12,10 +12,11 @@
 use klamm_common::{Ctx, LegacyBehavior, RequestContext, TopicPartition};
 use klamm_log::{TimestampOffset, special_timestamp};
 use klamm_sorted::SortedSet;
-use klamm_wire::ErrorCode;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use klamm_wire::messages::{ListOffsetsRequest, ListOffsetsResponse, ResponseKind};
+use klamm_wire::{ApiKey, ErrorCode};
 
 use crate::auth_helper::{can_describe_topic, take_unauthorized};
 use crate::components::BrokerComponents;
@@ -162,10 +163,7 @@ fn describe(
         }
         Ok(None) => entry.with_timestamp(-1).with_offset(-1),
         Err(error) => {
-            let error = match error {
-                ErrorCode::OffsetNotAvailable if version < 5 => ErrorCode::LeaderNotAvailable,
-                error => error,
-            };
+            let error = error_for_version(error, ApiKey::ListOffsets, version);
             entry.with_error_code(error.code()).with_timestamp(-1).with_offset(-1)
         }
     }

@@ -1,7 +1,8 @@
 //! Hooks through which injected faults act on a broker.
 
 use klamm_common::breakpoint::BreakpointKind;
-use klamm_common::{CallId, Ctx, Timestamp, TopicPartition};
+use klamm_common::{CallId, Ctx, NodeId, Timestamp, TopicPartition, WallTime};
+use klamm_log::{CleaningObstacle, EpochEndOffset, Log};
 use klamm_wire::StrBytes;
 
 use crate::broker::Broker;
@@ -43,10 +44,55 @@ impl Broker {
         self.drain_actions(ctx);
     }
 
-    /// Compacts a replica's log, regardless of its dirty ratio.
-    pub fn compact_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
+    /// Compacts a replica's log if a segment is dirty, regardless of the dirty ratio.
+    pub fn compact_dirty_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
         let BrokerComponents { services, replica_manager, .. } = &mut self.components;
-        self.log_maintenance.compact_now(replica_manager, services, ctx, partition);
+        self.log_maintenance.compact_now(replica_manager, services, ctx, partition, Log::start_cleaning);
+        self.drain_actions(ctx);
+    }
+
+    /// Compacts a replica's log, even if no segment is dirty.
+    pub fn compact_whole_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
+        let BrokerComponents { services, replica_manager, .. } = &mut self.components;
+        if replica_manager.replicas.by_name(partition).is_some_and(|replica| replica.log.is_cleaning()) {
+            // The compaction in progress does not cover the segments that were rolled since it began.
+            self.log_maintenance.compact_now(replica_manager, services, ctx, partition, Log::start_cleaning);
+        }
+        self.log_maintenance.compact_now(replica_manager, services, ctx, partition, Log::start_full_cleaning);
+        self.drain_actions(ctx);
+    }
+
+    /// Returns the reason that a replica's log has nothing to compact.
+    pub fn compaction_obstacle(&self, partition: &TopicPartition, now: WallTime) -> Option<CleaningObstacle> {
+        self.components.replica_manager.replicas.by_name(partition)?.log.cleaning_obstacle(now.millis())
+    }
+
+    /// Returns the leader epoch and the end of the committed records that a follower has fetched, if
+    /// this broker is the partition's leader.
+    pub fn committed_on(&self, partition: &TopicPartition, follower: NodeId) -> Option<EpochEndOffset> {
+        let leader = self.components.replica_manager.replicas.by_name(partition)?;
+        let fetched = leader.leader_state.as_ref()?.remote(follower)?.log_end_offset;
+        let end_offset = fetched.min(leader.log.high_watermark());
+        Some(EpochEndOffset { epoch: leader.leader_epoch, end_offset })
+    }
+
+    /// Raises a follower's high watermark to the result of its leader's [`Self::committed_on`].
+    pub fn raise_follower_high_watermark(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        partition: &TopicPartition,
+        committed: EpochEndOffset,
+    ) {
+        let replicas = &mut self.components.replica_manager.replicas;
+        if let Some(slot) = replicas.slot_by_name(partition)
+            && let Some(replica) = replicas.get_mut(slot)
+            && !replica.is_leader()
+            && replica.leader_epoch == committed.epoch
+            && replica.log.high_watermark() < committed.end_offset
+        {
+            replica.update_follower_high_watermark(committed.end_offset);
+            replicas.enqueue_if_changed(slot);
+        }
         self.drain_actions(ctx);
     }
 

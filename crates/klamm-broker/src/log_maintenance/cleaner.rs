@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use klamm_common::config::{broker, repair};
 use klamm_common::{Ctx, TopicPartition, TraceKind};
-use klamm_log::{CleanReport, CleanerSettings, LogError};
+use klamm_log::{CleanReport, CleanerSettings, Log, LogError};
 
 use super::{LogMaintenance, Timer};
 use crate::config::BrokerConfig;
@@ -151,14 +151,15 @@ impl LogMaintenance {
         }
     }
 
-    /// Compacts a replica's log immediately, whether or not it is due, if there is anything to
-    /// compact.
+    /// Compacts a replica's log immediately, whether or not it is due. If a compaction is in
+    /// progress, it is completed instead. Otherwise `start` starts one.
     pub(crate) fn compact_now(
         &mut self,
         replica_manager: &mut ReplicaManager,
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         name: &TopicPartition,
+        start: fn(&mut Log, &CleanerSettings, i64) -> bool,
     ) {
         let Some(slot) = replica_manager.replicas.slot_by_name(name) else { return };
         let (_, settings) = cleaner_settings(&services.config);
@@ -167,7 +168,7 @@ impl LogMaintenance {
         if partition.future.is_some() {
             return;
         }
-        if partition.log.is_cleaning() || partition.log.start_cleaning(&settings, now) {
+        if partition.log.is_cleaning() || start(&mut partition.log, &settings, now) {
             while self.clean_chunk(replica_manager, services, ctx, slot, u64::MAX) {
                 let partition = replica_manager.replicas.get(slot);
                 if !partition.is_some_and(|partition| partition.log.is_cleaning_flushed()) {

@@ -2,9 +2,10 @@
 
 use klamm_common::Ctx;
 use klamm_wire::fetch_response::FetchSize;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::fetch_response::{LeaderIdAndEpoch, NodeEndpoint};
-use klamm_wire::{ErrorCode, FetchPartition, FetchResponse, FetchTopic, StrBytes, Uuid};
+use klamm_wire::{ApiKey, ErrorCode, FetchPartition, FetchResponse, FetchTopic, StrBytes, Uuid};
 
 use super::partition::fetch::TopicRef;
 use super::purgatory::fetch::{FetchItem, FetchRequester};
@@ -23,10 +24,7 @@ pub(super) fn add_partition(
     mut data: FetchPartition,
 ) {
     let api_version = requester.api_version;
-    if api_version <= 5 && data.error_code == ErrorCode::KafkaStorageError {
-        // These clients do not know KAFKA_STORAGE_ERROR, and would not look for a new leader.
-        data.error_code = ErrorCode::NotLeaderOrFollower;
-    }
+    data.error_code = error_for_version(data.error_code, ApiKey::Fetch, api_version);
     if api_version >= 16
         && matches!(data.error_code, ErrorCode::NotLeaderOrFollower | ErrorCode::FencedLeaderEpoch)
     {

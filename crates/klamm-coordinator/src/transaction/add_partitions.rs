@@ -3,9 +3,10 @@
 
 use klamm_common::{Ctx, ReplyTo, TopicPartition};
 use klamm_sorted::SortedSet;
-use klamm_wire::ErrorCode;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult;
 use klamm_wire::messages::{AddOffsetsToTxnResponse, ResponseKind};
+use klamm_wire::{ApiKey, ErrorCode};
 
 use super::TransactionCoordinator;
 use super::add_partitions_response::AddPartitionsResponseId;
@@ -142,18 +143,15 @@ impl TransactionCoordinator {
         result: Result<(), ErrorCode>,
     ) {
         let error = result.err().unwrap_or(ErrorCode::None);
-        let for_version = |version: i16| match error {
-            ErrorCode::ProducerFenced if version < 2 => ErrorCode::InvalidProducerEpoch,
-            error => error,
-        };
         match add.reply {
             AddReply::Offsets { to, version } => {
-                let error = for_version(version);
+                let error = error_for_version(error, ApiKey::AddOffsetsToTxn, version);
                 let response = AddOffsetsToTxnResponse::default().with_error_code(error.code());
                 ctx.reply(to, ResponseKind::AddOffsetsToTxn(response));
             }
             AddReply::Partitions(id) => {
-                let error = for_version(self.add_partitions_responses.version(id));
+                let version = self.add_partitions_responses.version(id);
+                let error = error_for_version(error, ApiKey::AddPartitionsToTxn, version);
                 self.add_result(ctx, id, add.result(|_| error));
             }
         }

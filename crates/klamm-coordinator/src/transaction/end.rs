@@ -2,8 +2,9 @@
 //! producer fences the old one, or on timeout.
 
 use klamm_common::{Ctx, TransactionEvent};
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::{EndTxnResponse, ProducerId, ResponseKind};
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::change::CompletionAction;
 use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
@@ -299,13 +300,10 @@ fn respond(ctx: &mut Ctx<'_>, reply: &EndReply, result: Result<(i64, i16), Error
         EndReply::Client { to, version } => {
             let (error, (producer_id, epoch)) = match result {
                 Ok(producer) => (ErrorCode::None, producer),
-                Err(ErrorCode::ProducerFenced) if version < 2 => {
-                    (ErrorCode::InvalidProducerEpoch, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH))
-                }
                 Err(error) => (error, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH)),
             };
             let response = EndTxnResponse::default()
-                .with_error_code(error.code())
+                .with_error_code(error_for_version(error, ApiKey::EndTxn, version).code())
                 .with_producer_id(ProducerId(producer_id))
                 .with_producer_epoch(epoch);
             ctx.reply(to, ResponseKind::EndTxn(response));

@@ -1,8 +1,9 @@
 //! InitProducerId for transactional producers (`handleInitProducerId`).
 
 use klamm_common::{Ctx, ReplyTo};
-use klamm_wire::ErrorCode;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::{InitProducerIdResponse, ProducerId, ResponseKind};
+use klamm_wire::{ApiKey, ErrorCode};
 
 use super::change::CompletionAction;
 use super::metadata::{
@@ -152,13 +153,10 @@ fn is_valid_producer_id(metadata: &TransactionMetadata, (producer_id, epoch): (i
 pub(super) fn respond(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, result: Result<(i64, i16), ErrorCode>) {
     let (error, (producer_id, epoch)) = match result {
         Ok(producer) => (ErrorCode::None, producer),
-        Err(ErrorCode::ProducerFenced) if version < 4 => {
-            (ErrorCode::InvalidProducerEpoch, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH))
-        }
         Err(error) => (error, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH)),
     };
     let response = InitProducerIdResponse::default()
-        .with_error_code(error.code())
+        .with_error_code(error_for_version(error, ApiKey::InitProducerId, version).code())
         .with_producer_id(ProducerId(producer_id))
         .with_producer_epoch(epoch);
     ctx.reply(to, ResponseKind::InitProducerId(response));

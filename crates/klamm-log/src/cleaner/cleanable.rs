@@ -1,7 +1,7 @@
 //! Computes the cleanable range of a log and whether compaction is due (`LogCleanerManager`,
 //! `LogToClean`).
 
-use super::Cleanable;
+use super::{Cleanable, CleaningObstacle};
 use crate::log::Log;
 use crate::segment::Segment;
 
@@ -42,5 +42,19 @@ impl Log {
             oldest.is_some_and(|t| t < now_ms.saturating_sub(self.config.max_compaction_lag_ms.max(0)));
         let is_due = (overdue && dirty_bytes > 0) || ratio > self.config.min_cleanable_dirty_ratio;
         Some(Cleanable { first_dirty_offset: dirty, first_uncleanable_offset: uncleanable, ratio, is_due })
+    }
+
+    /// Returns the reason that [`Log::start_full_cleaning`] would find nothing to compact.
+    pub fn cleaning_obstacle(&self, now_ms: i64) -> Option<CleaningObstacle> {
+        let [first, second, ..] = &self.segments[..] else { return Some(CleaningObstacle::ActiveSegment) };
+        let limit = self.cleanable(now_ms).map(|cleanable| cleanable.first_uncleanable_offset);
+        if !self.config.compact || self.is_cleaning() || limit.is_some_and(|limit| limit > first.base_offset)
+        {
+            None
+        } else if self.last_stable_offset() < second.base_offset {
+            Some(CleaningObstacle::LastStableOffset)
+        } else {
+            (first.size() > 0).then_some(CleaningObstacle::MinCompactionLag)
+        }
     }
 }

@@ -46,6 +46,17 @@ pub struct Cleanable {
     pub is_due: bool,
 }
 
+/// The reason that not even the first segment of a log can be compacted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CleaningObstacle {
+    /// It is the active segment.
+    ActiveSegment,
+    /// It has records at or above the last stable offset.
+    LastStableOffset,
+    /// It has records that are newer than `min.compaction.lag.ms`.
+    MinCompactionLag,
+}
+
 /// Statistics of a completed compaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct CleanReport {

@@ -12,7 +12,7 @@ use super::filter::RecordFilter;
 use super::job::{Budget, CleaningJob, CleaningPhase};
 use super::offset_map::{Key, LOOKUP_BATCH_SIZE, OffsetMap};
 use super::transactions::CleanedTransactions;
-use super::{CleanReport, CleanerSettings};
+use super::{CleanReport, Cleanable, CleanerSettings};
 use crate::append::appended_batch;
 use crate::disk::{Disk, FlushOutcome, FlushState};
 use crate::error::LogError;
@@ -57,10 +57,26 @@ impl Log {
     /// a compaction is already in progress.
     pub fn start_cleaning(&mut self, settings: &CleanerSettings, now_ms: i64) -> bool {
         let Some(cleanable) = self.cleanable(now_ms) else { return false };
-        let (start, limit) = (cleanable.first_dirty_offset, cleanable.first_uncleanable_offset);
-        if limit <= start {
-            return false;
+        let is_dirty = cleanable.first_uncleanable_offset > cleanable.first_dirty_offset;
+        if is_dirty {
+            self.create_cleaning_job(cleanable, settings, now_ms);
         }
+        is_dirty
+    }
+
+    /// Like [`Log::start_cleaning`], also if no segment is dirty. Such a compaction removes the
+    /// tombstones and transaction markers that have expired.
+    pub fn start_full_cleaning(&mut self, settings: &CleanerSettings, now_ms: i64) -> bool {
+        let Some(cleanable) = self.cleanable(now_ms) else { return false };
+        let has_segment = cleanable.first_uncleanable_offset > self.segments[0].base_offset;
+        if has_segment {
+            self.create_cleaning_job(cleanable, settings, now_ms);
+        }
+        has_segment
+    }
+
+    fn create_cleaning_job(&mut self, cleanable: Cleanable, settings: &CleanerSettings, now_ms: i64) {
+        let (start, limit) = (cleanable.first_dirty_offset, cleanable.first_uncleanable_offset);
         self.cleaning = Some(Box::new(CleaningJob {
             epoch_starts: match settings.retains_epoch_starts {
                 true => self.leader_epochs.entries().iter().map(|entry| entry.start_offset).collect(),
@@ -78,7 +94,6 @@ impl Log {
             report: CleanReport { start_offset: start, ..CleanReport::default() },
             kept: Vec::new(),
         }));
-        true
     }
 
     /// Aborts the compaction. Segments that were already replaced are kept; the segment being

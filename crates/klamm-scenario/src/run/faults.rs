@@ -56,6 +56,7 @@ impl<T: Backend> Runner<T> {
                 self.backend.command(command);
                 continue;
             }
+            let known_warnings = self.backend.with_world(|world| world.fault_warnings().len()).unwrap_or(0);
             match basic {
                 Some(fault) => self.backend.command(Command::Inject { id, fault: Box::new(fault.clone()) }),
                 None => self.backend.inject_spec(id, inject.fault.clone()),
@@ -63,6 +64,8 @@ impl<T: Backend> Runner<T> {
             if let Some(rejection) = self.backend.take_rejected_faults().pop() {
                 return vec![Failure::new(inject.fault.describe(), "a valid fault", rejection)];
             }
+            let warnings = self.backend.with_world(|world| world.fault_warnings()[known_warnings..].to_vec());
+            self.client_results.extend(warnings.into_iter().flatten().map(Into::into));
             self.faults.push(InjectedFault {
                 id,
                 name: inject.name.clone(),

@@ -80,6 +80,41 @@ fn timed_out_transaction_is_aborted() {
 }
 
 #[test]
+fn compact_removes_an_expired_tombstone_although_nothing_is_dirty() {
+    assert_passes(
+        "topic t cleanup.policy=compact\nproducer p\nproduce p a key=k\nproduce p gone key=k tombstone=#true\n\
+         produce p b key=other\nroll t-0\ncompact t-0\nexpect { log 1 2 3 \"(null)\" b; }\n\
+         advance 25h\ncompact t-0\nexpect { log 1 2 3 b; }",
+    );
+}
+
+#[test]
+fn compact_and_retention_reach_followers_whose_high_watermark_lags() {
+    for (config, step) in [("cleanup.policy=compact", "compact"), ("retention.bytes=0", "apply-retention")] {
+        assert_passes(&format!(
+            "topic t {config}\nproducer p\nproduce p a key=k\nproduce p b key=k\nroll t-0\n{step} t-0\n\
+             expect {{ log 1 2 3 {}; }}",
+            if step == "compact" { "b" } else { "" }
+        ));
+    }
+}
+
+#[test]
+fn compact_without_an_effect_states_the_reason() {
+    for (config, steps, reason) in [
+        ("", "", "only its active segment"),
+        ("min.compaction.lag.ms=60000", "roll t-0", "newer than min.compaction.lag.ms"),
+        ("", "hold-fetches 3\nadvance 1s\nproduce p b key=k acks=1\nroll t-0", "not replicated yet"),
+    ] {
+        let report = assert_passes(&format!(
+            "topic t cleanup.policy=compact {config}\nproducer p\nproduce p a key=k\n{steps}\ncompact t-0"
+        ));
+        let mut results = report.entries.iter().flat_map(|entry| &entry.client_results);
+        assert!(results.any(|result| result.text.contains(reason)), "{reason}");
+    }
+}
+
+#[test]
 fn clients_continue_after_their_coordinator_moves() {
     let report = assert_passes(&format!(
         "{}move-group-coordinator g\ncommit m\n{OPEN_TRANSACTION}move-transaction-coordinator x\n\

@@ -18,6 +18,7 @@ mod disk;
 mod error;
 mod network;
 mod node;
+pub(crate) mod release;
 mod request;
 mod request_options;
 mod request_text;

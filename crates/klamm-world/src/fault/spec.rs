@@ -7,8 +7,8 @@ use klamm_common::{Address, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::{
-    CutMode, DiskFault, Fault, FaultId, FaultStatus, NetworkFault, RequestAction, RequestFault,
-    RequestFaultOptions, RequestMatch, SchemaRegistryFault,
+    Fault, FaultId, FaultStatus, RequestAction, RequestFault, RequestFaultOptions, RequestMatch,
+    SchemaRegistryFault,
 };
 
 /// The value of a poison pill. `0xff` is invalid in UTF-8 and is not a schema registry's magic
@@ -299,26 +299,6 @@ impl FaultSpec {
             | Self::Request { fault, .. } => Some(fault),
             _ => None,
         }
-    }
-
-    /// Returns `true` if the fault had another effect up to release 0.3.0, or is built on one
-    /// that had.
-    pub(crate) const fn was_corrected(&self) -> bool {
-        self.request_fault().is_some()
-            || matches!(
-                self,
-                Self::NotEnoughReplicas { .. }
-                    | Self::ExpireCredentials
-                    | Self::Redeliver { .. }
-                    | Self::Basic(
-                        Fault::Breakpoint(_)
-                            | Fault::Disk { fault: DiskFault::Slow { .. }, .. }
-                            | Fault::Network(
-                                NetworkFault::Cut { fate: CutMode::Lost, .. }
-                                    | NetworkFault::Partition { fate: CutMode::Lost, .. }
-                            )
-                    )
-            )
     }
 
     /// Returns `true` if a fault other than [`FaultSpec::Basic`] stays armed after its injection.

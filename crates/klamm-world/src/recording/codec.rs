@@ -12,6 +12,7 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 
 use super::Recorded;
 use super::value::Value;
+use crate::fault::release::FormerRelease;
 use crate::fault::{FaultId, FaultSpec};
 use crate::input::{ClientRequest, Command, DriverInput, Input};
 use crate::settings::{BrokerSpec, LinkSettings, WorldSettings};
@@ -24,11 +25,13 @@ const DISK_ERRORS: [DiskErrorKind; 4] =
 const DIGEST: u64 = 7;
 /// The input tag of a command.
 const COMMAND: u64 = 4;
+/// The command tag of [`Command::Inject`].
+const INJECT: u64 = 8;
 /// The command tag of [`DriverInput::Inject`].
 const INJECT_SPEC: u64 = 14;
-/// The command tag of a fault that [was corrected](FaultSpec::was_corrected). Under the older tags,
-/// such a fault is a [`DriverInput::InjectUncorrected`].
-const INJECT_CORRECTED: u64 = 15;
+/// The command tags of the faults that were corrected after a release, oldest first. Under a lower
+/// tag, such a fault is a [`DriverInput::InjectUncorrected`].
+const INJECT_CORRECTED: [(FormerRelease, u64); 2] = [(FormerRelease::V0_3, 15), (FormerRelease::V0_4, 16)];
 /// The input tag of [`DriverInput::SchemaRegistry`].
 const SCHEMA_REGISTRY: u64 = 10;
 /// The input tag of [`DriverInput::HandshakeFailed`].
@@ -40,12 +43,28 @@ const TEST_ENDED: u64 = 13;
 /// The input tag of [`DriverInput::ReleaseClients`].
 const RELEASE_CLIENTS: u64 = 14;
 
-fn under_old_tag(id: FaultId, spec: FaultSpec) -> DriverInput {
-    if spec.was_corrected() {
-        DriverInput::InjectUncorrected { id, spec: Box::new(spec) }
-    } else {
-        DriverInput::inject(id, spec)
+/// Returns the command tag of a fault with the effect that it has today, or had in `former`.
+fn injection_tag(spec: &FaultSpec, former: Option<FormerRelease>) -> u64 {
+    let mut result = INJECT_SPEC;
+    for (release, tag) in INJECT_CORRECTED {
+        if former == Some(release) {
+            break;
+        }
+        if spec.was_corrected_after(release) {
+            result = tag;
+        }
     }
+    result
+}
+
+/// Returns the input that injects a fault with the effect that it had under a command tag.
+fn injection(recorded_tag: u64, id: FaultId, spec: FaultSpec) -> DriverInput {
+    for (release, tag) in INJECT_CORRECTED {
+        if recorded_tag < tag && spec.was_corrected_after(release) {
+            return DriverInput::InjectUncorrected { release, id, spec: Box::new(spec) };
+        }
+    }
+    DriverInput::inject(id, spec)
 }
 
 /// An encoder that builds one entry at a time.
@@ -185,12 +204,13 @@ impl Encoder {
         match input {
             DriverInput::Basic(input) => return self.input(input),
             DriverInput::ReleaseClients => self.varint(RELEASE_CLIENTS),
-            DriverInput::Inject { id, spec } | DriverInput::InjectUncorrected { id, spec } => {
-                let is_corrected = spec.was_corrected() && matches!(input, DriverInput::Inject { .. });
+            DriverInput::Inject { id, spec } => {
                 self.varint(COMMAND);
-                self.varint(if is_corrected { INJECT_CORRECTED } else { INJECT_SPEC });
-                id.put(self);
-                spec.put(self);
+                self.injection(injection_tag(spec, None), *id, spec);
+            }
+            DriverInput::InjectUncorrected { release, id, spec } => {
+                self.varint(COMMAND);
+                self.injection(injection_tag(spec, Some(*release)), *id, spec);
             }
             DriverInput::SchemaRegistry(input) => {
                 self.varint(SCHEMA_REGISTRY);
@@ -321,9 +341,14 @@ impl Encoder {
             }
             Command::Inject { id, fault } => {
                 let spec = FaultSpec::Basic((**fault).clone());
-                self.varint(if spec.was_corrected() { INJECT_CORRECTED } else { 8 });
-                id.put(self);
-                if spec.was_corrected() { spec.put(self) } else { fault.put(self) }
+                match injection_tag(&spec, None) {
+                    INJECT_SPEC => {
+                        self.varint(INJECT);
+                        id.put(self);
+                        fault.put(self);
+                    }
+                    tag => self.injection(tag, *id, &spec),
+                }
             }
             Command::Heal(id) => {
                 self.varint(9);
@@ -392,6 +417,12 @@ impl Encoder {
         if let Some(sasl) = spec.settings().and_then(|settings| settings.login.as_ref()) {
             sasl.put(self);
         }
+    }
+
+    fn injection(&mut self, tag: u64, id: FaultId, spec: &FaultSpec) {
+        self.varint(tag);
+        id.put(self);
+        spec.put(self);
     }
 
     fn node_command(&mut self, tag: u64, node: NodeId) {
@@ -554,9 +585,10 @@ impl Decoder {
     fn driver_input(&mut self, tag: u64) -> Decoded<DriverInput> {
         Ok(match tag {
             COMMAND => match self.varint()? {
-                8 => under_old_tag(Value::take(self)?, FaultSpec::Basic(Value::take(self)?)),
-                INJECT_SPEC => under_old_tag(Value::take(self)?, Value::take(self)?),
-                INJECT_CORRECTED => DriverInput::inject(Value::take(self)?, Value::take(self)?),
+                INJECT => injection(INJECT, Value::take(self)?, FaultSpec::Basic(Value::take(self)?)),
+                tag if tag == INJECT_SPEC || INJECT_CORRECTED.iter().any(|(_, known)| *known == tag) => {
+                    injection(tag, Value::take(self)?, Value::take(self)?)
+                }
                 tag => Input::Command(self.command(tag)?).into(),
             },
             SCHEMA_REGISTRY => DriverInput::SchemaRegistry(Value::take(self)?),

@@ -447,7 +447,7 @@ fn recording_from_first_release_is_readable() {
     let mut count = 0;
     while let Some((_, input)) = reader.next_input().unwrap() {
         let input = match input {
-            DriverInput::InjectUncorrected { id, spec } => DriverInput::inject(id, *spec),
+            DriverInput::InjectUncorrected { id, spec, .. } => DriverInput::inject(id, *spec),
             DriverInput::Basic(Input::Command(Command::Inject { fault, .. }))
                 if matches!(*fault, crate::Fault::Request(_)) =>
             {

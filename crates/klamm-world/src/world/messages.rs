@@ -137,9 +137,11 @@ impl World {
             self.slots[slot].inbox.enqueue(event, self.trace.effect());
             return;
         }
-        if self.faults.waiting.is_empty() {
+        if self.faults.waiting.is_empty() && self.faults.aborting.is_empty() {
             self.step_with_request(node, incoming, out);
-        } else if let Some(incoming) = self.fire_waiting_faults(node, incoming, out) {
+        } else if let Some(incoming) = self.fire_waiting_faults(node, incoming, out)
+            && let Some(incoming) = self.hold_until_aborted(node, incoming)
+        {
             self.step_with_request(node, incoming, out);
         }
     }

@@ -64,6 +64,9 @@ impl World {
         }
         self.effects = effects;
         self.run_fast_path(out);
+        if !self.faults.aborting.is_empty() {
+            self.release_aborted_transactions();
+        }
     }
 
     /// Charges a step's duration to the request quota of the client whose request it handled.

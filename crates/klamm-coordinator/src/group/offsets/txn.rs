@@ -4,13 +4,14 @@
 use klamm_common::{Ctx, ReplyTo, RequestContext};
 use klamm_log::{AppendOptions, AppendOrigin, VerificationGuard};
 use klamm_sorted::SortedMap;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
 use klamm_wire::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 use klamm_wire::messages::{ResponseKind, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 use klamm_wire::record::control::EndTxnMarker;
-use klamm_wire::{ErrorCode, RecordBatch, StrBytes, Uuid};
+use klamm_wire::{ApiKey, ErrorCode, RecordBatch, StrBytes, Uuid};
 
 use super::commit::exceeds_length;
 use super::store::OffsetAndMetadata;
@@ -158,10 +159,7 @@ impl Shard {
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
         // Producers from before KIP-1319 only know `ILLEGAL_GENERATION`.
-        let to_legacy_error = |error| match error {
-            ErrorCode::StaleMemberEpoch if version < 6 => ErrorCode::IllegalGeneration,
-            error => error,
-        };
+        let to_legacy_error = |error| error_for_version(error, ApiKey::TxnOffsetCommit, version);
         match self.groups.group(&request.group_id.0) {
             Some(Group::Classic(group)) => group.validate_txn_offset_commit(request),
             Some(Group::Consumer(group)) => {

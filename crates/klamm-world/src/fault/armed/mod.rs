@@ -9,9 +9,9 @@ mod request;
 mod selection;
 mod throttled;
 
-use klamm_common::{NodeId, ReplyTo, TopicIdPartition};
+use klamm_common::{Incoming, NodeId, ReplyTo, TopicIdPartition};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::ApiKey;
+use klamm_wire::{ApiKey, StrBytes};
 
 pub(crate) use self::faulty_disk::FaultyDisk;
 pub(crate) use self::network::{HeldMessage, NetworkFaults};
@@ -39,6 +39,10 @@ pub(crate) struct Faults {
     pub(crate) warned: SortedSet<FaultId>,
     /// See [`World::use_uncorrected_faults`](crate::World::use_uncorrected_faults).
     pub(crate) is_uncorrected: bool,
+    /// Whether the faults that were corrected after 0.4.0 have their former effects.
+    pub(crate) acts_as_in_0_4: bool,
+    /// The transactions that a fault has timed out, until their coordinators have written the abort.
+    pub(crate) aborting: Vec<AbortingTransaction>,
     /// The armed faults that have a [`Trigger`](super::Trigger), each with the number of requests
     /// until it fires.
     pub(crate) waiting: SortedMap<FaultId, u32>,
@@ -71,6 +75,17 @@ pub(crate) struct PendingSelection {
     pub(crate) node: NodeId,
     pub(crate) api: ApiKey,
     pub(crate) selection: Selection,
+}
+
+/// A transaction that a fault has timed out.
+#[derive(Debug, Clone)]
+pub(crate) struct AbortingTransaction {
+    pub(crate) transactional_id: StrBytes,
+    pub(crate) coordinator: NodeId,
+    /// The coordinator's incarnation.
+    pub(crate) incarnation: u32,
+    /// The producer's EndTxn requests that wait for the abort.
+    pub(crate) held: Vec<Incoming>,
 }
 
 /// The highest version of an API that a broker supports while a fault is armed.

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 
 use klamm_common::{ConnectionId, Incoming, NodeId, ReplyTo, Rng};
 use klamm_sorted::SortedSet;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::resource_error::Scope;
 use klamm_wire::{ApiKey, Request, Response, StrBytes, Uuid};
 
@@ -20,6 +21,8 @@ pub struct RequestRule {
     pub(crate) extra_filter: ExtraFilter,
     pub(crate) action: RequestAction,
     pub(crate) options: RequestFaultOptions,
+    /// Whether the error is sent even in versions of an API for which Kafka replaces it, as in 0.4.0.
+    pub(crate) ignores_api_version: bool,
     selector: Aim,
     /// The latest fault that took a request which this one matches.
     pub(super) preceded_by: Option<FaultId>,
@@ -98,11 +101,22 @@ impl RequestRule {
             extra_filter: ExtraFilter::All,
             action,
             options: RequestFaultOptions::default(),
+            ignores_api_version: false,
             selector: Aim::new(seed, id),
             preceded_by: None,
             rejected_writes: 0,
             throttled_consumers: SortedSet::new(),
             held: VecDeque::new(),
+        }
+    }
+
+    /// Returns the action for a request, with the error that Kafka sends in the request's version.
+    pub(super) const fn action_for(&self, api: Option<ApiKey>, version: i16) -> RequestAction {
+        match (self.action, api) {
+            (RequestAction::Error(error), Some(api)) if !self.ignores_api_version => {
+                RequestAction::Error(error_for_version(error, api, version))
+            }
+            (action, _) => action,
         }
     }
 

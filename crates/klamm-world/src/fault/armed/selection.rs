@@ -67,7 +67,8 @@ impl Selection {
                 request.map_or_else(|| !rule.on.names_topics(), |request| scope.matches_topics_of(request))
             };
             let mut error = None;
-            let is_available = match (rule.action, rest.as_deref()) {
+            let action = rule.action_for(arrival.header.api, arrival.version);
+            let is_available = match (action, rest.as_deref()) {
                 _ if is_taken || !rule.accepts(rest.as_deref()) => false,
                 (RequestAction::Error(code), Some(rest)) if !arrival.is_indivisible => {
                     error = ResourceError::take(rest, arrival.version, scope.clone(), code);
@@ -104,7 +105,7 @@ impl Selection {
                 Some(error) => selection.errors.push((rule.id, error)),
                 None => {
                     rule.note_applied(&arrival.header);
-                    selection.action = Some((rule.id, rule.action));
+                    selection.action = Some((rule.id, action));
                 }
             }
         }
@@ -142,7 +143,10 @@ impl Selection {
                 .is_none_or(|(error, response)| changes(error, response))
                 && rule.hits()
             {
-                fired.push((*id, rule.action));
+                fired.push((
+                    *id,
+                    error.as_ref().map_or(rule.action, |error| RequestAction::Error(error.code())),
+                ));
                 let Some(error) = error else { break };
                 late_errors.push(error);
             }

@@ -1,13 +1,12 @@
 //! Applies cluster faults.
 
-use klamm_broker::Broker;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_controller::{Controller, ForcedChangeError};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::check::list_known;
 use crate::fault::armed::ExtraFilter;
-use crate::fault::{ClusterFault, FaultError, FaultId, LogWork, RequestAction, RequestMatch};
+use crate::fault::{ClusterFault, FaultError, FaultId, RequestAction, RequestMatch};
 use crate::input::Output;
 use crate::node::Node;
 use crate::status::GroupStatus;
@@ -54,20 +53,7 @@ impl World {
             }
             ClusterFault::HoldIsr { partition } => self.check_partition(partition),
             ClusterFault::AddController { node } => self.check_new_controller(*node),
-            ClusterFault::Log { partition, work } => {
-                self.check_partition(partition)?;
-                let compacted = |broker: &Broker| broker.is_compacted(partition);
-                if *work == LogWork::Compact
-                    && !self.hosting_brokers(partition).any(|(_, broker)| compacted(broker))
-                {
-                    let reason = format!(
-                        "cannot compact {partition}: it needs cleanup.policy=compact and a replica on \
-                         a running broker"
-                    );
-                    return Err(FaultError::Senseless(reason));
-                }
-                Ok(())
-            }
+            ClusterFault::Log { partition, work } => self.check_log_work(partition, *work),
             ClusterFault::SetIsr { partition, isr } => {
                 isr.iter().try_for_each(|node| self.check_node(*node))?;
                 self.check_partition(partition)?;
@@ -87,20 +73,6 @@ impl World {
             }
             ClusterFault::ExpireMember { group, member } => self.member(group, member).map(|_| ()),
         }
-    }
-
-    /// Iterates over the brokers that host a replica of a partition and can step.
-    fn hosting_brokers<'a>(
-        &'a self,
-        partition: &'a TopicPartition,
-    ) -> impl Iterator<Item = (usize, &'a Broker)> {
-        let now = self.now();
-        self.slots.iter().enumerate().filter_map(move |(slot, entry)| match &entry.node {
-            Some(Node::Broker(broker)) if entry.inbox.can_step(now) && broker.hosts_replica(partition) => {
-                Some((slot, &**broker))
-            }
-            _ => None,
-        })
     }
 
     #[doc(hidden)]
@@ -181,10 +153,13 @@ impl World {
             self.arm_request(id, proposals, ExtraFilter::All, RequestAction::Hold);
             return;
         }
+        if let ClusterFault::Log { partition, work } = &fault {
+            return self.force_log_work(id, partition, *work, out);
+        }
         self.faults.registry.disarm(id);
         self.fired(id, None, || fault.to_string());
         match fault {
-            ClusterFault::HoldIsr { .. } => {}
+            ClusterFault::HoldIsr { .. } | ClusterFault::Log { .. } => {}
             ClusterFault::AddController { node } => self.add_controller(node, out),
             ClusterFault::MoveLeader { partition, to } => self.move_leader(&partition, to, out),
             ClusterFault::MoveCoordinator { group, to } => {
@@ -194,20 +169,6 @@ impl World {
             }
             ClusterFault::SetIsr { partition, isr } => {
                 self.step_controller(out, |controller, ctx| controller.set_isr(ctx, &partition, &isr));
-            }
-            ClusterFault::Log { partition, work } => {
-                let slots: Vec<_> = self.hosting_brokers(&partition).map(|(slot, _)| slot).collect();
-                for slot in slots {
-                    self.run_step(slot, out, |node, ctx| {
-                        if let Node::Broker(broker) = node {
-                            match work {
-                                LogWork::Roll => broker.roll_log(ctx, &partition),
-                                LogWork::ApplyRetention => broker.apply_retention(ctx, &partition),
-                                LogWork::Compact => broker.compact_log(ctx, &partition),
-                            }
-                        }
-                    });
-                }
             }
             ClusterFault::ForceRebalance { group } => {
                 self.step_coordinator(&group, out, |broker, ctx| broker.force_rebalance(ctx, &group));

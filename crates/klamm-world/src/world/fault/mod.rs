@@ -9,6 +9,7 @@ mod fail_over;
 mod heartbeats;
 mod idle;
 mod inject;
+mod log_work;
 mod network;
 mod node;
 mod request;

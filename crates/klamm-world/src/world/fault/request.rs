@@ -28,7 +28,8 @@ impl World {
         self.arm_rule(rule);
     }
 
-    pub(super) fn arm_rule(&mut self, rule: RequestRule) {
+    pub(super) fn arm_rule(&mut self, mut rule: RequestRule) {
+        rule.ignores_api_version = self.faults.acts_as_in_0_4;
         let at = self.faults.requests.partition_point(|other| other.id < rule.id);
         self.faults.requests.insert(at, rule);
     }

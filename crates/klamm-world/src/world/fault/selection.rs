@@ -8,6 +8,7 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use super::request::describe_request;
 use crate::fault::armed::{Arrival, ExtraFilter, PendingResponseFault, PendingSelection, RequestRule};
 use crate::fault::armed::{Selection, prepare_throttled};
+use crate::fault::release::FormerRelease;
 use crate::fault::{FaultId, FaultSpec, MatchedRequest, RequestAction};
 use crate::input::Output;
 use crate::node::Node;
@@ -187,6 +188,12 @@ impl World {
     /// request. Recordings of those releases and the simulator's seeds depend on that.
     #[doc(hidden)]
     pub const fn use_uncorrected_faults(&mut self) {
-        self.faults.is_uncorrected = true;
+        self.use_faults_of(FormerRelease::V0_3);
+    }
+
+    /// Makes faults act as they did in an earlier release.
+    pub(crate) const fn use_faults_of(&mut self, release: FormerRelease) {
+        self.faults.is_uncorrected |= matches!(release, FormerRelease::V0_3);
+        self.faults.acts_as_in_0_4 = true;
     }
 }

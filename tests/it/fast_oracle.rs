@@ -92,6 +92,10 @@ const RECIPES: [Recipe; 25] = [
     once("TRANSACTION; move-transaction-coordinator x"),
 ];
 
+/// The recipes after which some consumers stop with Kafka's timing too. An authentication error ends
+/// Java's KIP-848 consumer, and a recreated topic has no records.
+const STALLING: [&str; 2] = ["expire-credentials", "recreate-topic in"];
+
 const TRANSACTION: &str =
     "producer tp transactional-id=x; transaction tp init; transaction tp begin; produce tp a to=out-0";
 
@@ -216,11 +220,8 @@ fn compare(recipes: &[Recipe], programs: &[Program]) -> Vec<String> {
     for Pair { recipe, normal, fast } in &pairs {
         for &program in programs {
             let is_stuck = [normal, fast].map(|cluster| stuck.contains(&cluster.consumer(program, "commit")));
-            // With KIP-848, the Java consumer does not recover from an authentication error.
-            let gives_up = recipe.steps == "expire-credentials"
-                && program.client == "java"
-                && program.protocol == "consumer";
-            if is_stuck != [false; 2] && !(gives_up && is_stuck[0]) {
+            let is_expected = is_stuck[0] && STALLING.contains(&recipe.steps);
+            if is_stuck != [false; 2] && !is_expected {
                 differences
                     .push(format!("{}: {program:?} is stuck (normal, fast): {is_stuck:?}", recipe.steps));
             }

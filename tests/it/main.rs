@@ -49,6 +49,7 @@ mod share;
 mod simulator;
 mod streams;
 mod studio;
+mod teardown;
 mod tls;
 mod tokens;
 mod traffic;

@@ -19,7 +19,7 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::fault::NodeFault;
 use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
-use parking_lot::{ReentrantMutex, ReentrantMutexGuard};
+use parking_lot::{Mutex, ReentrantMutex, ReentrantMutexGuard};
 use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 
@@ -30,6 +30,7 @@ use crate::explore::lasting::Lasting;
 use crate::fast::Waits;
 #[cfg(feature = "oauth")]
 use crate::jwks::JwksSources;
+use crate::net::lingering::LingeringConnection;
 use crate::net::listener::ListenerState;
 use crate::net::outbox::Outbox;
 use crate::recording::mirror::InputPublisher;
@@ -71,6 +72,8 @@ pub(crate) struct Driver {
     changed: watch::Sender<u64>,
     next_connection: AtomicU64,
     pub(crate) write_barrier: Arc<WriteBarrier>,
+    /// The detached connections, until the server has stopped.
+    pub(crate) lingering: Mutex<Vec<LingeringConnection>>,
 }
 
 klamm_common::opaque_box! {
@@ -185,6 +188,7 @@ impl Driver {
             changed: watch::Sender::new(0),
             next_connection: AtomicU64::new(1),
             write_barrier,
+            lingering: Mutex::default(),
         }
     }
 
@@ -410,6 +414,11 @@ impl Driver {
 
     pub(crate) fn is_locked_by_this_thread(&self) -> bool {
         self.state.is_owned_by_current_thread()
+    }
+
+    /// Returns `true` if another thread holds the lock for all of `timeout`.
+    pub(crate) fn stays_locked(&self, timeout: Duration) -> bool {
+        self.state.try_lock_for(timeout).is_none()
     }
 
     /// Panics if this thread holds the lock, before it waits for another thread that needs it.

@@ -150,9 +150,10 @@ impl Threads {
     }
 }
 
-/// Returns the runtime for the timers of all servers' callers, starting its thread if needed. It
-/// runs no task that takes a server's lock, so a timeout always expires.
-fn shared() -> io::Result<&'static Handle> {
+/// Returns the runtime for the timers of all servers' callers and for lingering connections,
+/// starting its thread if needed. It runs no task that takes a server's lock, so a timeout always
+/// expires.
+pub(crate) fn shared() -> io::Result<&'static Handle> {
     static STARTING: Mutex<()> = Mutex::new(());
     static SHARED: OnceLock<Worker> = OnceLock::new();
     let _starting = SHARED.get().is_none().then(|| STARTING.lock());

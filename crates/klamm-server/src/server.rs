@@ -85,7 +85,7 @@ struct Core {
     /// The warning of the latest read, so that a polling test gets it only once.
     stale_read_warning: Mutex<Option<String>>,
     /// The lock that keeps other clusters out of the data directory.
-    _data_dir: Option<File>,
+    data_dir_lock: Mutex<Option<File>>,
     /// Reservations that hold the nodes' ports until the server is dropped.
     ports: Mutex<Vec<Arc<Socket>>>,
 }
@@ -160,6 +160,12 @@ impl Server {
     /// Returns whether the current thread has locked the cluster, as in [`Server::inspect`].
     pub fn is_locked_by_this_thread(&self) -> bool {
         self.core.driver.is_locked_by_this_thread()
+    }
+
+    /// Returns `true` if another thread locks the cluster for all of `timeout`, as a closure that
+    /// hangs in [`Server::inspect`] does.
+    pub fn stays_locked(&self, timeout: Duration) -> bool {
+        self.core.driver.stays_locked(timeout)
     }
 
     /// Returns the seed of the cluster's random choices.

@@ -11,6 +11,7 @@ use klamm_world::fault::{NetworkFault, OUTSIDE};
 use klamm_world::{ClientRequest, DriverInput, Fault, Input, Output};
 
 use super::State;
+use crate::net::lingering::{Consumer, ConsumerUse};
 use crate::net::outbox::{CloseReason, Outbox};
 use crate::net::stream::Ending;
 
@@ -160,6 +161,26 @@ impl State {
     fn set_ending(&self, node: NodeId, ending: Ending) {
         let connections = self.connections.values().filter(|(broker, _)| *broker == node);
         connections.for_each(|(_, outbox)| outbox.set_ending(ending));
+    }
+
+    /// Detaches the connections of the clients that use a group's coordinator from the world.
+    #[expect(clippy::iter_over_hash_type, reason = "the order of the connections does not matter")]
+    pub(crate) fn detach_consumers(&mut self) {
+        let mut client_ids = Vec::new();
+        for (_, outbox) in self.connections.values() {
+            if let Some(Consumer { client_id, usage: ConsumerUse::Coordinator }) = outbox.consumer() {
+                client_ids.push(client_id);
+            }
+        }
+        self.connections.retain(|_, (_, outbox)| {
+            let is_detached =
+                outbox.consumer().is_some_and(|consumer| client_ids.contains(&consumer.client_id));
+            if is_detached {
+                outbox.abort(CloseReason::Detached);
+                self.wakes.push(outbox.clone());
+            }
+            !is_detached
+        });
     }
 
     /// Closes every connection, discarding the responses that wait for writes.

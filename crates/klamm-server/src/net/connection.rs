@@ -21,10 +21,12 @@ use tokio::time::{Sleep, sleep, sleep_until};
 use crate::driver::Driver;
 use crate::net::advertised_addresses::AdvertisedAddresses;
 use crate::net::codec::{self, Received};
+use crate::net::lingering::{Consumer, ConsumerUse, LingeringConnection, copy_for_error};
 use crate::net::listener::{ListenerConfig, awaiting_unfence};
 use crate::net::outbox::{CloseReason, Outbox, Reply};
 use crate::net::stream::{Ending, Stream};
 use crate::net::tls::{Keyring, ReloadError};
+use crate::runtime;
 
 /// Maximum in-flight requests per connection. Beyond that, the socket is not read.
 const MAX_IN_FLIGHT: usize = 256;
@@ -110,6 +112,9 @@ struct Connection {
     large: Option<Box<ClientRequest>>,
     /// The number of requests that the world has not responded to.
     in_flight: usize,
+    consumer_use: Option<ConsumerUse>,
+    /// Copies of a consumer's requests that have no response yet, in case the cluster stops.
+    consumer_requests: VecDeque<ClientRequest>,
     /// The number of in-flight Fetch requests.
     fetches: usize,
     /// The response to a frame that bypassed the world. It is sent after all earlier responses.
@@ -200,6 +205,8 @@ pub(crate) async fn serve(
         deferred: None,
         large: None,
         in_flight: 0,
+        consumer_use: None,
+        consumer_requests: VecDeque::new(),
         fetches: 0,
         local_response: None,
         responses: Vec::new(),
@@ -217,6 +224,8 @@ pub(crate) async fn serve(
     if matches!(ended, Ok(None)) {
         let bulk = driver.threads.for_bulk(broker).spawn(connection.run_as_bulk());
         ended = bulk.await.unwrap_or_else(|panicked| Err(io::Error::other(panicked)));
+    } else if matches!(ended, Ok(Some(CloseReason::Detached))) {
+        driver.lingering.lock().extend(connection.into_lingering());
     }
     match ended {
         Ok(Some(CloseReason::Closed(reason))) => {
@@ -232,6 +241,7 @@ pub(crate) async fn serve(
         Ok(Some(CloseReason::Dropped(reason))) => {
             tracing::warn!(client = &*host, broker = broker.0, reason, "connection dropped");
         }
+        Ok(Some(CloseReason::Detached)) => {}
         // Unreachable: a connection moves to the bulk runtime only once.
         Ok(None) => {}
         // Clients commonly disconnect without a clean close.
@@ -270,10 +280,30 @@ impl Connection {
         if self.is_closed_by_broker {
             self.driver.inspect("disconnect", |state| state.expect_reconnect(self.id));
         }
-        if !matches!(ended, Ok(None)) {
+        if !matches!(ended, Ok(None | Some(CloseReason::Detached))) {
             self.stream.end(self.outbox.ending());
         }
         ended
+    }
+
+    /// Separates the connection from its cluster. Returns `None` if it has a request that cannot get
+    /// an error response, or is closing anyway.
+    fn into_lingering(self) -> Option<LingeringConnection> {
+        let has_other_requests = self.in_flight + self.requests.len() > self.consumer_requests.len()
+            || self.deferred.is_some()
+            || self.local_response.is_some();
+        if has_other_requests || self.ended {
+            return None;
+        }
+        let _entered = runtime::shared().ok()?.enter();
+        Some(LingeringConnection {
+            stream: self.stream.move_to_current_runtime().ok()?,
+            id: self.id,
+            limits: self.limits,
+            received: self.received,
+            pending: self.consumer_requests,
+            unsent: self.unsent,
+        })
     }
 
     async fn exchange_frames(&mut self) -> io::Result<Option<CloseReason>> {
@@ -312,7 +342,7 @@ impl Connection {
             }
             self.encode(self.responses.len());
             if let Some(reason) = closed {
-                if self.outbox.ending() == Ending::Reset {
+                if reason == CloseReason::Detached || self.outbox.ending() == Ending::Reset {
                     return Ok(Some(reason));
                 }
                 self.close_after_responses(reason);
@@ -442,6 +472,7 @@ impl Connection {
                 self.deferred = Some(request);
                 break;
             }
+            self.track_consumer(&request);
             self.requests.push_back(*request);
         }
         if self.requests.is_empty() {
@@ -452,6 +483,19 @@ impl Connection {
         self.codecs = self.driver.with("request", |state| state.requests(id, requests));
         self.in_flight += decoded - self.requests.len();
         true
+    }
+
+    /// Keeps what a consumer's connection needs to [linger](crate::net::lingering).
+    fn track_consumer(&mut self, request: &ClientRequest) {
+        if let Some(usage) = ConsumerUse::of(request.api_key)
+            && Some(usage) > self.consumer_use
+        {
+            self.consumer_use = Some(usage);
+            self.outbox.set_consumer(Consumer { client_id: request.client_id.clone(), usage });
+        }
+        if self.consumer_use.is_some() {
+            self.consumer_requests.extend(copy_for_error(request));
+        }
     }
 
     /// Returns the next complete request.
@@ -543,6 +587,7 @@ impl Connection {
                 }
                 Reply::NoResponse => continue,
             };
+            self.consumer_requests.pop_front_if(|request| request.correlation_id == correlation_id);
             self.fetches = self.fetches.saturating_sub(usize::from(api_key == ApiKey::Fetch));
             if let Some(advertised) = &self.advertised {
                 advertised.apply_to(&mut response);

@@ -6,6 +6,7 @@ pub(crate) mod bind;
 pub(crate) mod codec;
 pub(crate) mod connection;
 pub(crate) mod endpoint;
+pub(crate) mod lingering;
 pub(crate) mod listener;
 pub(crate) mod local_request;
 pub(crate) mod origin_check;

@@ -10,6 +10,7 @@ use klamm_wire::{ApiKey, Response};
 use klamm_world::ResponseCorruption;
 use parking_lot::Mutex;
 
+use crate::net::lingering::Consumer;
 use crate::net::stream::Ending;
 
 /// The outcome of one request. Replies are queued in request order.
@@ -36,6 +37,8 @@ pub(crate) enum CloseReason {
     Closed(&'static str),
     /// A close caused by the client's behavior, which is logged as a warning.
     Dropped(&'static str),
+    /// The cluster is stopping, and the connection [lingers](crate::net::lingering).
+    Detached,
 }
 
 /// A connection's queue of replies. It is filled under the world's lock, which fixes the order, and
@@ -53,6 +56,7 @@ struct Contents {
     held: VecDeque<(u64, Reply)>,
     closed: Option<CloseReason>,
     ending: Ending,
+    consumer: Option<Consumer>,
     /// Whether the task has been woken and has not polled since.
     woken: bool,
     /// The waker of the waiting task.
@@ -99,6 +103,15 @@ impl Outbox {
         let mut contents = self.contents.lock();
         contents.held.clear();
         contents.closed = Some(reason);
+    }
+
+    pub(crate) fn set_consumer(&self, consumer: Consumer) {
+        self.contents.lock().consumer = Some(consumer);
+    }
+
+    /// Returns the consumer that may be using the connection.
+    pub(crate) fn consumer(&self) -> Option<Consumer> {
+        self.contents.lock().consumer.clone()
     }
 
     /// Sets how the socket is closed. A more abrupt ending that was set earlier remains.

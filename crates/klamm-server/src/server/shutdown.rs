@@ -4,14 +4,17 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_world::{Command, World};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::{Core, Server};
 use crate::driver::State;
+use crate::net::lingering::PossibleRestart;
 use crate::runtime::{block_on, enter};
 
 /// Time that a dropped server waits for its tasks to finish, in real time.
 const TEARDOWN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time for which a lingering connection waits for a cluster to restart from the data directory.
+const RESTART_GRACE: Duration = Duration::from_secs(1);
 /// Real-time interval at which the clock is advanced during shutdown.
 const FAST_FORWARD_INTERVAL: Duration = Duration::from_millis(100);
 /// The amount by which the clock is advanced each time.
@@ -40,6 +43,21 @@ impl Server {
         block_on(self.shut_down());
     }
 
+    /// Stops serving the connections of the groups' consumers, but leaves them open. After
+    /// [`Server::close`], their requests fail, so that the consumers can close without a wait.
+    pub fn detach_consumers(&self) {
+        self.core.driver.with("detach", State::detach_consumers);
+    }
+
+    /// Like [`Server::close`], but [detaches the consumers](Server::detach_consumers), and releases
+    /// the ports and the data directory even if other references to the server remain.
+    pub fn close_and_release(&self) {
+        self.detach_consumers();
+        self.close();
+        self.core.ports.lock().clear();
+        self.core.data_dir_lock.lock().take();
+    }
+
     async fn shut_down(&self) {
         if *self.core.stop.borrow() {
             return;
@@ -55,6 +73,14 @@ impl Server {
             tracing::error!("a task of a stopped cluster did not finish in time");
         }
         self.core.driver.threads.stop();
+        let restart = self.core.on_disk.then(|| PossibleRestart {
+            deadline: Instant::now() + RESTART_GRACE,
+            ports: self.brokers().iter().map(|broker| broker.port).collect(),
+        });
+        for connection in self.core.driver.lingering.lock().drain(..) {
+            // This is the shared runtime. An error only means that the client has gone.
+            tokio::spawn(connection.serve(restart.clone()));
+        }
     }
 }
 

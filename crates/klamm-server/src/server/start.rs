@@ -275,7 +275,7 @@ impl Server {
             schema_registry,
             stop,
             on_disk: settings.data_dir.is_some(),
-            _data_dir: lock,
+            data_dir_lock: Mutex::new(lock),
             ports: Mutex::new(ports),
         };
         // From here on, an error drops `server`, which releases everything started so far.

@@ -25,6 +25,7 @@ mod report;
 mod reset;
 mod sasl;
 mod schema_registry;
+mod teardown;
 mod third_party_client;
 mod topics;
 mod trace;

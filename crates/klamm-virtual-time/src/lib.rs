@@ -12,7 +12,10 @@
 mod linux;
 
 use std::fmt;
+use std::process::Command;
 use std::time::Duration;
+
+const UNSUPPORTED_PLATFORM: &str = "it requires Linux on x86-64";
 
 /// The reason why a process cannot run in virtual time.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,6 +105,31 @@ pub fn enter(settings: Settings, report: impl FnMut(&Note)) -> Result<(), Unavai
     }
 }
 
+/// Returns a command that starts this program again, and makes it [`enter`] virtual time before its
+/// `main`. It prints the notes to its stderr. If it cannot enter, it runs in real time, and
+/// [`startup_error`] returns the reason there.
+///
+/// # Errors
+///
+/// Returns an error if the platform has no virtual time, or the program's path is unknown.
+pub fn current_program() -> Result<Command, Unavailable> {
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    return match std::env::current_exe() {
+        Ok(program) => Ok(linux::startup::command(&program)),
+        Err(error) => Err(Unavailable(format!("cannot find the path of this program: {error}"))),
+    };
+    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+    Err(Unavailable(UNSUPPORTED_PLATFORM.to_owned()))
+}
+
+/// Returns the reason why a process that was started with [`current_program`] is in real time.
+pub fn startup_error() -> Option<Unavailable> {
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    return linux::startup::error().cloned();
+    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+    None
+}
+
 /// Checks the operating system and the architecture. [`enter`] can still fail.
 ///
 /// # Errors
@@ -111,7 +139,7 @@ pub fn check_platform() -> Result<(), Unavailable> {
     if cfg!(all(target_os = "linux", target_arch = "x86_64")) {
         Ok(())
     } else {
-        Err(Unavailable("it requires Linux on x86-64".to_owned()))
+        Err(Unavailable(UNSUPPORTED_PLATFORM.to_owned()))
     }
 }
 

@@ -10,7 +10,7 @@
 //!
 //! `supervisor.rs` skips when every thread of `tree.rs` sleeps. `blocked.rs`, `inputs.rs` and
 //! `sockets/` check that none of them may be waiting for something outside, and `notes.rs` reports
-//! what prevents skipping. `system.rs` has the `unsafe` code.
+//! what prevents skipping. `system.rs` and `startup.rs` have the `unsafe` code.
 
 mod blocked;
 mod calls;
@@ -21,6 +21,7 @@ mod notes;
 mod signal_timers;
 mod signals;
 mod sockets;
+pub(crate) mod startup;
 mod supervisor;
 mod system;
 mod timerfd;
@@ -29,7 +30,9 @@ mod tree;
 mod vdso;
 mod waits;
 
+use std::ffi::OsStr;
 use std::io::{self, PipeReader, PipeWriter, Read as _, Write as _};
+use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::time::Duration;
@@ -107,11 +110,17 @@ fn supervise(
 /// Executes this program again, because only a new program can get the virtual clock. Returns the
 /// error if that fails.
 fn execute_again() -> io::Error {
+    // With musl, `std::env::args_os` is empty before `main`.
+    let command_line = match std::fs::read("/proc/self/cmdline") {
+        Ok(command_line) => command_line,
+        Err(error) => return context("/proc", error),
+    };
     let program = match filter::install().and_then(|()| std::env::current_exe()) {
         Ok(program) => program,
         Err(error) => return error,
     };
-    let mut arguments = std::env::args_os();
+    let command_line = command_line.strip_suffix(&[0]).unwrap_or(&command_line);
+    let mut arguments = command_line.split(|byte| *byte == 0).map(OsStr::from_bytes);
     let name = arguments.next().unwrap_or_default();
     let error = Command::new(&program).arg0(name).args(arguments).env(VARIABLE, "1").exec();
     context(&format!("cannot execute {}", program.display()), error)

@@ -117,6 +117,16 @@ impl Api {
         self.post(&format!("/v1/nodes/{node}/{action}")).map(drop)
     }
 
+    pub(crate) fn delete_topic(&self, topic: &str) -> Result<(), Error> {
+        self.delete(&format!("/v1/topics/{}", path_segment(topic))).map(drop)
+    }
+
+    /// Heals a fault.
+    #[track_caller]
+    pub(crate) fn heal(&self, id: u32) -> Result<(), Error> {
+        self.delete(&format!("/v1/faults/{id}")).map(drop)
+    }
+
     /// Runs steps, one per line.
     #[track_caller]
     pub(crate) fn run(&self, steps: &str) -> Result<(), Error> {

@@ -46,6 +46,10 @@ impl Cluster {
         Self { inner }
     }
 
+    pub(crate) fn into_inner(self) -> cluster::Cluster {
+        self.inner
+    }
+
     /// Returns the broker with this id.
     ///
     /// # Errors
@@ -53,6 +57,11 @@ impl Cluster {
     /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         Ok(Broker { inner: self.inner.broker(id)? })
+    }
+
+    /// Returns all brokers in order of their ids, including those that are down.
+    pub fn brokers(&self) -> Vec<Broker<'_>> {
+        self.inner.brokers().into_iter().map(|inner| Broker { inner }).collect()
     }
 
     /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
@@ -161,6 +170,15 @@ impl Cluster {
     /// See [`Cluster::create_topic`].
     pub fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
         topic.create(&self.handle().api)
+    }
+
+    /// Deletes a topic. Returns once it is gone from every broker's metadata.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::delete_topic`].
+    pub fn delete_topic(&self, topic: &str) -> Result<(), Error> {
+        self.handle().api.delete_topic(topic)
     }
 
     /// Changes a user's SCRAM password.

@@ -119,6 +119,12 @@ impl Cluster {
         }
     }
 
+    /// Returns all brokers in order of their ids, including those that are down.
+    pub fn brokers(&self) -> Vec<Broker<'_>> {
+        let brokers = self.handle.brokers().into_iter();
+        brokers.map(|(id, address)| Broker { handle: &self.handle, id, address }).collect()
+    }
+
     /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
     ///
     /// # Errors

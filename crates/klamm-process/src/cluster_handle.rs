@@ -1,10 +1,10 @@
 //! The running process behind a cluster, and the state kept for the test that owns it.
 
 use std::panic::Location;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use klamm_test_support::{ReportMode, Reporter, TestLock};
+use klamm_test_support::{ReportMode, Reporter, TestLock, TestedCluster};
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -40,6 +40,8 @@ pub(crate) struct ClusterHandle {
     injected: Mutex<Vec<InjectedFault>>,
     /// The id of the current test's first fault.
     first_fault: AtomicU32,
+    /// Whether the runner of `#[klamm::test]` has ended the test.
+    is_closed: AtomicBool,
 }
 
 impl ClusterHandle {
@@ -61,6 +63,7 @@ impl ClusterHandle {
             faults_must_fire,
             injected: Mutex::default(),
             first_fault: AtomicU32::default(),
+            is_closed: AtomicBool::default(),
         }
     }
 
@@ -123,16 +126,10 @@ impl ClusterHandle {
             .collect()
     }
 
-    /// Heals a fault.
-    #[track_caller]
-    pub(crate) fn heal(&self, id: u32) -> Result<(), Error> {
-        self.api.delete(&format!("/v1/faults/{id}")).map(drop)
-    }
-
     /// Heals the network faults.
     pub(crate) fn heal_network(&self) -> Result<(), Error> {
         let injected = lock(&self.injected).clone();
-        injected.iter().filter(|fault| fault.is_network_fault).try_for_each(|fault| self.heal(fault.id))
+        injected.iter().filter(|fault| fault.is_network_fault).try_for_each(|fault| self.api.heal(fault.id))
     }
 
     /// Returns all injected faults.
@@ -197,12 +194,26 @@ impl ClusterHandle {
     /// Reports on a test when it drops the cluster or its guard. Returns the message for its faults
     /// that must fire and did not.
     pub(crate) fn report_outcome(&self) -> Option<String> {
-        self.reporter.end_test(|| self.end_session().err().map(|error| error.to_string()))
+        self.reporter.end_test(|| self.unfired_faults_message())
+    }
+}
+
+impl TestedCluster for ClusterHandle {
+    fn unfired_faults_message(&self) -> Option<String> {
+        self.end_session().err().map(|error| error.to_string())
+    }
+
+    fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+        self.api.process.stop_and_print_log();
     }
 }
 
 impl Drop for ClusterHandle {
     fn drop(&mut self) {
+        if *self.is_closed.get_mut() {
+            return;
+        }
         let unfired = self.report_outcome();
         self.api.process.stop_and_print_log();
         if let Some(unfired) = unfired {

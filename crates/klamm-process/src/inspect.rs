@@ -6,9 +6,30 @@ use crate::error::Error;
 use crate::ids::NodeId;
 use crate::json::Json as _;
 use crate::or_panic;
-use crate::status::{GroupStatus, PartitionStatus, World};
+use crate::status::{GroupStatus, NodeRole, PartitionStatus, World};
+
+/// Kafka's internal topics (`Topic.isInternal`).
+const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__share_group_state", "__transaction_state"];
 
 impl Cluster {
+    /// Returns the names of the topics in alphabetical order, without Kafka's internal topics.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Failed`] if no controller is running.
+    pub fn topics(&self) -> Result<Vec<String>, Error> {
+        let world = self.handle().api.world()?;
+        let controllers: Vec<_> =
+            world.nodes().into_iter().filter(|node| node.role == NodeRole::Controller).collect();
+        // A proxy does not know the controllers.
+        if !controllers.is_empty() && controllers.iter().all(|controller| !controller.up) {
+            return Err(Error::Failed(
+                "cannot list the topics: no controller is running; start one".to_owned(),
+            ));
+        }
+        Ok(world.topics().into_keys().filter(|name| !INTERNAL_TOPICS.contains(&name.as_str())).collect())
+    }
+
     /// Returns a partition's state: the leader, epochs and ISR according to the controller, and the
     /// log of each replica.
     ///

@@ -43,6 +43,7 @@
 #![warn(missing_docs)]
 
 mod api;
+mod attribute;
 mod base64;
 mod binary;
 pub mod blocking;
@@ -83,6 +84,8 @@ pub use error::Error;
 #[doc(inline)]
 pub use fault::names_generated::{ApiKey, ErrorCode};
 pub use ids::{BrokerId, NodeId, TopicPartition};
+#[cfg(feature = "macros")]
+pub use klamm_macros::test;
 pub use klamm_test_support::{ErrorKind, ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
 pub use node::{Broker, Controller};
 pub use scenario::run_scenario;

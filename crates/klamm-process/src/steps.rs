@@ -34,6 +34,16 @@ impl Cluster {
         spawn_blocking(move || topic.create(&api)).await
     }
 
+    /// Deletes a topic. Returns once it is gone from every broker's metadata.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Refused`] if the topic does not exist.
+    pub async fn delete_topic(&self, topic: &str) -> Result<(), Error> {
+        let (api, topic) = (self.handle().api.clone(), topic.to_owned());
+        spawn_blocking(move || api.delete_topic(&topic)).await
+    }
+
     /// Changes a user's SCRAM password.
     ///
     /// Authenticated connections are not affected until they re-authenticate. SASL/PLAIN keeps

@@ -33,12 +33,15 @@ pub(crate) fn rerun_command() -> Vec<String> {
         words.extend(["-p".to_owned(), package]);
     }
     words.extend(["--", "--exact", test].map(str::to_owned));
-    words.extend(
-        env::args_os()
-            .filter_map(|argument| argument.into_string().ok())
-            .filter(|argument| matches!(argument.as_str(), "--ignored" | "--include-ignored")),
-    );
+    words.extend(ignored_test_options());
     words
+}
+
+/// Returns the harness's options that select ignored tests.
+pub(crate) fn ignored_test_options() -> impl Iterator<Item = String> {
+    env::args_os()
+        .filter_map(|argument| argument.into_string().ok())
+        .filter(|argument| matches!(argument.as_str(), "--ignored" | "--include-ignored"))
 }
 
 /// Returns whether a thread is named after a function, as the harness's are.

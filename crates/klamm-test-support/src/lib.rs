@@ -1,6 +1,6 @@
 //! What `klamm` and `klamm-process` share. Most of it supports the report that a failed test
 //! writes: whether it is enabled, the test's panic or error, and the file's location. The crate
-//! that owns the cluster provides the content.
+//! that owns the cluster provides the content. [`TestRunner`] runs the tests of `#[klamm::test]`.
 
 mod error_kind;
 mod harness;
@@ -8,6 +8,7 @@ mod name;
 mod panic_hook;
 mod producer_record;
 mod reporter;
+mod runner;
 mod source;
 mod test_error;
 mod test_guard;
@@ -21,6 +22,7 @@ pub use self::error_kind::ErrorKind;
 use self::name::Name;
 pub use self::producer_record::{ProducerRecord, RecordMetadata};
 pub use self::reporter::Reporter;
+pub use self::runner::{TestOutcome, TestRunner, TestedCluster};
 pub use self::source::{panic_location, source_code};
 pub use self::test_error::{TestError, TestResult, fail_test};
 pub use self::test_guard::{TestGuard, TestLock};

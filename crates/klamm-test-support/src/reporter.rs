@@ -6,7 +6,10 @@
 //!   test's clients have closed, and the findings include what they left unfinished.
 //! - The test's thread panics. This reaches a cluster that is never dropped, or already was.
 //! - The harness prints the [`TestError`](crate::TestError) that the test has returned.
+//!
+//! A test with `#[klamm::test]` needs none of these, because its runner sees the failure.
 
+use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, Weak};
 use std::{fmt, thread};
 
@@ -23,7 +26,12 @@ const LAST_CLUSTER_NOTE: &str = "this is the last of several clusters that the t
     instead of prop_assert!";
 
 thread_local! {
-    static CURRENT_TEST: Arc<Mutex<Test>> = Arc::default();
+    static CURRENT_TEST: OnceCell<Arc<Mutex<Test>>> = const { OnceCell::new() };
+}
+
+/// Returns this thread's test, or `None` if the thread is exiting.
+fn current_test() -> Option<Arc<Mutex<Test>>> {
+    CURRENT_TEST.try_with(|test| Arc::clone(test.get_or_init(Arc::default))).ok()
 }
 
 /// The clusters of one thread's test.
@@ -36,14 +44,43 @@ struct Test {
     has_several_cases: bool,
     /// Whether a cluster has stopped during a failure. The later ones belong to cases that passed.
     has_failed_case: bool,
+    /// Whether a [`RunningTest`] reports the failure.
+    has_runner: bool,
+}
+
+/// A test whose runner knows its result, and whose body runs on another thread.
+#[derive(Clone)]
+pub(crate) struct RunningTest(Arc<Mutex<Test>>);
+
+impl RunningTest {
+    /// Takes over the reporting of this thread's test.
+    pub(crate) fn current() -> Self {
+        let test = current_test().unwrap_or_default();
+        lock(&test).has_runner = true;
+        Self(test)
+    }
+
+    /// Makes a new thread a part of this test.
+    pub(crate) fn join(self) {
+        CURRENT_TEST.with(|test| _ = test.set(self.0));
+    }
+
+    /// Reports the failure to all of the test's clusters.
+    pub(crate) fn report_failure(&self, message: &str) {
+        report_to_clusters(&self.0, message, false);
+    }
 }
 
 /// Reports a failure of this thread's test to all of its clusters. `is_unwinding` means that those
 /// which the test owns are about to be dropped.
 pub(crate) fn report_failure(message: &str, is_unwinding: bool) {
-    // The thread-local may already be destroyed if the thread is exiting.
-    let Ok(test) = CURRENT_TEST.try_with(Arc::clone) else { return };
-    let mut test = lock(&test);
+    if let Some(test) = current_test().filter(|test| !lock(test).has_runner) {
+        report_to_clusters(&test, message, is_unwinding);
+    }
+}
+
+fn report_to_clusters(test: &Mutex<Test>, message: &str, is_unwinding: bool) {
+    let mut test = lock(test);
     let running: Vec<_> = test.running.iter().filter_map(Weak::upgrade).collect();
     let stopped = std::mem::take(&mut test.stopped);
     let note = test.has_several_cases.then_some(LAST_CLUSTER_NOTE);
@@ -71,7 +108,7 @@ struct User {
 
 impl User {
     fn is_current(&self) -> bool {
-        CURRENT_TEST.try_with(|test| std::ptr::eq(Arc::as_ptr(test), self.test.as_ptr())).unwrap_or(false)
+        current_test().is_some_and(|test| std::ptr::eq(Arc::as_ptr(&test), self.test.as_ptr()))
     }
 
     /// Ends a use without a visible failure, and keeps the evidence in case the test fails later.
@@ -83,7 +120,7 @@ impl User {
         }
         self.usage.freeze();
         let mut test = lock(&test);
-        let may_be_returning_error = !test.has_several_cases && self.is_current();
+        let may_be_returning_error = !test.has_several_cases && !test.has_runner && self.is_current();
         if test.stopped.len() == MAX_STOPPED {
             test.stopped.remove(0);
         }
@@ -206,7 +243,7 @@ impl Reporter {
             return None;
         }
         panic_hook::install();
-        let current = CURRENT_TEST.try_with(Arc::clone).ok()?;
+        let current = current_test()?;
         let (mut state, mut test) = (lock(&self.state), lock(&current));
         test.has_several_cases |= !test.stopped.is_empty();
         // This also frees their file names.

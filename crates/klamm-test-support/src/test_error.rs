@@ -18,7 +18,7 @@ thread_local! {
 ///
 /// A cluster that is dropped while its test returns this error reports the failure as it would a
 /// panic: it prints its findings and writes its report. With another return type, the cluster
-/// cannot know that the test failed.
+/// cannot know that the test failed, unless the test has `#[klamm::test]`.
 pub type TestResult<T = ()> = Result<T, TestError>;
 
 /// Any error, with the source line that returned it. See [`TestResult`].
@@ -110,7 +110,8 @@ pub fn fail_test(message: &str) {
     match in_flight() {
         Some(failure) => failure.unreported().push(message.to_owned()),
         None => panic!(
-            "{message}\nIf the test returned an error, this panic hides it; return klamm::TestResult to see it."
+            "{message}\nIf the test returned an error, this panic hides it; return klamm::TestResult to see it, \
+             or use #[klamm::test]."
         ),
     }
 }

@@ -9,7 +9,7 @@ use crate::{ENABLE_REPORT_HINT, Report, ReportMode, lock};
 
 /// The line that ends the summary of a test whose result is not known yet.
 const RETURN_TYPE_HINT: &str =
-    "if no HTML report follows, return klamm::TestResult from the test and set KLAMM_REPORT=1";
+    "if no HTML report follows, use #[klamm::test] or return klamm::TestResult, and set KLAMM_REPORT=1";
 
 /// The history of a running or stopped cluster.
 pub trait Evidence: Send + Sync {

@@ -55,6 +55,10 @@ impl Cluster {
         Self { inner }
     }
 
+    pub(crate) fn into_inner(self) -> cluster::Cluster {
+        self.inner
+    }
+
     /// Returns the broker with this id.
     ///
     /// # Errors
@@ -63,6 +67,11 @@ impl Cluster {
     /// cluster's broker ids do not start at 1.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         Ok(Broker { inner: self.inner.broker(id)? })
+    }
+
+    /// Returns all brokers in order of their ids, including those that are down.
+    pub fn brokers(&self) -> Vec<Broker<'_>> {
+        self.inner.brokers().into_iter().map(|inner| Broker { inner }).collect()
     }
 
     /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
@@ -147,6 +156,15 @@ impl Cluster {
     /// See [`cluster::Cluster::recreate_topic`].
     pub fn recreate_topic(&self, topic: &str) -> Result<(), Error> {
         block_on(self.inner.recreate_topic(topic))
+    }
+
+    /// Deletes a topic. Returns once it is gone from every broker's metadata.
+    ///
+    /// # Errors
+    ///
+    /// See [`cluster::Cluster::delete_topic`].
+    pub fn delete_topic(&self, topic: &str) -> Result<(), Error> {
+        block_on(self.inner.delete_topic(topic))
     }
 
     /// Changes a user's SCRAM password.

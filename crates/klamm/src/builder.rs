@@ -321,9 +321,9 @@ impl Builder {
     /// The panic message lists each of these faults with the source line that injected it. This is
     /// the automatic form of [`Faults::assert_all_fired`](crate::Faults::assert_all_fired).
     ///
-    /// The check is skipped if the test is already panicking. If the test returns the error of a
-    /// [`TestResult`](crate::TestResult), the faults are listed after that error. The panic would
-    /// hide an error of any other type.
+    /// The check is skipped if the test is already panicking. If the test has `#[klamm::test]` or
+    /// returns the error of a [`TestResult`](crate::TestResult), the faults are listed after that
+    /// error. Otherwise, the panic hides the test's error.
     ///
     /// ```
     /// use klamm::Cluster;

@@ -44,13 +44,13 @@ impl Clock<'_> {
     /// with latency are not delivered.
     #[track_caller]
     pub fn pause(&self) {
-        self.handle.act("pause the clock".to_owned(), || self.handle.pause_clock());
+        self.handle.history.act("pause the clock".to_owned(), || self.handle.pause_clock());
     }
 
     /// Resumes the cluster's time.
     #[track_caller]
     pub fn resume(&self) {
-        self.handle.act("resume the clock".to_owned(), || self.handle.resume_clock());
+        self.handle.history.act("resume the clock".to_owned(), || self.handle.resume_clock());
     }
 
     /// Runs the cluster's time at `scale` times the speed of real time, or as fast as this machine
@@ -65,7 +65,7 @@ impl Clock<'_> {
             scale.is_finite() && scale >= 0.0,
             "clock scale must be a finite number of at least 0, got {scale}"
         );
-        self.handle.act(format!("scale the clock by {scale}"), || self.handle.scale_clock(scale));
+        self.handle.history.act(format!("scale the clock by {scale}"), || self.handle.scale_clock(scale));
     }
 
     /// Advances the cluster's time by `by` immediately, even while the clock is paused. Every timer
@@ -76,7 +76,9 @@ impl Clock<'_> {
     /// and expiry therefore takes milliseconds. If a fault prevents that, a warning names it.
     #[track_caller]
     pub fn advance(&self, by: Duration) {
-        self.handle.act(format!("advance the clock by {by:?}"), || self.advance_and_warn(by, &mut || true));
+        self.handle
+            .history
+            .act(format!("advance the clock by {by:?}"), || self.advance_and_warn(by, &mut || true));
     }
 
     /// Like [`Clock::advance`], but calls `should_continue` with the cluster time that has passed
@@ -87,7 +89,7 @@ impl Clock<'_> {
     #[track_caller]
     pub fn advance_while(&self, by: Duration, mut should_continue: impl FnMut(Duration) -> bool) {
         let start = self.elapsed();
-        self.handle.act(format!("advance the clock by up to {by:?}"), || {
+        self.handle.history.act(format!("advance the clock by up to {by:?}"), || {
             self.advance_and_warn(by, &mut || should_continue(self.elapsed().saturating_sub(start)));
         });
     }

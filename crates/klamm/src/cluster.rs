@@ -124,14 +124,19 @@ impl Cluster {
     /// Returns [`Error::NoBroker`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let BrokerId(id) = id.into();
-        let brokers = self.handle.brokers();
-        match brokers.iter().find(|broker| broker.id == id) {
-            Some(endpoint) => {
-                let address = klamm_common::host_port(&endpoint.host, endpoint.port);
-                Ok(Broker { handle: &self.handle, id, address })
-            }
-            None => Err(Error::NoBroker { broker: id, last: brokers.last().map_or(0, |last| last.id) }),
+        let brokers = self.brokers();
+        let last = brokers.last().map_or(0, Broker::id);
+        brokers.into_iter().find(|broker| broker.id == id).ok_or(Error::NoBroker { broker: id, last })
+    }
+
+    /// Returns all brokers in order of their ids, including those that are down.
+    pub fn brokers(&self) -> Vec<Broker<'_>> {
+        let mut brokers = Vec::new();
+        for endpoint in self.handle.brokers() {
+            let address = klamm_common::host_port(&endpoint.host, endpoint.port);
+            brokers.push(Broker { handle: &self.handle, id: endpoint.id, address });
         }
+        brokers
     }
 
     /// Returns the controller with this id. Controller ids are 100, 101 and 102 by default.
@@ -317,6 +322,7 @@ impl Cluster {
     pub async fn stop(self) {
         // The shutdown is not a part of the test, and would distract from its findings.
         self.handle.reporter.set_evidence(self.handle.history.clone().freeze());
+        self.handle.detach_consumers();
         self.handle.stop_nodes().await;
     }
 }
@@ -419,7 +425,7 @@ impl<'a> Broker<'a> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn stop(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("stop broker {}", self.id), async {
+        self.handle.history.act_async(format!("stop broker {}", self.id), async {
             Ok(self.handle.stop_node(self.id).await?)
         })
     }
@@ -431,7 +437,7 @@ impl<'a> Broker<'a> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn crash(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("crash broker {}", self.id), async {
+        self.handle.history.act_async(format!("crash broker {}", self.id), async {
             Ok(self.handle.crash_node(self.id).await?)
         })
     }
@@ -443,7 +449,7 @@ impl<'a> Broker<'a> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("power loss of broker {}", self.id), async {
+        self.handle.history.act_async(format!("power loss of broker {}", self.id), async {
             Ok(self.handle.power_loss(self.id).await?)
         })
     }
@@ -456,7 +462,7 @@ impl<'a> Broker<'a> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn silent_power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("silent power loss of broker {}", self.id), async {
+        self.handle.history.act_async(format!("silent power loss of broker {}", self.id), async {
             Ok(self.handle.silent_power_loss(self.id).await?)
         })
     }
@@ -474,7 +480,7 @@ impl<'a> Broker<'a> {
     /// Returns an error if the broker fails to start.
     #[track_caller]
     pub fn restart(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("restart broker {}", self.id), async {
+        self.handle.history.act_async(format!("restart broker {}", self.id), async {
             if self.is_up() {
                 self.handle.stop_node(self.id).await?;
             }
@@ -522,7 +528,7 @@ impl Controller<'_> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn stop(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("stop controller {}", self.id), async {
+        self.handle.history.act_async(format!("stop controller {}", self.id), async {
             Ok(self.handle.stop_node(self.id).await?)
         })
     }
@@ -534,7 +540,7 @@ impl Controller<'_> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn crash(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("crash controller {}", self.id), async {
+        self.handle.history.act_async(format!("crash controller {}", self.id), async {
             Ok(self.handle.crash_node(self.id).await?)
         })
     }
@@ -546,7 +552,7 @@ impl Controller<'_> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("power loss of controller {}", self.id), async {
+        self.handle.history.act_async(format!("power loss of controller {}", self.id), async {
             Ok(self.handle.power_loss(self.id).await?)
         })
     }
@@ -559,7 +565,7 @@ impl Controller<'_> {
     /// Returns an error if the cluster is no longer running.
     #[track_caller]
     pub fn silent_power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("silent power loss of controller {}", self.id), async {
+        self.handle.history.act_async(format!("silent power loss of controller {}", self.id), async {
             Ok(self.handle.silent_power_loss(self.id).await?)
         })
     }
@@ -572,7 +578,7 @@ impl Controller<'_> {
     /// Returns an error if the controller fails to start.
     #[track_caller]
     pub fn restart(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.act_async(format!("restart controller {}", self.id), async {
+        self.handle.history.act_async(format!("restart controller {}", self.id), async {
             if self.is_up() {
                 self.handle.stop_node(self.id).await?;
             }

@@ -34,6 +34,7 @@ impl Cluster {
     #[track_caller]
     pub fn fail_over(&self, topic: &str, partition: i32) -> impl Future<Output = Result<NodeId, Error>> {
         self.handle()
+            .history
             .act_async(format!("fail over {topic}-{partition}"), self.move_leadership(topic, partition))
     }
 

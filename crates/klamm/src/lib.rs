@@ -21,8 +21,9 @@
 //!
 //! | Task | API |
 //! |---|---|
+//! | Give a test its cluster | `#[klamm::test]`, with the `macros` feature |
 //! | Start a cluster | [`Cluster::builder`], [`Builder::start`], [`Builder::start_blocking`] |
-//! | Create a topic | [`Builder::topic`], [`Cluster::create_topic`] |
+//! | Create, list and delete topics | [`Builder::topic`], [`Cluster::create_topic`], [`Cluster::topics`], [`Cluster::delete_topic`] |
 //! | Start a Schema Registry | [`Builder::schema_registry`], [`Cluster::schema_registry_url`] |
 //! | Manage users and ACLs | [`Builder::user`], [`Cluster::alter_user`], [`Cluster::create_acl`] |
 //! | Stop, crash or restart a broker | [`Cluster::broker`] |
@@ -54,15 +55,18 @@
 //!
 //! If a test panics or returns the error of a [`TestResult`], the cluster that it has used
 //! prints its findings and its [seed](Builder::seed). It can also write an HTML report of its
-//! history; see [`Builder::report`].
+//! history; see [`Builder::report`]. With `#[klamm::test]`, the same applies to an error of any type
+//! and to a timeout.
 //!
 //! # Threads and cleanup
 //!
 //! Each cluster runs on threads of its own, not on the test's. Dropping it frees its ports, threads
-//! and memory.
+//! and memory. The connections of a group's consumers stay open and reject every request, so that
+//! a consumer can close without waiting for its session timeout.
 
 #![warn(missing_docs)]
 
+mod attribute;
 pub mod blocking;
 mod builder;
 mod clock;
@@ -93,6 +97,8 @@ pub use cluster::{Broker, BrokerId, Cluster, Controller};
 pub use error::Error;
 pub use explore::Exploration;
 pub use klamm_common::{NodeId, TopicPartition};
+#[cfg(feature = "macros")]
+pub use klamm_macros::test;
 pub use klamm_server::{NodeError, StartError, TopicSpec};
 pub use klamm_test_support::{ErrorKind, ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
 pub use klamm_wire::{ApiKey, ErrorCode};

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use klamm_common::{EventId, TraceEvent};
 use klamm_report::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
 use klamm_server::{NoRecording, Server, seed_hint};
-use klamm_test_support::{Evidence, Report, panic_location, source_code};
+use klamm_test_support::{Evidence, Report, ReportMode, panic_location, source_code};
 use parking_lot::Mutex;
 
 use crate::findings::analysis;
@@ -23,34 +23,74 @@ const MAX_SPECULATIVE_ANALYSIS: usize = 256 << 10;
 
 /// A call with which the test controlled the cluster.
 #[derive(Debug, Clone)]
-pub(crate) struct Action {
-    pub(crate) description: String,
-    pub(crate) location: &'static Location<'static>,
-    pub(crate) start: RunPosition,
-    pub(crate) end: RunPosition,
+struct Action {
+    description: String,
+    location: &'static Location<'static>,
+    start: RunPosition,
+    end: RunPosition,
 }
 
 /// The history of a running cluster.
 #[derive(Debug)]
 pub(crate) struct LiveHistory {
-    server: Arc<Server>,
+    pub(crate) server: Arc<Server>,
+    /// Whether a report may need the test's actions.
+    keeps_actions: bool,
     actions: Mutex<VecDeque<Action>>,
     /// The latest events of a cluster without a recording. The server may return each only once.
     events: Mutex<Vec<TraceEvent>>,
 }
 
 impl LiveHistory {
-    pub(crate) fn new(server: &Arc<Server>) -> Arc<Self> {
-        Arc::new(Self { server: Arc::clone(server), actions: Mutex::default(), events: Mutex::default() })
+    pub(crate) fn new(server: &Arc<Server>, mode: ReportMode) -> Arc<Self> {
+        Arc::new(Self {
+            server: Arc::clone(server),
+            keeps_actions: mode == ReportMode::Html,
+            actions: Mutex::default(),
+            events: Mutex::default(),
+        })
     }
 
-    /// Adds an action of the test.
-    pub(crate) fn push(&self, action: Action) {
-        let mut actions = self.actions.lock();
-        if actions.len() == MAX_ACTIONS {
-            actions.pop_front();
+    /// Returns the server's position, if a report may need it.
+    fn position(&self) -> Option<RunPosition> {
+        let is_needed = self.keeps_actions && self.server.stop_reason().is_none();
+        let events = is_needed.then(|| self.server.inspect(|world| world.trace().recorded()))?;
+        Some((self.server.elapsed(), events))
+    }
+
+    fn log(&self, description: String, location: &'static Location<'static>, start: Option<RunPosition>) {
+        if let (Some(start), Some(end)) = (start, self.position()) {
+            let mut actions = self.actions.lock();
+            if actions.len() == MAX_ACTIONS {
+                actions.pop_front();
+            }
+            actions.push_back(Action { description, location, start, end });
         }
-        actions.push_back(action);
+    }
+
+    /// Runs an action of the test, and adds it to the report with the caller's source line.
+    #[track_caller]
+    pub(crate) fn act<T>(&self, description: String, action: impl FnOnce() -> T) -> T {
+        let start = self.position();
+        let result = action();
+        self.log(description, Location::caller(), start);
+        result
+    }
+
+    /// Like [`LiveHistory::act`]. An `async fn` cannot track its caller.
+    #[track_caller]
+    pub(crate) fn act_async<T>(
+        &self,
+        description: String,
+        action: impl Future<Output = T>,
+    ) -> impl Future<Output = T> {
+        let location = Location::caller();
+        async move {
+            let start = self.position();
+            let result = action.await;
+            self.log(description, location, start);
+            result
+        }
     }
 
     fn snapshot(&self) -> History {

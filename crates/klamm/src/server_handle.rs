@@ -3,18 +3,21 @@
 use std::ops::Deref;
 use std::panic::Location;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
+use std::time::Duration;
 
-use klamm_report::RunPosition;
 use klamm_server::{ClientSettings, Server, ServerSettings, StartError};
 use klamm_sorted::SortedMap;
-use klamm_test_support::{ReportMode, Reporter, TestLock};
+use klamm_test_support::{ReportMode, Reporter, TestLock, TestedCluster};
 use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
 use parking_lot::Mutex;
 
-use crate::report::{Action, LiveHistory};
+use crate::report::LiveHistory;
 #[cfg(feature = "scenarios")]
 use crate::steps::StepSession;
+
+/// The time after which a locked cluster counts as stuck.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A running server, with the source location at which each fault was injected.
 #[derive(Debug)]
@@ -35,11 +38,15 @@ pub(crate) struct ServerHandle {
     /// Whether a fault that never fired fails the test when the cluster is dropped.
     faults_must_fire: bool,
     injected_at: Mutex<SortedMap<FaultId, &'static Location<'static>>>,
+    /// The faults that are exempt from `faults_must_fire`.
+    pub(crate) optional_faults: Mutex<Vec<FaultId>>,
     /// The id of the current test's first fault.
     first_fault: AtomicU32,
     /// The number of produced records without a key or partition, which spreads them over
     /// partitions.
     pub(crate) unkeyed_records: AtomicUsize,
+    /// Whether the runner of `#[klamm::test]` has ended the test.
+    is_closed: AtomicBool,
 }
 
 impl ServerHandle {
@@ -51,7 +58,7 @@ impl ServerHandle {
         faults_must_fire: bool,
     ) -> Self {
         let server = Arc::new(server);
-        let history = LiveHistory::new(&server);
+        let history = LiveHistory::new(&server, report_mode);
         Self {
             settings: settings.with_ports_of(&server),
             server,
@@ -65,8 +72,10 @@ impl ServerHandle {
             printed_warnings: AtomicUsize::default(),
             faults_must_fire,
             injected_at: Mutex::default(),
+            optional_faults: Mutex::default(),
             first_fault: AtomicU32::default(),
             unkeyed_records: AtomicUsize::default(),
+            is_closed: AtomicBool::default(),
         }
     }
 
@@ -79,12 +88,15 @@ impl ServerHandle {
         }
         // The old server keeps its ports reserved until the new one has bound them.
         self.server.close();
-        self.server = Arc::new(Server::start_async(self.settings.clone()).await?);
+        let server = Arc::new(Server::start_async(self.settings.clone()).await?);
+        // A fault's handle may still have a reference to the old server.
+        std::mem::replace(&mut self.server, server).close_and_release();
         self.injected_at.get_mut().clear();
+        self.optional_faults.get_mut().clear();
         *self.first_fault.get_mut() = 0;
         *self.unkeyed_records.get_mut() = 0;
         *self.printed_warnings.get_mut() = 0;
-        self.history = LiveHistory::new(&self.server);
+        self.history = LiveHistory::new(&self.server, self.report_mode);
         self.reporter.set_evidence(self.history.clone());
         Ok(())
     }
@@ -99,7 +111,8 @@ impl ServerHandle {
     /// Like [`ServerHandle::check_faults`], without a report.
     pub(crate) fn end_faults(&self) -> Option<String> {
         #[cfg_attr(not(feature = "scenarios"), expect(unused_mut, reason = "only steps add to it"))]
-        let mut unfired = self.unfired_fault_lines(|id| !self.is_from_step(id));
+        let mut unfired = self
+            .unfired_fault_lines(|id| !self.is_from_step(id) && !self.optional_faults.lock().contains(&id));
         #[cfg(feature = "scenarios")]
         unfired.extend(self.steps.end());
         self.first_fault.store(self.server.inspect(World::next_fault_id).0, Ordering::Relaxed);
@@ -129,48 +142,10 @@ impl ServerHandle {
         fired == 0 && id.0 >= self.first_fault.load(Ordering::Relaxed)
     }
 
-    /// Returns the server's position, if a report may need it.
-    fn position(&self) -> Option<RunPosition> {
-        let is_needed = self.report_mode == ReportMode::Html && self.server.stop_reason().is_none();
-        let events = is_needed.then(|| self.server.inspect(|world| world.trace().recorded()))?;
-        Some((self.server.elapsed(), events))
-    }
-
-    fn log(&self, description: String, location: &'static Location<'static>, start: Option<RunPosition>) {
-        if let (Some(start), Some(end)) = (start, self.position()) {
-            self.history.push(Action { description, location, start, end });
-        }
-    }
-
-    /// Runs an action of the test, and adds it to the report with the caller's source line.
-    #[track_caller]
-    pub(crate) fn act<T>(&self, description: String, action: impl FnOnce() -> T) -> T {
-        let start = self.position();
-        let result = action();
-        self.log(description, Location::caller(), start);
-        result
-    }
-
-    /// Like [`ServerHandle::act`]. An `async fn` cannot track its caller.
-    #[track_caller]
-    pub(crate) fn act_async<T>(
-        &self,
-        description: String,
-        action: impl Future<Output = T>,
-    ) -> impl Future<Output = T> {
-        let location = Location::caller();
-        async move {
-            let start = self.position();
-            let result = action.await;
-            self.log(description, location, start);
-            result
-        }
-    }
-
     #[track_caller]
     pub(crate) fn inject(&self, fault: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
         let spec: FaultSpec = fault.into();
-        let id = self.act(format!("inject {}", spec.describe()), || self.server.inject_spec(spec))?;
+        let id = self.history.act(format!("inject {}", spec.describe()), || self.server.inject_spec(spec))?;
         self.injected_at.lock().insert(id, Location::caller());
         Ok(id)
     }
@@ -205,12 +180,32 @@ impl ServerHandle {
     /// Reports on a test when it drops the cluster or its guard. Returns the message for its faults
     /// that must fire and did not.
     pub(crate) fn report_outcome(&self) -> Option<String> {
+        self.print_warnings();
+        self.reporter.end_test(|| self.end_faults())
+    }
+
+    fn print_warnings(&self) {
         // Few tests have a subscriber for the server's log.
         let warnings = self.server.inspect(|world| world.fault_warnings().to_vec());
         for warning in warnings.iter().skip(self.printed_warnings.swap(warnings.len(), Ordering::Relaxed)) {
             eprintln!("klamm: warning: {warning}");
         }
-        self.reporter.end_test(|| self.end_faults())
+    }
+}
+
+impl TestedCluster for ServerHandle {
+    fn unfired_faults_message(&self) -> Option<String> {
+        self.end_faults()
+    }
+
+    fn stays_locked(&self) -> bool {
+        self.server.stays_locked(LOCK_TIMEOUT)
+    }
+
+    fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+        self.print_warnings();
+        self.server.close_and_release();
     }
 }
 
@@ -224,9 +219,12 @@ impl Deref for ServerHandle {
 
 impl Drop for ServerHandle {
     fn drop(&mut self) {
+        if *self.is_closed.get_mut() {
+            return;
+        }
         let unfired = self.report_outcome();
-        // The steps' thread may still have a reference to the server.
-        self.server.close();
+        // The steps' thread or a fault's handle may still have a reference to the server.
+        self.server.close_and_release();
         if let Some(unfired) = unfired {
             klamm_test_support::fail_test(&unfired);
         }

@@ -118,7 +118,7 @@ impl Cluster {
     #[track_caller]
     pub fn run(&self, steps: &str) -> impl Future<Output = Result<(), Error>> + use<'_> {
         let handle = self.handle();
-        handle.act_async(steps.to_owned(), handle.steps.run(&handle.server, steps.to_owned()))
+        handle.history.act_async(steps.to_owned(), handle.steps.run(&handle.server, steps.to_owned()))
     }
 
     /// Checks expectations against the current state. Give one per line, such as

@@ -1,14 +1,16 @@
-//! Topic creation while the cluster is running.
+//! Creates, deletes and lists topics while the cluster is running.
 
 use std::time::Duration;
 
+use klamm_coordinator::host::is_internal;
 use klamm_server::TopicSpec;
+use klamm_world::FaultError;
 
 use crate::cluster::Cluster;
 use crate::error::Error;
 
-/// The timeout for a new topic to become ready, in real time.
-const CREATE_TIMEOUT: Duration = Duration::from_secs(30);
+/// The timeout for creating or deleting a topic, in real time.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Cluster {
     /// Creates a topic with the given number of partitions and replication factor. Returns once
@@ -57,6 +59,29 @@ impl Cluster {
     ///
     /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
-        Ok(self.server().create_topic(&topic, CREATE_TIMEOUT).await?)
+        Ok(self.server().create_topic(&topic, TIMEOUT).await?)
+    }
+
+    /// Deletes a topic. Returns once it is gone from every broker's metadata.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Start`] if the topic does not exist, or is not deleted after 30 seconds of
+    /// real time.
+    pub async fn delete_topic(&self, topic: &str) -> Result<(), Error> {
+        Ok(self.server().delete_topic(topic, TIMEOUT).await?)
+    }
+
+    /// Returns the names of the topics in alphabetical order, without Kafka's internal topics.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Fault`] if no controller is running.
+    pub fn topics(&self) -> Result<Vec<String>, Error> {
+        let Some(topics) = self.inspect(|world| world.metadata().is_some().then(|| world.topics())) else {
+            let message = "cannot list the topics: no controller is running; start one".to_owned();
+            return Err(FaultError::Senseless(message).into());
+        };
+        Ok(topics.keys().filter(|name| !is_internal(name)).map(|name| name.to_string()).collect())
     }
 }

@@ -98,6 +98,17 @@ impl LogRecord {
     pub fn value_str(&self) -> Option<&str> {
         str::from_utf8(self.value.as_deref()?).ok()
     }
+
+    /// Returns the value of the last header with this key, as Java's `Headers.lastHeader` does, or
+    /// `None` if there is no such header or its value is null.
+    pub fn header(&self, key: &str) -> Option<&[u8]> {
+        self.headers.iter().rfind(|header| header.key == key)?.value.as_deref()
+    }
+
+    /// Like [`Self::header`], but also returns `None` if the value is not valid UTF-8.
+    pub fn header_str(&self, key: &str) -> Option<&str> {
+        str::from_utf8(self.header(key)?).ok()
+    }
 }
 
 /// A header of a record.

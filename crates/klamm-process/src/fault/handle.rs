@@ -1,10 +1,12 @@
 //! The id, status and handle of an injected fault.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tinyjson::JsonValue;
 
+use crate::api::Api;
 use crate::cluster_handle::ClusterHandle;
 use crate::error::Error;
 use crate::json::Json as _;
@@ -65,10 +67,15 @@ impl FaultHandle<'_> {
         FaultId(self.id)
     }
 
+    /// Returns a handle that does not borrow the cluster, and so can move into a task.
+    pub fn into_owned(self) -> OwnedFaultHandle {
+        OwnedFaultHandle { api: Arc::clone(&self.handle.api), id: self.id }
+    }
+
     /// Returns the number of times the fault has fired.
     #[track_caller]
     pub fn fired(self) -> u64 {
-        self.status().fired
+        self.into_owned().fired()
     }
 
     /// Waits until the fault has fired at least `times` times.
@@ -78,8 +85,7 @@ impl FaultHandle<'_> {
     /// Returns [`Error::Timeout`] after `timeout` of real time, with the reason why the fault has
     /// not fired.
     pub async fn wait_until_fired(self, times: u64, timeout: Duration) -> Result<(), Error> {
-        let (api, path) = (self.handle.api.clone(), self.fired_path(times));
-        spawn_blocking(move || api.wait(&path, timeout).map(drop)).await
+        self.into_owned().wait_until_fired(times, timeout).await
     }
 
     /// Like [`Self::wait_until_fired`], but blocks.
@@ -88,35 +94,96 @@ impl FaultHandle<'_> {
     ///
     /// See [`Self::wait_until_fired`].
     pub fn wait_until_fired_blocking(self, times: u64, timeout: Duration) -> Result<(), Error> {
-        self.handle.api.wait(&self.fired_path(times), timeout).map(drop)
+        self.into_owned().wait_until_fired_blocking(times, timeout)
     }
 
     /// Returns the number of messages that the fault is currently holding.
     #[track_caller]
     pub fn held(self) -> usize {
-        self.status().held
+        self.into_owned().held()
     }
 
     /// Returns `true` if the fault can still fire.
     #[track_caller]
     pub fn is_armed(self) -> bool {
-        self.status().armed
+        self.into_owned().is_armed()
     }
 
     /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
     /// ended.
     #[track_caller]
     pub fn heal(self) {
-        or_panic(self.handle.heal(self.id));
+        self.into_owned().heal();
+    }
+}
+
+/// A [`FaultHandle`] that can move into a task or a thread. It does not keep the cluster running, so
+/// its methods fail after the cluster has been dropped.
+#[derive(Debug, Clone)]
+#[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
+pub struct OwnedFaultHandle {
+    api: Arc<Api>,
+    id: u32,
+}
+
+impl OwnedFaultHandle {
+    /// Returns the id that identifies the fault in the trace.
+    pub const fn id(&self) -> FaultId {
+        FaultId(self.id)
     }
 
-    fn fired_path(self, times: u64) -> String {
+    /// Returns the number of times the fault has fired.
+    #[track_caller]
+    pub fn fired(&self) -> u64 {
+        self.status().fired
+    }
+
+    /// Waits until the fault has fired at least `times` times.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Timeout`] after `timeout` of real time, with the reason why the fault has
+    /// not fired.
+    pub async fn wait_until_fired(&self, times: u64, timeout: Duration) -> Result<(), Error> {
+        let (api, path) = (self.api.clone(), self.fired_path(times));
+        spawn_blocking(move || api.wait(&path, timeout).map(drop)).await
+    }
+
+    /// Like [`Self::wait_until_fired`], but blocks.
+    ///
+    /// # Errors
+    ///
+    /// See [`Self::wait_until_fired`].
+    pub fn wait_until_fired_blocking(&self, times: u64, timeout: Duration) -> Result<(), Error> {
+        self.api.wait(&self.fired_path(times), timeout).map(drop)
+    }
+
+    /// Returns the number of messages that the fault is currently holding.
+    #[track_caller]
+    pub fn held(&self) -> usize {
+        self.status().held
+    }
+
+    /// Returns `true` if the fault can still fire.
+    #[track_caller]
+    pub fn is_armed(&self) -> bool {
+        self.status().armed
+    }
+
+    /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
+    /// ended.
+    #[track_caller]
+    pub fn heal(&self) {
+        or_panic(self.api.heal(self.id));
+    }
+
+    fn fired_path(&self, times: u64) -> String {
         format!("/v1/faults/{}/fired?times={times}", self.id)
     }
 
     #[track_caller]
-    fn status(self) -> FaultStatus {
-        FaultStatus::read(&or_panic(self.handle.api.get(&format!("/v1/faults/{}", self.id))))
+    fn status(&self) -> FaultStatus {
+        FaultStatus::read(&or_panic(self.api.get(&format!("/v1/faults/{}", self.id))))
     }
 }
 

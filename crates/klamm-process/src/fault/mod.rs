@@ -13,7 +13,7 @@ mod schema_registry;
 
 pub use self::breakpoint::{ArmedBreakpoint, BreakpointBuilder};
 pub use self::cluster::Faults;
-pub use self::handle::{FaultHandle, FaultId, FaultStatus};
+pub use self::handle::{FaultHandle, FaultId, FaultStatus, OwnedFaultHandle};
 pub use self::network::Network;
 pub use self::node::{Node, WrongCertificate};
 pub use self::request::RequestRule;

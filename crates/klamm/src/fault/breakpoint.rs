@@ -20,12 +20,17 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 pub struct BreakpointBuilder<'a> {
     handle: &'a ServerHandle,
     breakpoint: Result<Breakpoint, String>,
+    must_fire: bool,
 }
 
 impl<'a> BreakpointBuilder<'a> {
     pub(super) fn new(handle: &'a ServerHandle, name: &str) -> Self {
         let point = name.parse::<BreakpointKind>();
-        Self { handle, breakpoint: point.map(Breakpoint::at).map_err(|error| error.to_string()) }
+        Self {
+            handle,
+            breakpoint: point.map(Breakpoint::at).map_err(|error| error.to_string()),
+            must_fire: true,
+        }
     }
 
     /// Restricts the breakpoint to this node.
@@ -43,6 +48,12 @@ impl<'a> BreakpointBuilder<'a> {
         self.with(|breakpoint| breakpoint.nth(n))
     }
 
+    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire).
+    pub const fn may_not_fire(mut self) -> Self {
+        self.must_fire = false;
+        self
+    }
+
     /// Arms the breakpoint.
     ///
     /// # Errors
@@ -52,11 +63,11 @@ impl<'a> BreakpointBuilder<'a> {
     #[track_caller]
     pub fn arm(self) -> Result<ArmedBreakpoint<'a>, Error> {
         let breakpoint = self.breakpoint.map_err(|message| Error::NoBreakpoint { message })?;
-        Ok(ArmedBreakpoint { fault: inject(self.handle, breakpoint)? })
+        Ok(ArmedBreakpoint { fault: inject(self.handle, breakpoint)?.with_must_fire(self.must_fire) })
     }
 
     fn with(self, change: impl FnOnce(Breakpoint) -> Breakpoint) -> Self {
-        Self { handle: self.handle, breakpoint: self.breakpoint.map(change) }
+        Self { breakpoint: self.breakpoint.map(change), ..self }
     }
 }
 

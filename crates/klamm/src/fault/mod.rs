@@ -1,23 +1,30 @@
 //! Fault injection: the builders that inject faults, and the types that define them.
 
 mod breakpoint;
+mod handle;
 mod network;
 mod node;
 mod request;
 mod request_list;
 mod schema_registry;
 
-use std::time::{Duration, Instant};
-
 pub use klamm_common::BreakpointKind;
-use klamm_report::Wait;
 pub use klamm_report::history::{AppliedFault, SentRequest};
 use klamm_wire::ApiKey;
 pub use klamm_world::ResponseCorruption;
-#[doc(inline)]
+// The old names and the internal types, which keep working.
+#[doc(hidden)]
 pub use klamm_world::fault::*;
+#[doc(inline)]
+pub use klamm_world::fault::{
+    Breakpoint, Chance, ClusterFault, CutMode, DiskFault, DiskLocation, DiskOperation, DiskScope, Fault,
+    FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus, Link, LogWork, MessageFilter, NetworkFault,
+    NodeFault, Peer, PowerLossPolicy, RequestAction, RequestFault, RequestFaultOptions, RequestMatch,
+    RequestOrigin, SchemaRegistryAction, SchemaRegistryFault, SchemaRegistryMatch, Trigger, WrongCertificate,
+};
 
 pub use self::breakpoint::{ArmedBreakpoint, BreakpointBuilder};
+pub use self::handle::{FaultHandle, OwnedFaultHandle};
 pub use self::network::Network;
 pub use self::node::Node;
 pub use self::request::RequestRule;
@@ -58,6 +65,7 @@ impl<'a> Faults<'a> {
             handle: self.handle,
             filter: RequestMatch::api(api.into()),
             options: RequestFaultOptions::default(),
+            must_fire: true,
         }
     }
 
@@ -73,12 +81,13 @@ impl<'a> Faults<'a> {
             handle: self.handle,
             filter: RequestMatch::any(),
             options: RequestFaultOptions::default(),
+            must_fire: true,
         }
     }
 
     /// Starts a rule for the requests to the Schema Registry.
     pub fn on_schema_registry(self) -> SchemaRegistryRule<'a> {
-        SchemaRegistryRule { handle: self.handle, filter: SchemaRegistryMatch::default() }
+        SchemaRegistryRule { handle: self.handle, filter: SchemaRegistryMatch::default(), must_fire: true }
     }
 
     /// Injects any fault, using the fault types that scenarios and the simulator also use.
@@ -250,7 +259,7 @@ impl<'a> Faults<'a> {
     /// had no effect.
     ///
     /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire) runs this check
-    /// automatically at the end of the test.
+    /// automatically at the end of the test, except for the faults marked with `may_not_fire`.
     ///
     /// # Panics
     ///
@@ -299,71 +308,6 @@ impl Cluster {
     /// ```
     pub fn breakpoint(&self, name: &str) -> BreakpointBuilder<'_> {
         BreakpointBuilder::new(self.handle(), name)
-    }
-}
-
-/// A handle to an injected fault. Dropping the handle does not heal the fault.
-#[derive(Debug, Clone, Copy)]
-#[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
-pub struct FaultHandle<'a> {
-    handle: &'a ServerHandle,
-    id: FaultId,
-}
-
-impl FaultHandle<'_> {
-    /// Returns the id that identifies the fault in the trace.
-    pub const fn id(self) -> FaultId {
-        self.id
-    }
-
-    /// Returns the number of times the fault has fired.
-    pub fn fired(self) -> u64 {
-        self.handle.inspect(|world| world.fault_info(self.id).map_or(0, |status| status.fired))
-    }
-
-    /// Waits until the fault has fired at least `times` times.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`Error::Timeout`] after `timeout` of real time, with the reason why the fault has
-    /// not fired.
-    pub async fn wait_until_fired(self, times: u64, timeout: Duration) -> Result<(), Error> {
-        let (wait, start) = (Wait::new(times, timeout), Instant::now());
-        let poll = |world: &klamm_world::World| {
-            let (fault, reason) = (world.fault_info(self.id)?, world.unfired_reason(self.id));
-            match wait.poll_fault(&fault, reason.as_deref(), start.elapsed()) {
-                Ok(has_fired) => has_fired.then_some(Ok(())),
-                Err(state) => Some(Err(Error::Timeout { after: timeout, state })),
-            }
-        };
-        self.handle.wait_for(Duration::MAX, poll).await.expect("only the poll ends the wait")
-    }
-
-    /// Like [`Self::wait_until_fired`], but blocks.
-    ///
-    /// # Errors
-    ///
-    /// See [`Self::wait_until_fired`].
-    pub fn wait_until_fired_blocking(self, times: u64, timeout: Duration) -> Result<(), Error> {
-        klamm_server::block_on(self.wait_until_fired(times, timeout))
-    }
-
-    /// Returns the number of messages that the fault is currently holding.
-    pub fn held(self) -> usize {
-        self.handle.inspect(|world| world.fault_info(self.id).map_or(0, |status| status.held))
-    }
-
-    /// Returns `true` if the fault can still fire.
-    pub fn is_armed(self) -> bool {
-        self.handle.inspect(|world| world.fault_info(self.id).is_some_and(|status| status.armed))
-    }
-
-    /// Heals the fault and releases everything that it holds. Does nothing if the fault has already
-    /// ended.
-    #[track_caller]
-    pub fn heal(self) {
-        // The only possible errors mean that there is nothing to heal.
-        let _ = self.handle.act(format!("heal fault {}", self.id), || self.handle.heal(self.id));
     }
 }
 

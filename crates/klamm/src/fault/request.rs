@@ -24,6 +24,7 @@ pub struct RequestRule<'a> {
     pub(super) handle: &'a ServerHandle,
     pub(super) filter: RequestMatch,
     pub(super) options: RequestFaultOptions,
+    pub(super) must_fire: bool,
 }
 
 #[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
@@ -80,6 +81,12 @@ impl<'a> RequestRule<'a> {
         self.with(|on| on.nth(n))
     }
 
+    /// Lets `count` matching requests through before the fault fires.
+    pub const fn skip(mut self, count: u32) -> Self {
+        self.filter.skip = count;
+        self
+    }
+
     /// Fires only on the first `count` matching requests.
     pub fn first(self, count: u32) -> Self {
         self.with(|on| on.first(count))
@@ -88,6 +95,12 @@ impl<'a> RequestRule<'a> {
     /// Fires on each matching request with a probability of `percent` percent.
     pub fn chance_percent(self, percent: u32) -> Self {
         self.with(|on| on.chance(Chance::percent(percent)))
+    }
+
+    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire).
+    pub const fn may_not_fire(mut self) -> Self {
+        self.must_fire = false;
+        self
     }
 
     /// Returns this error for the topic, partition or group that the rule names, or for all if it
@@ -214,7 +227,7 @@ impl<'a> RequestRule<'a> {
     #[track_caller]
     pub fn then(self, action: RequestAction) -> Result<FaultHandle<'a>, Error> {
         let spec = FaultSpec::request(self.filter.then(action), self.options);
-        Ok(FaultHandle { handle: self.handle, id: self.handle.inject(spec)? })
+        Ok(FaultHandle { handle: self.handle, id: self.handle.inject(spec)? }.with_must_fire(self.must_fire))
     }
 
     fn with(self, change: impl FnOnce(RequestMatch) -> RequestMatch) -> Self {

@@ -20,6 +20,7 @@ use crate::server_handle::ServerHandle;
 pub struct SchemaRegistryRule<'a> {
     pub(super) handle: &'a ServerHandle,
     pub(super) filter: SchemaRegistryMatch,
+    pub(super) must_fire: bool,
 }
 
 #[expect(clippy::missing_errors_doc, reason = "errors are documented on the type")]
@@ -79,9 +80,15 @@ impl<'a> SchemaRegistryRule<'a> {
         self.inject(SchemaRegistryAction::Status(status))
     }
 
+    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire).
+    pub const fn may_not_fire(mut self) -> Self {
+        self.must_fire = false;
+        self
+    }
+
     #[track_caller]
     fn inject(self, action: SchemaRegistryAction) -> Result<FaultHandle<'a>, Error> {
         let id = self.handle.inject(FaultSpec::SchemaRegistry(self.filter.then(action)))?;
-        Ok(FaultHandle { handle: self.handle, id })
+        Ok(FaultHandle { handle: self.handle, id }.with_must_fire(self.must_fire))
     }
 }

@@ -1,45 +1,12 @@
 //! Tests what a failed test prints. Each test runs itself again in a subprocess, where it fails.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::process::Command;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 
-use tempfile::TempDir;
-
 use super::api::{ApiKey, TestResult, blocking};
 use super::builder;
-
-/// The environment variable that is set in the subprocess.
-const SUBPROCESS: &str = "KLAMM_TEST_SUBPROCESS";
-
-fn is_subprocess() -> bool {
-    std::env::var_os(SUBPROCESS).is_some()
-}
-
-struct Run {
-    passed: bool,
-    printed: String,
-    dir: TempDir,
-}
-
-/// Runs the current test in a subprocess.
-fn run_again(environment: &[(&str, &str)], options: &[&str]) -> Run {
-    // The builder selects the binary, which the subprocess must not build again.
-    let _ = builder();
-    let dir = tempfile::tempdir().unwrap();
-    let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", std::thread::current().name().unwrap()]).args(options).current_dir(&dir);
-    for variable in ["CI", "KLAMM_REPORT", "KLAMM_REPORT_DIR", "KLAMM_SEED", "NEXTEST", "RUST_TEST_NOCAPTURE"]
-    {
-        command.env_remove(variable);
-    }
-    command.envs(std::env::var_os("KLAMM").map(|binary| ("KLAMM_BINARY", binary)));
-    let output = command.env(SUBPROCESS, "1").envs(environment.iter().copied()).output().unwrap();
-    let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(printed.contains("running 1 test"), "{printed}");
-    Run { passed: output.status.success(), printed, dir }
-}
+use super::subprocess::{Run, is_subprocess, run_again};
 
 fn with_crash() -> blocking::Cluster {
     let cluster = builder().topic("t", 1, 3).faults_must_fire().start_blocking().unwrap();

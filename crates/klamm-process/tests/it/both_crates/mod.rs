@@ -8,8 +8,10 @@ mod in_process {
         api::Cluster::builder()
     }
 
+    mod attribute;
     mod failures;
     mod requests;
+    mod subprocess;
     mod suite;
     mod waits;
 }
@@ -20,8 +22,10 @@ mod child_process {
 
     use crate::local_binary::cluster as builder;
 
+    mod attribute;
     mod failures;
     mod requests;
+    mod subprocess;
     mod suite;
     mod waits;
 }

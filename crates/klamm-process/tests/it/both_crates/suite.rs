@@ -354,3 +354,64 @@ fn rolling_restart_includes_a_stopped_broker() -> TestResult {
     assert_eq!(cluster.partition("t", 0)?.isr.len(), 3);
     Ok(())
 }
+
+#[test]
+fn topics_and_brokers_are_listed_and_a_topic_is_deleted() -> TestResult {
+    let cluster = builder().topic("orders", 1, 3).topic("__audit", 1, 3).start_blocking()?;
+    cluster.create_topic("__consumer_offsets", 1, 3)?;
+    assert_eq!(cluster.topics()?, ["__audit", "orders"]);
+    cluster.delete_topic("orders")?;
+    assert_eq!(cluster.topics()?, ["__audit"]);
+    assert!(cluster.delete_topic("orders").is_err());
+
+    cluster.brokers()[1].crash()?;
+    let brokers = Vec::from_iter(cluster.brokers().iter().map(|broker| (broker.id(), broker.is_up())));
+    assert_eq!(brokers, [(1, true), (2, false), (3, true)]);
+    cluster.controller(100)?.crash()?;
+    assert!(cluster.topics().unwrap_err().to_string().contains("no controller is running"));
+    Ok(())
+}
+
+#[test]
+fn header_is_the_last_one_with_its_key() -> TestResult {
+    let cluster = builder().topic("t", 1, 3).start_blocking()?;
+    let record =
+        ProducerRecord::new("a").header("hop", "first").header("hop", "last").header("raw", vec![255]);
+    cluster.produce("t", record)?;
+    let record = &cluster.committed_records("t", 0)?[0];
+    assert_eq!(record.header_str("hop"), Some("last"));
+    assert_eq!((record.header("raw"), record.header_str("raw")), (Some(&[255][..]), None));
+    assert_eq!(record.header("other"), None);
+    Ok(())
+}
+
+#[test]
+fn fault_skips_requests_and_need_not_fire() -> TestResult {
+    let cluster = builder().topic("t", 1, 3).faults_must_fire().start_blocking()?;
+    let produce = || cluster.faults().on_client(ApiKey::Produce);
+    let _fault = produce().skip(2).first(1).error(ErrorCode::InvalidRecord)?;
+    let _unfired = produce().topic("t").skip(100).may_not_fire().close_before()?;
+    let _unreached = cluster.breakpoint("after_append_before_ack").nth(100).may_not_fire().arm()?;
+    assert_eq!([(); 4].map(|()| cluster.produce("t", "a").is_ok()), [true, true, false, true]);
+    assert_eq!(cluster.faults().unfired().len(), 2);
+    Ok(())
+}
+
+#[test]
+fn owned_fault_handle_moves_into_a_thread_and_does_not_keep_the_cluster() -> TestResult {
+    let cluster = builder().brokers(1).topic("t", 1, 1).start_blocking()?;
+    let hold = cluster.faults().on_client(ApiKey::Produce).hold()?.into_owned();
+    let healer = std::thread::spawn(move || {
+        hold.wait_until_fired_blocking(1, TIMEOUT).unwrap();
+        hold.heal();
+        hold
+    });
+    cluster.produce("t", "a")?;
+    let hold = healer.join().unwrap();
+    assert!(hold.fired() >= 1 && !hold.is_armed());
+
+    let address = cluster.bootstrap_servers();
+    drop(cluster);
+    assert!(std::net::TcpStream::connect(address).is_err());
+    Ok(())
+}

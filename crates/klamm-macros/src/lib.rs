@@ -1,0 +1,56 @@
+//! The `#[klamm::test]` attribute. Use it through the `macros` feature of `klamm` or `klamm-process`.
+//!
+//! It only translates its options to calls of the cluster's `Builder` and of the `TestRunner` in
+//! `klamm-test-support`. It reaches both through the type of the test's parameter, so it works with
+//! either crate, under any name.
+
+#![warn(missing_docs)]
+
+mod expand;
+mod options;
+
+use proc_macro::TokenStream;
+
+/// Runs a test with its own cluster.
+///
+/// ```text
+/// #[klamm::test(topic("orders", 6, 3), faults_must_fire)]
+/// async fn an_order_is_billed(cluster: &klamm::Cluster) -> anyhow::Result<()> {
+///     tokio::spawn(billing::run(cluster.bootstrap_servers()));
+///     cluster.produce("orders", "a book").await?;
+///     cluster.wait_until_caught_up("billing").await?;
+///     Ok(())
+/// }
+/// ```
+///
+/// An async test runs on tokio and takes `&klamm::Cluster`. A synchronous test takes
+/// `&klamm::blocking::Cluster`. To move the cluster into a task or a thread, take an `Arc` of it.
+///
+/// When the test ends, its tasks are dropped before the cluster. If it panics, returns an error of
+/// any type or times out, the cluster prints its findings and its seed, and can write a report.
+/// `#[ignore]` and `#[should_panic]` work as usual.
+///
+/// # Options
+///
+/// | Option | Effect |
+/// |---|---|
+/// | `topic("orders", 6, 3)` | Creates a topic with 6 partitions and 3 replicas. Can be repeated. |
+/// | `config("min.insync.replicas", "2")` | Sets a broker property. Can be repeated. |
+/// | `brokers = 1`, `controllers = 3`, `kafka_version = "3.9"`, `seed = 42` | Calls the `Builder` method with this name. |
+/// | `faults_must_fire`, `fast`, `schema_registry` | Calls the `Builder` method with this name. |
+/// | `builder = secured_cluster()` | Starts from any `Builder`. The options above are applied to it. |
+/// | `timeout = "90s"` | Fails the test after this time, in `ms`, `s`, `m` or `h`. The default is 2 minutes, or 30 with `virtual_time`. |
+/// | `virtual_time` | Skips the time in which the test, its clients and the cluster all wait. Needs the `virtual-time` feature. |
+/// | `flavor = "multi_thread"`, `worker_threads = 4` | Selects the runtime, as for `#[tokio::test]`. |
+///
+/// With `virtual_time`, the test runs in a child process, and its timeout is in virtual time too.
+/// That needs Linux on x86-64 and ptrace. Elsewhere, the test prints the reason and runs in real
+/// time.
+#[proc_macro_attribute]
+pub fn test(options: TokenStream, function: TokenStream) -> TokenStream {
+    match expand::expand(options.into(), function.clone().into()) {
+        Ok(test) => test.into(),
+        // Keeping the function avoids further errors about its imports, and keeps it working in an IDE.
+        Err(error) => TokenStream::from_iter([error.into_compile_error().into(), function]),
+    }
+}

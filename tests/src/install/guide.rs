@@ -38,9 +38,9 @@ const RUST: Guide = Guide {
     page: "docs/guides/quickstart-rust.md",
     init: &["cargo init --vcs none --lib"],
     test: "cargo test",
-    passed: "test an_order_survives_a_failover_exactly_once ... ok",
+    passed: "test an_order_is_billed_once_if_an_ack_is_lost ... ok",
     edit: (r#""enable.idempotence", "true""#, r#""enable.idempotence", "false""#),
-    failed: "left: Some(2)",
+    failed: "left: 2",
     recipes: None,
     type_check: &[],
 };
@@ -51,7 +51,6 @@ impl Guide {
         name: "readme",
         page: "README.md",
         passed: "test an_order_is_stored_once_if_its_ack_is_lost ... ok",
-        failed: "left: 2",
         recipes: Some(recipes::RUST),
         type_check: &["cargo test --no-run"],
         ..RUST
@@ -62,7 +61,9 @@ impl Guide {
     pub const RUST_PROCESS: Self = Self {
         name: "rust-process",
         page: "crates/klamm-process/README.md",
+        passed: "test an_order_survives_a_failover_exactly_once ... ok",
         edit: ("idempotence=#true", "idempotence=#false"),
+        failed: "left: Some(2)",
         ..RUST
     };
     /// The Python quickstart.

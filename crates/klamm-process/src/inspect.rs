@@ -16,16 +16,15 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Failed`] if no controller is running.
+    /// Returns [`Error::Refused`] if no controller is running.
     pub fn topics(&self) -> Result<Vec<String>, Error> {
         let world = self.handle().api.world()?;
         let controllers: Vec<_> =
             world.nodes().into_iter().filter(|node| node.role == NodeRole::Controller).collect();
         // A proxy does not know the controllers.
         if !controllers.is_empty() && controllers.iter().all(|controller| !controller.up) {
-            return Err(Error::Failed(
-                "cannot list the topics: no controller is running; start one".to_owned(),
-            ));
+            let message = "there is no active controller, so nothing can be listed".to_owned();
+            return Err(Error::Refused { name: "NODE_DOWN".to_owned(), message });
         }
         Ok(world.topics().into_keys().filter(|name| !INTERNAL_TOPICS.contains(&name.as_str())).collect())
     }

@@ -79,8 +79,7 @@ impl Cluster {
     /// Returns [`Error::Fault`] if no controller is running.
     pub fn topics(&self) -> Result<Vec<String>, Error> {
         let Some(topics) = self.inspect(|world| world.metadata().is_some().then(|| world.topics())) else {
-            let message = "cannot list the topics: no controller is running; start one".to_owned();
-            return Err(FaultError::Senseless(message).into());
+            return Err(FaultError::NoController("listed").into());
         };
         Ok(topics.keys().filter(|name| !is_internal(name)).map(|name| name.to_string()).collect())
     }

@@ -368,7 +368,7 @@ fn topics_and_brokers_are_listed_and_a_topic_is_deleted() -> TestResult {
     let brokers = Vec::from_iter(cluster.brokers().iter().map(|broker| (broker.id(), broker.is_up())));
     assert_eq!(brokers, [(1, true), (2, false), (3, true)]);
     cluster.controller(100)?.crash()?;
-    assert!(cluster.topics().unwrap_err().to_string().contains("no controller is running"));
+    assert_eq!(cluster.topics().unwrap_err().kind(), ErrorKind::Unavailable);
     Ok(())
 }
 

@@ -5,8 +5,9 @@ Each final commit must fail at the coordinator's connection, instead of waiting 
 
 import socket
 
-import common
 from confluent_kafka import Consumer, KafkaError
+
+import common
 
 KINDS = {
     "eager": {},
@@ -35,20 +36,28 @@ def program(bootstrap, _unique):
                 "group.id": kind,
                 "auto.offset.reset": "earliest",
                 "auto.commit.interval.ms": 3_600_000,
-                "on_commit": lambda error, _, kind=kind: commits[kind].append(error and error.code()),
+                "on_commit": lambda error, _, kind=kind: commits[kind].append(
+                    error and error.code()
+                ),
                 **settings,
             }
         )
         consumers[kind].subscribe(["orders"])
     for kind, consumer in consumers.items():
-        common.wait_for(f"a record for {kind}", lambda consumer=consumer: consumer.poll(0.1) is not None)
+        common.wait_for(
+            f"a record for {kind}", lambda consumer=consumer: consumer.poll(0.1) is not None
+        )
     print("consumed", flush=True)
     common.wait_for("the cluster to stop", lambda: all(map(is_refused, bootstrap.split(","))))
     for kind, consumer in consumers.items():
-        failed = common.wait_for(f"an error for {kind}", lambda consumer=consumer: consumer.poll(0.1))
+        failed = common.wait_for(
+            f"an error for {kind}", lambda consumer=consumer: consumer.poll(0.1)
+        )
         common.check(failed.error(), "{} got a record from a stopped cluster", kind)
         consumer.close()
-        common.check(commits[kind] == [KafkaError.UNKNOWN], "the commits of {} got {}", kind, commits[kind])
+        common.check(
+            commits[kind] == [KafkaError.UNKNOWN], "the commits of {} got {}", kind, commits[kind]
+        )
     return {"consumers": len(consumers)}
 
 

@@ -92,8 +92,8 @@ const RECIPES: [Recipe; 25] = [
     once("TRANSACTION; move-transaction-coordinator x"),
 ];
 
-/// The recipes after which some consumers stop with Kafka's timing too. An authentication error ends
-/// Java's KIP-848 consumer, and a recreated topic has no records.
+/// The recipes after which some consumers stop with Kafka's timing too. An authentication error
+/// ends Java's KIP-848 consumer, and a recreated topic has no records.
 const STALLING: [&str; 2] = ["expire-credentials", "recreate-topic in"];
 
 const TRANSACTION: &str =
@@ -176,7 +176,8 @@ struct Pair {
     fast: Cluster,
 }
 
-/// Waits until each of the consumers has processed this many more records. Returns those that have not.
+/// Waits until each of the consumers has processed this many more records. Returns those that have
+/// not.
 fn wait_for_records(processes: &[Running], consumers: &[String], count: usize) -> Vec<String> {
     let output = || processes.iter().map(Running::stdout).collect::<String>();
     let before = output();

@@ -76,8 +76,8 @@ impl Library {
     }
 }
 
-/// Returns `true` for the default `client.id` of a library with a setting that fixes the Kafka version:
-/// `api_version` in kafka-python, `Version` in sarama, `MaxVersions` in franz-go, and
+/// Returns `true` for the default `client.id` of a library with a setting that fixes the Kafka
+/// version: `api_version` in kafka-python, `Version` in sarama, `MaxVersions` in franz-go, and
 /// `broker.version.fallback` in librdkafka.
 pub(crate) fn has_version_setting(client: &str) -> bool {
     ["kafka-python", "sarama", "kgo", "rdkafka"].iter().any(|prefix| client.starts_with(prefix))

@@ -1,4 +1,5 @@
-//! The `#[klamm::test]` attribute. Use it through the `macros` feature of `klamm` or `klamm-process`.
+//! The `#[klamm::test]` attribute. Use it through the `macros` feature of `klamm` or
+//! `klamm-process`.
 //!
 //! It only translates its options to calls of the cluster's `Builder` and of the `TestRunner` in
 //! `klamm-test-support`. It reaches both through the type of the test's parameter, so it works with
@@ -28,7 +29,7 @@ use proc_macro::TokenStream;
 ///
 /// When the test ends, its tasks are dropped before the cluster. If it panics, returns an error of
 /// any type or times out, the cluster prints its findings and its seed, and can write a report.
-/// `#[ignore]` and `#[should_panic]` work as usual.
+/// The attributes `ignore` and `should_panic` work as usual.
 ///
 /// # Options
 ///
@@ -50,7 +51,8 @@ use proc_macro::TokenStream;
 pub fn test(options: TokenStream, function: TokenStream) -> TokenStream {
     match expand::expand(options.into(), function.clone().into()) {
         Ok(test) => test.into(),
-        // Keeping the function avoids further errors about its imports, and keeps it working in an IDE.
+        // Keeping the function avoids further errors about its imports, and keeps it working in an
+        // IDE.
         Err(error) => TokenStream::from_iter([error.into_compile_error().into(), function]),
     }
 }

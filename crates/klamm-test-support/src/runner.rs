@@ -111,8 +111,8 @@ impl<C: Send + Sync + 'static> TestRunner<C> {
     ///
     /// # Panics
     ///
-    /// Panics only if the test does. Other failures are returned, so that they also fail a test with
-    /// `#[should_panic]`.
+    /// Panics only if the test does. Other failures are returned, so that they also fail a test
+    /// with `#[should_panic]`.
     pub fn run<T: TestOutcome>(self, test: impl FnOnce(Arc<C>) -> T + Send + 'static) -> ExitCode {
         self.run_body(Box::new(|cluster, ending| ending.send_result_of(|| test(cluster))), Box::new(|| {}))
     }

@@ -351,8 +351,8 @@ impl Broker<'_> {
     /// The port is open when this returns, but the broker closes every connection until the
     /// controller has unfenced it. After a crash, that happens once the session of its previous
     /// incarnation has expired (`broker.session.timeout.ms`), which takes about ten seconds, as in
-    /// Kafka. For an outage that ends in milliseconds, use [`brokers_down`](cluster::Cluster::brokers_down) and
-    /// heal it.
+    /// Kafka. For an outage that ends in milliseconds, use
+    /// [`brokers_down`](cluster::Cluster::brokers_down) and heal it.
     ///
     /// # Errors
     ///

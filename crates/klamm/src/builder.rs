@@ -224,7 +224,8 @@ impl Builder {
 
     /// Loads a file's records into a topic at startup and after each reset. The file has plain
     /// lines, or the JSON of `klamm consume --json` or `kcat -J`. A topic that is not declared is
-    /// created with `default.replication.factor` replicas if you set that, or else with up to three.
+    /// created with `default.replication.factor` replicas if you set that, or else with up to
+    /// three.
     ///
     /// `"orders:values"` or `"orders:dump"` as the topic states the format, instead of guessing it.
     pub fn records(mut self, topic: &str, file: impl Into<PathBuf>) -> Self {

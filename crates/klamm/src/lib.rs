@@ -55,8 +55,8 @@
 //!
 //! If a test panics or returns the error of a [`TestResult`], the cluster that it has used
 //! prints its findings and its [seed](Builder::seed). It can also write an HTML report of its
-//! history; see [`Builder::report`]. With `#[klamm::test]`, the same applies to an error of any type
-//! and to a timeout.
+//! history; see [`Builder::report`]. With `#[klamm::test]`, the same applies to an error of any
+//! type and to a timeout.
 //!
 //! # Threads and cleanup
 //!

@@ -48,7 +48,8 @@ fn corrected_faults_replay_identically() {
 #[test]
 fn forced_compaction_replays_identically() {
     let world = replay("compact.rec");
-    // In this release, `compact` kept the tombstone at offset 1 of `t`, and skipped the followers of `u`.
+    // In this release, `compact` kept the tombstone at offset 1 of `t`, and skipped the followers
+    // of `u`.
     assert_eq!(offsets(&world, "t"), [[1, 2]; 3]);
     assert_eq!(offsets(&world, "u"), [vec![0, 1], vec![0, 1], vec![1]]);
 }

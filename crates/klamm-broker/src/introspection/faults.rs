@@ -55,7 +55,8 @@ impl Broker {
     pub fn compact_whole_log(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) {
         let BrokerComponents { services, replica_manager, .. } = &mut self.components;
         if replica_manager.replicas.by_name(partition).is_some_and(|replica| replica.log.is_cleaning()) {
-            // The compaction in progress does not cover the segments that were rolled since it began.
+            // The compaction in progress does not cover the segments that were rolled since it
+            // began.
             self.log_maintenance.compact_now(replica_manager, services, ctx, partition, Log::start_cleaning);
         }
         self.log_maintenance.compact_now(replica_manager, services, ctx, partition, Log::start_full_cleaning);
@@ -67,8 +68,8 @@ impl Broker {
         self.components.replica_manager.replicas.by_name(partition)?.log.cleaning_obstacle(now.millis())
     }
 
-    /// Returns the leader epoch and the end of the committed records that a follower has fetched, if
-    /// this broker is the partition's leader.
+    /// Returns the leader epoch and the end of the committed records that a follower has fetched,
+    /// if this broker is the partition's leader.
     pub fn committed_on(&self, partition: &TopicPartition, follower: NodeId) -> Option<EpochEndOffset> {
         let leader = self.components.replica_manager.replicas.by_name(partition)?;
         let fetched = leader.leader_state.as_ref()?.remote(follower)?.log_end_offset;

@@ -191,8 +191,8 @@ fn recording_and_trace_from_77211cb_show_the_same_events() {
     assert_eq!(without_ids(&replayed_trace), without_ids(&traced));
 }
 
-/// Release 0.4.0 recorded `compact` and `apply-retention` with lagging followers, `compact` without a
-/// dirty segment, a commit during the abort of `time-out-next-transaction`, and `PRODUCER_FENCED`
+/// Release 0.4.0 recorded `compact` and `apply-retention` with lagging followers, `compact` without
+/// a dirty segment, a commit during the abort of `time-out-next-transaction`, and `PRODUCER_FENCED`
 /// for KafkaJS.
 #[test]
 fn faults_that_were_corrected_after_0_4_0_replay_with_their_former_effects() {

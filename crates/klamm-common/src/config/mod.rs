@@ -211,9 +211,9 @@ pub fn defaults_for_cluster_size(brokers: usize) -> Vec<(&'static str, String)> 
     }
 }
 
-/// Returns the replication factor of a topic that klamm creates for a declaration without one, as in
-/// `--topic orders`. That is the `configured` value of `default.replication.factor`, or else 3, and at
-/// most the number of brokers.
+/// Returns the replication factor of a topic that klamm creates for a declaration without one, as
+/// in `--topic orders`. That is the `configured` value of `default.replication.factor`, or else 3,
+/// and at most the number of brokers.
 pub fn declared_replication_factor(configured: Option<&str>, brokers: usize) -> i16 {
     let configured = configured.and_then(|value| value.trim().parse::<i16>().ok());
     configured.unwrap_or(3).min(i16::try_from(brokers).unwrap_or(i16::MAX))

@@ -138,8 +138,8 @@ impl Clients {
         }
     }
 
-    /// Returns whether a setting can change the version of a rejected request. Its sender is unknown,
-    /// so each client with an old protocol must have such a setting.
+    /// Returns whether a setting can change the version of a rejected request. Its sender is
+    /// unknown, so each client with an old protocol must have such a setting.
     fn can_configure_version(&self) -> bool {
         let is_suspect =
             |id: &StrBytes, client: &Client| !client.has_recent_protocol && **id != *KLAMM_CLIENT;

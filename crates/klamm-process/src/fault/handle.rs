@@ -117,8 +117,8 @@ impl FaultHandle<'_> {
     }
 }
 
-/// A [`FaultHandle`] that can move into a task or a thread. It does not keep the cluster running, so
-/// its methods fail after the cluster has been dropped.
+/// A [`FaultHandle`] that can move into a task or a thread. It does not keep the cluster running,
+/// so its methods fail after the cluster has been dropped.
 #[derive(Debug, Clone)]
 #[must_use = "use the handle to check whether the fault fired or to heal it, or drop it explicitly"]
 pub struct OwnedFaultHandle {

@@ -1,8 +1,8 @@
 //! Follows the requests of consumers, to determine which group member sends which fetches.
 //!
 //! A Fetch request names no group, and clients send it on another connection than their heartbeats.
-//! This module collects the evidence, and `attribution.rs` draws the conclusions. It changes neither
-//! requests nor responses, and keeps no history.
+//! This module collects the evidence, and `attribution.rs` draws the conclusions. It changes
+//! neither requests nor responses, and keeps no history.
 
 mod attribution;
 mod fetches;

@@ -24,7 +24,8 @@ const RECONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// it handles late. It is also the time that such a member has to reconnect, after its backoff.
 const RECOVERY_TIME: Duration = Duration::from_secs(5);
 
-/// The time after an error in which requests may arrive that the client sent before it read the error.
+/// The time after an error in which requests may arrive that the client sent before it read the
+/// error.
 const IN_FLIGHT_TIME: Duration = Duration::from_millis(50);
 
 /// The number of disconnected members that are tracked. Older ones expire as in Kafka.

@@ -286,8 +286,8 @@ impl Connection {
         ended
     }
 
-    /// Separates the connection from its cluster. Returns `None` if it has a request that cannot get
-    /// an error response, or is closing anyway.
+    /// Separates the connection from its cluster. Returns `None` if it has a request that cannot
+    /// get an error response, or is closing anyway.
     fn into_lingering(self) -> Option<LingeringConnection> {
         let has_other_requests = self.in_flight + self.requests.len() > self.consumer_requests.len()
             || self.deferred.is_some()

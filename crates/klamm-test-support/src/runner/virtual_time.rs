@@ -82,7 +82,8 @@ fn supervise(mut child: Child, output: PipeReader) -> Verdict {
     }
 }
 
-/// Prints the test's output, which the harness captures. Returns the verdict, if the child sent one.
+/// Prints the test's output, which the harness captures. Returns the verdict, if the child sent
+/// one.
 fn relay(mut output: BufReader<PipeReader>) -> io::Result<Option<Verdict>> {
     // The harness's output, which matters only if the test never starts.
     let mut before_start = Some(String::new());

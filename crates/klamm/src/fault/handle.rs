@@ -82,8 +82,8 @@ impl FaultHandle<'_> {
         self.into_owned().heal();
     }
 
-    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire) unless
-    /// `must_fire`.
+    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire)
+    /// unless `must_fire`.
     pub(super) fn with_must_fire(self, must_fire: bool) -> Self {
         if !must_fire {
             self.handle.optional_faults.lock().push(self.id);

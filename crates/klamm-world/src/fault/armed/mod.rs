@@ -41,7 +41,8 @@ pub(crate) struct Faults {
     pub(crate) is_uncorrected: bool,
     /// Whether the faults that were corrected after 0.4.0 have their former effects.
     pub(crate) acts_as_in_0_4: bool,
-    /// The transactions that a fault has timed out, until their coordinators have written the abort.
+    /// The transactions that a fault has timed out, until their coordinators have written the
+    /// abort.
     pub(crate) aborting: Vec<AbortingTransaction>,
     /// The armed faults that have a [`Trigger`](super::Trigger), each with the number of requests
     /// until it fires.

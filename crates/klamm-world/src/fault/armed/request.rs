@@ -21,7 +21,8 @@ pub struct RequestRule {
     pub(crate) extra_filter: ExtraFilter,
     pub(crate) action: RequestAction,
     pub(crate) options: RequestFaultOptions,
-    /// Whether the error is sent even in versions of an API for which Kafka replaces it, as in 0.4.0.
+    /// Whether the error is sent even in versions of an API for which Kafka replaces it, as in
+    /// 0.4.0.
     pub(crate) ignores_api_version: bool,
     selector: Aim,
     /// The latest fault that took a request which this one matches.

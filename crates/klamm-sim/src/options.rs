@@ -216,6 +216,8 @@ pub struct Options {
     pub profile: Profile,
     /// The legacy behaviors that are enabled.
     pub legacy: LegacyBehaviors,
+    /// Whether the faults have their effects of 0.3.0, as in the plan files of 0.4.0 and earlier.
+    pub has_former_faults: bool,
     /// The length of the fault phase.
     pub duration: Duration,
     /// The number of brokers. Their ids start at 1.
@@ -319,6 +321,7 @@ impl Options {
             seed,
             profile: params.profile,
             legacy: params.legacy,
+            has_former_faults: false,
             duration,
             brokers,
             controllers,

@@ -16,6 +16,9 @@ use crate::plan::{Action, Plan, PlannedFault, SPARE_CONTROLLERS};
 use crate::request::{APIS, RequestEffect, RequestFaultSpec};
 use crate::transactions;
 
+/// The release whose effects the faults of a new plan have. A file without it has those of 0.3.0.
+const FAULTS: &str = "0.5";
+
 /// A plan file: the plan, and the invariant that it violated when it was written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlanFile {
@@ -47,7 +50,9 @@ impl PlanFile {
         let o = &self.plan.options;
         let mut text = String::from("// Run it again with: klamm scenario run FILE\n");
         let breaks = self.breaks.as_ref().map(|id| format!(" breaks={id:?}")).unwrap_or_default();
-        let _ = writeln!(text, "simulation seed={} profile={:?}{breaks} {{", o.seed, o.profile.name());
+        let faults = if o.has_former_faults { String::new() } else { format!(" faults={FAULTS:?}") };
+        let _ =
+            writeln!(text, "simulation seed={} profile={:?}{faults}{breaks} {{", o.seed, o.profile.name());
         let _ = writeln!(
             text,
             "    cluster brokers={} controllers={} latency-us={} jitter-us={} duration-ms={}",
@@ -147,7 +152,14 @@ impl PlanFile {
         if root.name() != "simulation" {
             return Err(root.invalid("expected simulation seed=… { … }"));
         }
+        let faults = root.node.get("faults");
+        if faults.is_some_and(|faults| faults.as_string() != Some(FAULTS)) {
+            return Err(root.invalid(&format!(
+                "expected faults={FAULTS:?}; a later release of klamm may have written this plan"
+            )));
+        }
         let mut options = Options {
+            has_former_faults: faults.is_none(),
             seed: root.number("seed")?,
             profile: root.string_property("profile")?.parse().unwrap_or(Profile::Default),
             legacy: LegacyBehaviors::NEWEST,

@@ -159,8 +159,9 @@ impl<'a> Runner<'a> {
             ..WorldSettings::default()
         };
         let mut world = World::new(settings, SortedMap::new());
-        // A seed must keep selecting the same run.
-        world.use_uncorrected_faults();
+        if options.has_former_faults {
+            world.use_uncorrected_faults();
+        }
         let mut checker = Checker::new(&mut world);
         if options.profile == Profile::Strict {
             checker.set_strict(&mut world);

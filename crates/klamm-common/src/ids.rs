@@ -72,6 +72,14 @@ pub fn uuid_text(id: Uuid) -> StrBytes {
     StrBytes::from(klamm_wire::encode_uuid(id))
 }
 
+/// Returns `true` if Kafka itself writes a topic. A user's topic can start with `__` too.
+pub fn is_internal_topic(topic: &str) -> bool {
+    matches!(
+        topic,
+        "__consumer_offsets" | "__transaction_state" | "__share_group_state" | "__cluster_metadata"
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

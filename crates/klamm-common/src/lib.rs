@@ -37,7 +37,7 @@ pub use client_address::ClientAddress;
 pub use client_identity::{ClientIdentity, IN_PROCESS_HOST};
 pub use ctx::Ctx;
 pub use effect::{CallId, Effect, Incoming, Origin, ReplyTo, SendError};
-pub use ids::{ConnectionId, NodeId, TopicIdPartition, TopicPartition, uuid_text};
+pub use ids::{ConnectionId, NodeId, TopicIdPartition, TopicPartition, is_internal_topic, uuid_text};
 pub use java_hash::java_hash_code;
 pub use legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 pub use principal::Principal;

@@ -2,6 +2,7 @@
 //! and applying committed records as a standby.
 
 use klamm_common::config::BrokerConfig;
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, NodeId, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::record::AbortTransactionRecord;
@@ -11,7 +12,6 @@ use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ApiError, ErrorCode, StrBytes};
 
 use crate::controller::{Controller, DeferredResponse};
-use crate::forced_changes::LEADER_REMOVAL;
 use crate::raft::join;
 use crate::state::ClusterState;
 use crate::{feature_control, replication_control};
@@ -51,11 +51,11 @@ impl Controller {
                 self.settings.kafka_version,
             ));
         }
-        self.write(ctx, &records, "bootstrap").map_err(crate::raft::storage_error)?;
+        self.write(ctx, &records, MetadataCause::Other).map_err(crate::raft::storage_error)?;
         self.fence_stopped_brokers(ctx)?;
         if !self.state.leader_removals.is_empty() {
             let records = replication_control::apply_leader_removals(&self.state);
-            self.write(ctx, &records, LEADER_REMOVAL).map_err(crate::raft::storage_error)?;
+            self.write(ctx, &records, MetadataCause::LeaderRemoval).map_err(crate::raft::storage_error)?;
         }
         self.start_timers(ctx.now);
         Ok(())
@@ -73,8 +73,7 @@ impl Controller {
             let mut records = Vec::new();
             replication_control::broker_fenced(&self.state, id, &mut records);
             self.state.heartbeats.fence(id);
-            self.write(ctx, &records, "stopped before the cluster restarted")
-                .map_err(crate::raft::storage_error)?;
+            self.write(ctx, &records, MetadataCause::ClusterRestarted).map_err(crate::raft::storage_error)?;
         }
         Ok(())
     }

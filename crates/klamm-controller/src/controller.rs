@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{
     Address, CallId, Ctx, Effect, EventId, LegacyBehavior, NodeId, Origin, ReplyTo, SendError, TimerTable,
     Timestamp, TraceKind,
@@ -298,20 +299,21 @@ impl Controller {
                 let more = replication_control::balance_leaders(&self.state, &mut records);
                 let interval = if more { IMMEDIATE_PERIOD } else { self.balance_interval() };
                 self.timers.set(timer, ctx.now + interval);
-                self.write(ctx, &records, "preferred leader election").map_err(crate::raft::storage_error)
+                self.write(ctx, &records, MetadataCause::PreferredElection)
+                    .map_err(crate::raft::storage_error)
             }
             Timer::ElectUncleanLeaders => {
                 let more = replication_control::elect_unclean_leaders(&self.state, &mut records);
                 let interval = if more { IMMEDIATE_PERIOD } else { self.unclean_interval() };
                 self.timers.set(timer, ctx.now + interval);
-                self.write(ctx, &records, "unclean leader election").map_err(crate::raft::storage_error)
+                self.write(ctx, &records, MetadataCause::UncleanElection).map_err(crate::raft::storage_error)
             }
             Timer::ExpireDelegationTokens => {
                 let now_ms = ctx.wall.millis();
                 let more = token_control::sweep_expired(&self.state.image.tokens, now_ms, &mut records);
                 let interval = if more { IMMEDIATE_PERIOD } else { self.tokens_interval() };
                 self.timers.set(timer, ctx.now + interval);
-                self.write(ctx, &records, "delegation tokens expired").map_err(crate::raft::storage_error)
+                self.write(ctx, &records, MetadataCause::Other).map_err(crate::raft::storage_error)
             }
         }
     }
@@ -330,7 +332,8 @@ impl Controller {
                 let mut records = Vec::new();
                 replication_control::broker_fenced(&self.state, id, &mut records);
                 self.state.heartbeats.fence(id);
-                self.write(ctx, &records, "session timed out").map_err(crate::raft::storage_error)?;
+                self.write(ctx, &records, MetadataCause::SessionTimedOut)
+                    .map_err(crate::raft::storage_error)?;
             }
             Some(_) => {}
         }
@@ -414,7 +417,7 @@ impl Controller {
         &mut self,
         ctx: &mut Ctx<'_>,
         records: &[MetadataRecord],
-        cause: &'static str,
+        cause: MetadataCause,
     ) -> Result<(), AppendError> {
         if records.is_empty() {
             return Ok(());
@@ -440,7 +443,7 @@ impl Controller {
         &mut self,
         ctx: &mut Ctx<'_>,
         records: &[MetadataRecord],
-        cause: &'static str,
+        cause: MetadataCause,
     ) {
         if self.is_active() && !self.failed {
             self.step(ctx, |controller, ctx| {
@@ -470,7 +473,7 @@ impl Controller {
         ctx: &mut Ctx<'_>,
         to: ReplyTo,
         records: &[MetadataRecord],
-        cause: &'static str,
+        cause: MetadataCause,
         response: ResponseKind,
     ) {
         if let Err(error) = self.write(ctx, records, cause) {

@@ -1,6 +1,7 @@
 //! Metadata changes forced by an injected fault rather than a request, such as moving a leader or
 //! expiring a session. They are written as records, so brokers see them like any other change.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, NodeId, TopicIdPartition, TopicPartition};
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::PartitionChangeRecord;
@@ -8,9 +9,6 @@ use klamm_sorted::SortedMap;
 
 use crate::controller::Controller;
 use crate::replication_control;
-
-/// The cause of the changes that apply [`LeaderRemovals`].
-pub(crate) const LEADER_REMOVAL: &str = "a fault was injected or healed";
 
 /// The partitions whose leader a fault has removed, each with `true` until that fault is healed.
 pub type LeaderRemovals = SortedMap<TopicIdPartition, bool>;
@@ -54,7 +52,7 @@ impl Controller {
     /// Moves a partition's leadership to another in-sync replica.
     pub fn move_leader(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, to: NodeId) {
         if self.can_move_leader(partition, to).is_ok() {
-            self.change(ctx, partition, |record| record.leader = to.0, "moved by a fault");
+            self.change(ctx, partition, |record| record.leader = to.0, MetadataCause::LeaderMovedByFault);
         }
     }
 
@@ -63,7 +61,7 @@ impl Controller {
     pub fn set_leader_removals(&mut self, ctx: &mut Ctx<'_>, removals: LeaderRemovals) {
         self.state.leader_removals = removals;
         let records = replication_control::apply_leader_removals(&self.state);
-        self.write_in_step(ctx, &records, LEADER_REMOVAL);
+        self.write_in_step(ctx, &records, MetadataCause::LeaderRemoval);
     }
 
     /// Returns `true` if a fault prevents the election of a partition's leader.
@@ -94,7 +92,7 @@ impl Controller {
     pub fn set_isr(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, isr: &[NodeId]) {
         if self.can_set_isr(partition, isr).is_ok() {
             let isr = isr.iter().map(|id| id.0).collect();
-            self.change(ctx, partition, |record| record.isr = Some(isr), "set by a fault");
+            self.change(ctx, partition, |record| record.isr = Some(isr), MetadataCause::IsrSetByFault);
         }
     }
 
@@ -110,7 +108,7 @@ impl Controller {
             let mut records = Vec::new();
             replication_control::broker_fenced(&self.state, broker, &mut records);
             self.state.heartbeats.fence(broker);
-            self.write_in_step(ctx, &records, "session expired by a fault");
+            self.write_in_step(ctx, &records, MetadataCause::SessionExpiredByFault);
         }
     }
 
@@ -133,7 +131,7 @@ impl Controller {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         with: impl FnOnce(&mut PartitionChangeRecord),
-        cause: &'static str,
+        cause: MetadataCause,
     ) {
         let Some(topic_id) = self.state.image.topics.id(&partition.topic) else { return };
         let partition_id = partition.partition;

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{CallId, Ctx, NodeId, Rng, SendError, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::record::RegisterControllerRecord;
@@ -81,7 +82,7 @@ impl Controller {
         let record = self.registration_record(me);
         if self.is_active() {
             return self
-                .write(ctx, &[record.into()], "controller registered")
+                .write(ctx, &[record.into()], MetadataCause::Other)
                 .map_err(crate::raft::storage_error);
         }
         if let Some(leader) = self.raft.leader().filter(|leader| *leader != me) {

@@ -1,6 +1,7 @@
 //! Emits trace events for metadata changes.
 
 use klamm_common::config::{ConfigKey, broker_key, listener_key};
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::trace::{ElectionBasis, EventDetail};
 use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
 use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataDelta, PartitionRegistration, TopicDelta};
@@ -14,7 +15,7 @@ pub(crate) fn trace_delta(
     ctx: &mut Ctx<'_>,
     state: &ClusterState,
     delta: &MetadataDelta,
-    cause: &'static str,
+    cause: MetadataCause,
 ) {
     if !ctx.tracing() {
         return;
@@ -33,7 +34,7 @@ pub(crate) fn trace_delta(
         }
         if before.is_some_and(|before| before.fenced != now.fenced) {
             ctx.trace(if now.fenced {
-                TraceKind::BrokerFenced { broker: *id, cause }
+                TraceKind::BrokerFenced { broker: *id, cause: cause.as_str() }
             } else {
                 TraceKind::BrokerUnfenced { broker: *id }
             });
@@ -81,7 +82,7 @@ fn redacted(resource: &ConfigResource, key: &str, value: &StrBytes) -> StrBytes 
 
 fn describe(resource: &ConfigResource) -> String {
     match resource.kind {
-        ConfigResourceKind::Topic => format!("topic {}", resource.name),
+        ConfigResourceKind::Topic => klamm_common::trace::resource::of_topic(&resource.name),
         ConfigResourceKind::Broker if resource.name.is_empty() => "brokers".to_owned(),
         ConfigResourceKind::Broker => format!("broker {}", resource.name),
         ConfigResourceKind::Group => format!("group {}", resource.name),
@@ -90,7 +91,7 @@ fn describe(resource: &ConfigResource) -> String {
     }
 }
 
-fn trace_topic(ctx: &mut Ctx<'_>, state: &ClusterState, id: Uuid, delta: &TopicDelta, cause: &'static str) {
+fn trace_topic(ctx: &mut Ctx<'_>, state: &ClusterState, id: Uuid, delta: &TopicDelta, cause: MetadataCause) {
     let Some(topic) = state.image.topics.by_id(id) else {
         ctx.trace(TraceKind::TopicDeleted { topic: delta.name.clone() });
         return;
@@ -114,7 +115,7 @@ fn trace_partition(
     partition: TopicPartition,
     before: Option<&PartitionRegistration>,
     now: &PartitionRegistration,
-    cause: &'static str,
+    cause: MetadataCause,
 ) {
     let from: Vec<NodeId> = before.map(|before| before.isr.clone()).unwrap_or_default();
     if from != now.isr {
@@ -123,7 +124,7 @@ fn trace_partition(
             from,
             to: now.isr.clone(),
             partition_epoch: now.partition_epoch,
-            cause,
+            cause: cause.as_str(),
         });
     }
     let assignment = |p: &PartitionRegistration| {
@@ -132,10 +133,21 @@ fn trace_partition(
     if before.is_some_and(|before| assignment(before) != assignment(now)) {
         let (replicas, adding, removing) = assignment(now);
         let partition = partition.clone();
-        ctx.trace(TraceKind::ReplicasChanged { partition, replicas, adding, removing, cause });
+        ctx.trace(TraceKind::ReplicasChanged {
+            partition,
+            replicas,
+            adding,
+            removing,
+            cause: cause.as_str(),
+        });
     }
     if before.is_none_or(|before| before.leader_epoch != now.leader_epoch) {
-        ctx.trace(TraceKind::LeaderElected { partition, leader: now.leader, epoch: now.leader_epoch, cause });
+        ctx.trace(TraceKind::LeaderElected {
+            partition,
+            leader: now.leader,
+            epoch: now.leader_epoch,
+            cause: cause.as_str(),
+        });
         if let Some(before) = before {
             let basis = election_basis(before, now, cause);
             ctx.trace.add_detail(EventDetail::Election { former: before.leader, basis });
@@ -143,9 +155,13 @@ fn trace_partition(
     }
 }
 
-fn election_basis(before: &PartitionRegistration, now: &PartitionRegistration, cause: &str) -> ElectionBasis {
+fn election_basis(
+    before: &PartitionRegistration,
+    now: &PartitionRegistration,
+    cause: MetadataCause,
+) -> ElectionBasis {
     // A replica can join the ISR, complete a reassignment and become the leader in one change.
-    let has_just_joined = cause == "proposed by the leader";
+    let has_just_joined = cause == MetadataCause::ProposedByLeader;
     if !now.has_leader() || before.isr.contains(&now.leader) || has_just_joined {
         ElectionBasis::Isr
     } else if before.elr.contains(&now.leader) {

@@ -150,22 +150,10 @@ impl Connections {
         pending.remove(pending.iter().position(|sent| sent.correlation_id == correlation_id)?)
     }
 
-    /// Attributes a request fault to its request. `text` is that of the `FaultFired` event.
-    pub(crate) fn attribute(&mut self, text: &str, fault: FaultRef) -> Option<&Sent> {
-        let sent = match FiredRequest::parse(text) {
-            Some(FiredRequest { api, connection, .. }) => self
-                .all
-                .get_mut(&connection)?
-                .pending
-                .iter_mut()
-                .find(|sent| api_of(&sent.request).name == api)?,
-            None => {
-                let mut pending = self.all.values_mut().flat_map(|connection| &mut connection.pending);
-                pending.find(|sent| {
-                    FiredRequest::is_simulated(text, api_of(&sent.request).name, sent.connection)
-                })?
-            }
-        };
+    /// Attributes a request fault to its request.
+    pub(crate) fn attribute(&mut self, fired: FiredRequest, fault: FaultRef) -> Option<&Sent> {
+        let pending = &mut self.all.get_mut(&fired.connection)?.pending;
+        let sent = pending.iter_mut().find(|sent| api_of(&sent.request).key == fired.api)?;
         sent.fault = Some(fault);
         Some(sent)
     }

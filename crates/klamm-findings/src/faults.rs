@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
 use klamm_sorted::{DynSort as _, SortedMap};
@@ -98,10 +99,10 @@ impl Faults {
             TraceKind::NodeStopped { cause } => {
                 let node = event.node?;
                 let role = if world.settings().controllers.contains(&node) { "controller" } else { "broker" };
-                let verb = match *cause {
-                    "crash" => "crashed",
-                    "power loss" => "lost power",
-                    _ => "shut down",
+                let verb = match StopCause::from_text(cause)? {
+                    StopCause::Crash => "crashed",
+                    StopCause::PowerLoss => "lost power",
+                    StopCause::Shutdown => "shut down",
                 };
                 let fault = self.add(None, &format!("{role} {node} {verb}"));
                 self.fire(fault, event)

@@ -3,6 +3,7 @@
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::ops::{Index, Range};
 
+use klamm_common::trace::cause::DeletionCause;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
@@ -430,7 +431,11 @@ impl Logs {
         at: Moment,
     ) {
         if let Some(log) = self.led_by(replica).map(|log| &mut self.logs[log.0]) {
-            (log.start, log.expiry) = (start, cause.starts_with("retention").then_some((at, cause)));
+            let is_retention = match DeletionCause::from_text(cause) {
+                Some(DeletionCause::RetentionBytes | DeletionCause::RetentionMs) => true,
+                Some(DeletionCause::BelowLogStart) | None => false,
+            };
+            (log.start, log.expiry) = (start, is_retention.then_some((at, cause)));
         }
     }
 

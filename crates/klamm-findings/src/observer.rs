@@ -188,13 +188,15 @@ impl Observer {
         self.evidence.on_event(&self.model, event);
         let model = &mut self.model;
         match (&event.kind, event.node, fault) {
-            (TraceKind::FaultFired { fault: id, text }, _, Some(fault)) => {
+            (TraceKind::FaultFired { fault: id, .. }, _, Some(fault)) => {
                 if let Some(FaultSpec::Redeliver { group, .. }) =
                     world.fault_info(FaultId(*id)).map(|it| it.spec)
                 {
                     self.consumers.on_rewind(&group, fault);
                 }
-                if let Some(sent) = model.connections.attribute(text, fault) {
+                if let Some(fired) = world.fired_request(event.id)
+                    && let Some(sent) = model.connections.attribute(fired, fault)
+                {
                     self.producers.on_fault(sent);
                 }
             }

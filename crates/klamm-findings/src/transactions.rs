@@ -1,5 +1,6 @@
 //! Findings about transactions: those left open, and producers that did not recover from fencing.
 
+use klamm_common::trace::cause::TransactionCause;
 use klamm_common::{ConnectionId, TransactionEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
@@ -54,7 +55,9 @@ impl Transactions {
         let Some(state) = self.0.get_mut(transactional_id) else { return };
         if *to == "Ongoing" {
             state.open_since.get_or_insert(model.now);
-        } else if state.open_since.take().is_some() && *cause == "timed out" {
+        } else if state.open_since.take().is_some()
+            && TransactionCause::from_text(cause) == Some(TransactionCause::TimedOut)
+        {
             state.timeouts.push((model.now, fault));
             state.has_timed_out = true;
         }

@@ -1,5 +1,6 @@
 //! Decodes and encodes the keys and values of records with the cluster's Schema Registry.
 
+use klamm_common::is_internal_topic;
 use klamm_schema_registry::Registry;
 use klamm_schema_registry::framing::{self, KEY_SCHEMA_ID_HEADER, VALUE_SCHEMA_ID_HEADER};
 use klamm_schema_registry::view::DecodedPayload;
@@ -30,7 +31,7 @@ impl RecordDecoder {
     /// Returns `None` without a registry, and for Kafka's internal topics, whose records can start
     /// with a zero byte by chance.
     pub(crate) fn new(server: &Server, topic: &str) -> Option<Self> {
-        let registry = server.schema_registry().filter(|_| !topic.starts_with("__"))?;
+        let registry = server.schema_registry().filter(|_| !is_internal_topic(topic))?;
         Some(Self {
             registry: registry.inspect(Registry::clone),
             key_subject: format!("{topic}-key"),

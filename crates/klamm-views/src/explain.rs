@@ -5,6 +5,8 @@ use klamm_world::{Explanation, Question};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::fact::Fact;
+
 /// The aspect of a partition to explain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -50,6 +52,9 @@ pub struct Sentence {
     pub text: String,
     /// The ids of the trace events that support the sentence, as far as they are retained.
     pub events: Vec<u64>,
+    /// The cause or prediction that the sentence states, if it states one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fact: Option<Fact>,
 }
 
 impl From<Explanation> for Why {
@@ -57,6 +62,7 @@ impl From<Explanation> for Why {
         let sentences = explanation.reasons.into_iter().map(|reason| Sentence {
             text: reason.sentence,
             events: reason.events.iter().map(|event| event.0).collect(),
+            fact: reason.fact.map(Fact::from),
         });
         Self { sentences: sentences.collect() }
     }

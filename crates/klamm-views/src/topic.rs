@@ -1,6 +1,7 @@
 //! Topics and their partitions.
 
 use klamm_common::NodeId;
+use klamm_common::is_internal_topic;
 use klamm_world::{PartitionStatus, ReplicaStatus, World};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -96,7 +97,7 @@ impl Topic {
         let partition = |at| Some(Partition::new(name, at, &world.partition(name, at)?));
         Self {
             name: name.to_owned(),
-            internal: name.starts_with("__"),
+            internal: is_internal_topic(name),
             partitions: (0..count).filter_map(partition).collect(),
         }
     }

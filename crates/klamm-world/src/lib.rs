@@ -47,7 +47,7 @@ mod world;
 mod probe;
 
 pub use capture::{CapturedMessage, MessageSummary};
-pub use explain::{ExplainedChange, Explanation, Question, Reason};
+pub use explain::{ExplainedChange, Explanation, Fact, Question, Reason};
 pub use fault::release::FormerRelease;
 pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
 /// The selection of request faults, for a proxy in front of another cluster.

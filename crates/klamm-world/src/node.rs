@@ -195,25 +195,6 @@ impl Node {
     }
 }
 
-/// The way in which a node's process exits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ExitKind {
-    Shutdown,
-    Crash,
-    PowerLoss,
-}
-
-impl ExitKind {
-    /// Returns the name used in the trace.
-    pub(crate) const fn cause(self) -> &'static str {
-        match self {
-            Self::Shutdown => "shutdown",
-            Self::Crash => "crash",
-            Self::PowerLoss => "power loss",
-        }
-    }
-}
-
 /// All state of one node, whether it is running or not.
 #[derive(Debug, Clone)]
 pub(crate) struct Slot {

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
 use klamm_log::checkpoint::encode_uuid;
 use klamm_log::disk::FlushJob;
@@ -21,7 +22,7 @@ use crate::fault::armed::{Faults, FaultyDisk};
 use crate::input::{Command, DriverInput, Input, Output};
 use crate::livelock::{Livelock, StepBudget};
 use crate::network::Network;
-use crate::node::{ExitKind, Slot};
+use crate::node::Slot;
 use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
 use crate::tap::{ClientTraffic, Tapped};
@@ -433,8 +434,8 @@ impl World {
         match command {
             Command::Start(node) => self.start(node, out),
             Command::Stop(node) => self.stop(node, out),
-            Command::Crash(node) => self.end(node, ExitKind::Crash, out),
-            Command::PowerLoss(node) => self.end(node, ExitKind::PowerLoss, out),
+            Command::Crash(node) => self.end(node, StopCause::Crash, out),
+            Command::PowerLoss(node) => self.end(node, StopCause::PowerLoss, out),
             Command::SetLink { from, to, link } => self.network.set(from, to, link),
             Command::SetWallSkew { node, millis } => {
                 if let Some(slot) = self.slot(node) {

@@ -1,6 +1,7 @@
 //! Hooks through which injected faults act on a broker.
 
 use klamm_common::breakpoint::BreakpointKind;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{CallId, Ctx, NodeId, Timestamp, TopicPartition, WallTime};
 use klamm_log::{CleaningObstacle, EpochEndOffset, Log};
 use klamm_wire::StrBytes;
@@ -107,14 +108,14 @@ impl Broker {
     /// Expires the session of a member (by member ID) of a group that this broker coordinates.
     pub fn expire_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
         let (groups, host) = &mut self.components.groups();
-        groups.expire_member(host, ctx, group, member, "session expired by a fault");
+        groups.expire_member(host, ctx, group, member, RemovalCause::SessionExpiredByFault);
         self.drain_actions(ctx);
     }
 
     /// Like [`Self::expire_member`], for a member whose client has closed its connections.
     pub fn expire_disconnected_member(&mut self, ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes) {
         let (groups, host) = &mut self.components.groups();
-        groups.expire_member(host, ctx, group, member, "disconnected in fast mode");
+        groups.expire_member(host, ctx, group, member, RemovalCause::DisconnectedInFastMode);
         self.drain_actions(ctx);
     }
 

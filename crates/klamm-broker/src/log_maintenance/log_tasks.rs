@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use klamm_common::config::broker;
+use klamm_common::trace::cause::DeletionCause;
 use klamm_common::{Ctx, TraceKind};
 use klamm_log::disk::{FlushId, FlushOutcome};
 use klamm_log::{DeletedSegments, LogError};
@@ -230,13 +231,18 @@ impl LogMaintenance {
         }
         if let Ok(DeletedSegments { by_log_start, by_size, by_time }) = result {
             let causes = [
-                (by_log_start, "below the log start"),
-                (by_size, "retention.bytes"),
-                (by_time, "retention.ms"),
+                (by_log_start, DeletionCause::BelowLogStart),
+                (by_size, DeletionCause::RetentionBytes),
+                (by_time, DeletionCause::RetentionMs),
             ];
             let name = partition.name.clone();
             for (segments, cause) in causes.into_iter().filter(|(segments, _)| *segments > 0) {
-                ctx.trace(TraceKind::SegmentsDeleted { partition: name.clone(), segments, log_start, cause });
+                ctx.trace(TraceKind::SegmentsDeleted {
+                    partition: name.clone(),
+                    segments,
+                    log_start,
+                    cause: cause.as_str(),
+                });
             }
         }
         replica_manager.replicas.enqueue_if_changed(slot);

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use klamm_common::trace::EventDetail;
+use klamm_common::trace::cause::ProposalCause;
 use klamm_common::{CallId, Ctx, NodeId, SendError, TopicIdPartition, TraceKind};
 use klamm_metadata::LeaderRecoveryState;
 use klamm_sorted::SortedMap;
@@ -33,12 +34,16 @@ impl AlterPartitionManager {
         ctx: &mut Ctx<'_>,
         partition: &Partition,
         proposal: IsrProposal,
-        cause: &'static str,
+        cause: ProposalCause,
     ) {
         let key = TopicIdPartition { topic_id: partition.topic_id, partition: partition.name.partition };
         if ctx.tracing() {
             let isr = proposal.isr.iter().map(|(id, _)| *id).collect();
-            ctx.trace(TraceKind::IsrProposed { partition: partition.name.clone(), isr, cause });
+            ctx.trace(TraceKind::IsrProposed {
+                partition: partition.name.clone(),
+                isr,
+                cause: cause.as_str(),
+            });
         }
         self.pending.insert(key, proposal);
     }
@@ -191,7 +196,7 @@ impl AlterPartitionManager {
             let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
             let Some(partition) = replicas.get_mut(slot) else { continue };
             if let Some(proposal) = partition.maybe_shrink_isr(env) {
-                self.propose(ctx, partition, proposal, "replica lags");
+                self.propose(ctx, partition, proposal, ProposalCause::ReplicaLags);
                 let max_lag_ms = services.config.hot.replica_lag_time_max_ms.unsigned_abs();
                 ctx.trace.add_detail(EventDetail::MaxLag(Duration::from_millis(max_lag_ms)));
                 replicas.enqueue_if_changed(slot);

@@ -8,6 +8,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use klamm_common::trace::cause::ProposalCause;
 use klamm_common::{Ctx, Principal, ReplyTo};
 use klamm_log::FetchIsolation;
 use smallvec::SmallVec;
@@ -123,7 +124,7 @@ impl ReplicaManager {
                 env,
             );
             if let Ok(Some(proposal)) = update {
-                alter_partition.propose(ctx, partition, proposal, "follower caught up");
+                alter_partition.propose(ctx, partition, proposal, ProposalCause::FollowerCaughtUp);
             }
             replicas.enqueue_if_changed(slot);
             processed.push((index, slot, is_up_to_date));

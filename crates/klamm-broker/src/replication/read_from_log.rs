@@ -1,6 +1,7 @@
 //! Reads a partition for a fetch, and applies the checks and limits (`ReplicaManager.readFromLog`).
 
 use bytes::{Bytes, BytesMut};
+use klamm_common::trace::cause::ProposalCause;
 use klamm_common::{Ctx, NodeId, TopicPartition};
 use klamm_coordinator::host::LogChunk;
 use klamm_log::{FetchData, FetchIsolation, ReadError};
@@ -257,7 +258,7 @@ impl ReplicaManager {
             let (log_end, session_id) = (info.log_end_offset, pass.session_id);
             let proposal = partition.update_follower_fetch_state(params, fetch, log_end, session_id, env)?;
             if let Some(proposal) = proposal {
-                self.alter_partition.propose(ctx, partition, proposal, "follower caught up");
+                self.alter_partition.propose(ctx, partition, proposal, ProposalCause::FollowerCaughtUp);
             }
             self.replicas.enqueue_if_changed(slot);
         }

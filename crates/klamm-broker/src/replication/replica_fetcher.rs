@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::trace::EventDetail;
+use klamm_common::trace::cause::TruncationCause;
 use klamm_common::{
     CallId, Ctx, LegacyBehavior, NodeId, SendError, TopicIdPartition, TopicPartition, TraceKind,
 };
@@ -410,7 +411,7 @@ impl ReplicaManager {
                 Some(own) => own.end_offset.min(leader_end).min(log_end),
             }
         };
-        self.truncate(services, ctx, slot, target, "diverged from the leader")?;
+        self.truncate(services, ctx, slot, target, TruncationCause::Diverged)?;
         Ok(true)
     }
 
@@ -423,13 +424,8 @@ impl ReplicaManager {
     ) {
         let Some(partition) = self.replicas.get(slot) else { return };
         let (dir, target) = (partition.dir, partition.log.high_watermark());
-        if let Err(error) = self.truncate(
-            services,
-            ctx,
-            slot,
-            target,
-            "became a follower and truncated to its high watermark",
-        ) && let Some(storage) = error.storage
+        if let Err(error) = self.truncate(services, ctx, slot, target, TruncationCause::ToHighWatermark)
+            && let Some(storage) = error.storage
         {
             self.on_log_failure(services, ctx, dir, &storage);
         }
@@ -441,7 +437,7 @@ impl ReplicaManager {
         ctx: &mut Ctx<'_>,
         slot: Slot,
         target: i64,
-        cause: &'static str,
+        cause: TruncationCause,
     ) -> Result<(), AppendError> {
         let Some(partition) = self.replicas.get_mut(slot) else { return Ok(()) };
         let from = partition.log.log_end_offset();
@@ -453,7 +449,7 @@ impl ReplicaManager {
         Ok(())
     }
 
-    fn on_truncated(&mut self, ctx: &mut Ctx<'_>, slot: Slot, from: i64, cause: &'static str) {
+    fn on_truncated(&mut self, ctx: &mut Ctx<'_>, slot: Slot, from: i64, cause: TruncationCause) {
         let Some(partition) = self.replicas.get_mut(slot) else { return };
         let to = partition.log.log_end_offset();
         partition.seen_log_end = to;
@@ -461,7 +457,12 @@ impl ReplicaManager {
         if partition.log.high_watermark() != partition.seen_high_watermark {
             partition.changes.add(Changes::HIGH_WATERMARK);
         }
-        ctx.trace(TraceKind::LogTruncated { partition: partition.name.clone(), from, to, cause });
+        ctx.trace(TraceKind::LogTruncated {
+            partition: partition.name.clone(),
+            from,
+            to,
+            cause: cause.as_str(),
+        });
         let high_watermark = partition.seen_high_watermark;
         ctx.trace.add_detail(EventDetail::Truncation { leader: partition.leader, high_watermark });
         if !self.breakpoints.is_empty() {
@@ -531,12 +532,12 @@ impl ReplicaManager {
             if partition_data.offset >= log_end {
                 return self.send_list_offsets(services, ctx, leader, slot, -2);
             }
-            self.truncate(services, ctx, slot, partition_data.offset, "the leader's log end offset is lower")
+            self.truncate(services, ctx, slot, partition_data.offset, TruncationCause::LeaderLogIsShorter)
         } else if partition_data.offset > log_end {
             let (offset, now) = (partition_data.offset, ctx.wall.millis());
             let done =
                 partition.log.truncate_fully_and_start_at(&mut *services.storage.disk, offset, None, now);
-            self.on_truncated(ctx, slot, log_end, "the leader's log start offset is higher");
+            self.on_truncated(ctx, slot, log_end, TruncationCause::LeaderLogStartsLater);
             done.map_err(AppendError::from)
         } else {
             Ok(())

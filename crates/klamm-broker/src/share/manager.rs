@@ -1,6 +1,7 @@
 //! The share-partitions that this broker leads, their members' sessions, and the delayed share
 //! fetches (`SharePartitionManager`).
 
+use klamm_common::trace::cause::ShareRecordCause;
 use klamm_common::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition};
 use klamm_log::{ReadError, special_timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -169,7 +170,7 @@ impl SharePartitionManager {
         if changes.is_empty() {
             return;
         }
-        trace_changes(services, ctx, key, &changes, "acquisition lock timed out");
+        trace_changes(services, ctx, key, &changes, ShareRecordCause::LockTimedOut.as_str());
         self.persist(services, ctx, key, changes, |changes| {
             Callback::Applied(key.clone(), instance, changes)
         });

@@ -1,6 +1,7 @@
 //! Pending share consumer requests and their responses, which combine fetched records with
 //! acknowledgement results (`KafkaApis.handleShareFetchRequest`, `handleShareAcknowledgeRequest`).
 
+use klamm_common::trace::cause::ShareRecordCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::share_acknowledge_response::{
     self as acknowledge_response, ShareAcknowledgeTopicResponse,
@@ -70,7 +71,13 @@ impl SharePartitionManager {
                         }
                         Ok(changes) if changes.is_empty() => result = Some((ErrorCode::None, None)),
                         Ok(changes) => {
-                            trace_changes(services, ctx, &key, &changes, "acknowledged");
+                            trace_changes(
+                                services,
+                                ctx,
+                                &key,
+                                &changes,
+                                ShareRecordCause::Acknowledged.as_str(),
+                            );
                             let position = Some((pending, slot));
                             let callback =
                                 |changes| Callback::Changes(key.clone(), instance, changes, position);

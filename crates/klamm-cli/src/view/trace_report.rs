@@ -1,6 +1,7 @@
 //! Converts a trace to a run report. The report has events and their causes, but no cluster state.
 
 use klamm_common::Timestamp;
+use klamm_common::is_internal_topic;
 use klamm_common::trace::importance::importance_of;
 use serde_json::{Value, json};
 
@@ -33,7 +34,7 @@ pub(super) fn report(name: &str, entries: &[Entry]) -> Value {
 
 /// Returns whether the event is about an internal topic. Those are rarely of interest.
 fn is_internal(entry: &Entry) -> bool {
-    entry.topic.as_deref().is_some_and(|topic| topic.starts_with("__"))
+    entry.topic.as_deref().is_some_and(is_internal_topic)
 }
 
 fn sentence(entry: &Entry) -> &str {

@@ -1,6 +1,7 @@
 //! Ranks trace events by their relevance to someone who is debugging a failure.
 
 use super::{EventKind, TraceKind};
+use crate::trace::cause::MetadataCause;
 
 /// The importance of an error returned to a client.
 pub const ERROR: u8 = 5;
@@ -9,8 +10,11 @@ pub const ERROR: u8 = 5;
 pub fn importance(event: &TraceKind) -> Option<u8> {
     match event {
         // Already covered by the topic's creation event.
-        TraceKind::LeaderElected { cause: "topic created" | "partitions added", .. }
-        | TraceKind::IsrChanged { cause: "topic created" | "partitions added", .. } => None,
+        TraceKind::LeaderElected { cause, .. } | TraceKind::IsrChanged { cause, .. }
+            if MetadataCause::is_creation(cause) =>
+        {
+            None
+        }
         event => importance_of(event.kind()),
     }
 }

@@ -6,6 +6,7 @@
 //! the last event of the step that set the timer. An event triggered by a client or an external
 //! command has no cause in the trace.
 
+pub mod cause;
 mod client;
 mod description;
 mod detail;
@@ -19,6 +20,7 @@ mod names;
 mod narrative;
 mod pattern;
 mod render;
+pub mod resource;
 mod rpc_errors;
 mod share;
 mod transaction;
@@ -35,6 +37,7 @@ pub use transaction::TransactionEvent;
 
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use self::digest::Digest;
@@ -157,6 +160,14 @@ impl Trace {
     pub fn detail(&self, event: EventId) -> Option<EventDetail> {
         let index = self.details.binary_search_by_key(&event, |(id, _)| *id).ok()?;
         Some(self.details[index].1)
+    }
+
+    /// Returns the ids of the events that are retained, or buffered for a subscriber.
+    #[doc(hidden)]
+    pub fn available_ids(&self) -> Option<RangeInclusive<EventId>> {
+        let buffered = self.subscriber_events.as_ref().and_then(|events| events.first());
+        let oldest = self.events.front().into_iter().chain(buffered).map(|event| event.id).min()?;
+        Some(oldest..=EventId(self.recorded))
     }
 
     /// Returns the event in which a broker stopped, unless it has registered again since. This is

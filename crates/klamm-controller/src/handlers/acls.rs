@@ -1,5 +1,6 @@
 //! DescribeAcls (key 29), CreateAcls (key 30) and DeleteAcls (key 31). Corresponds to `AclApis`.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::Acl;
 use klamm_metadata::handlers::acls::{describe, has_unknown_elements, security_disabled_response};
@@ -65,7 +66,7 @@ pub(super) fn create(
         None => AclCreationResult::default(),
     });
     let response = CreateAclsResponse::default().with_results(results.collect());
-    controller.commit(ctx, to, &records, "ACL created", ResponseKind::CreateAcls(response));
+    controller.commit(ctx, to, &records, MetadataCause::Other, ResponseKind::CreateAcls(response));
 }
 
 /// Whether an ACL to be created uses `ANY` or `MATCH`, which are valid only in filters. Kafka
@@ -91,7 +92,7 @@ pub(super) fn delete(
         Err(error) => request.filters.iter().map(|_| result(Err(error.clone()))).collect(),
     };
     let response = DeleteAclsResponse::default().with_filter_results(results);
-    controller.commit(ctx, to, &records, "ACL deleted", ResponseKind::DeleteAcls(response));
+    controller.commit(ctx, to, &records, MetadataCause::Other, ResponseKind::DeleteAcls(response));
 }
 
 fn result(deleted: Result<Vec<&Acl>, ApiError>) -> DeleteAclsFilterResult {

@@ -1,5 +1,6 @@
 //! AllocateProducerIds (key 67): allocates a block of producer ids to a broker (KIP-730).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{
     AllocateProducerIdsRequest, AllocateProducerIdsResponse, ProducerId, ResponseKind,
@@ -25,5 +26,5 @@ pub(super) fn handle(
         ),
         Err(error) => (Vec::new(), AllocateProducerIdsResponse::default().with_error_code(error.code.code())),
     };
-    controller.commit(ctx, to, &records, "producer ids", ResponseKind::AllocateProducerIds(response));
+    controller.commit(ctx, to, &records, MetadataCause::Other, ResponseKind::AllocateProducerIds(response));
 }

@@ -1,5 +1,6 @@
 //! AlterClientQuotas (key 49): sets and removes quotas of users and client ids (KIP-546).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::{MetadataRecord, QuotaEntity};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -47,7 +48,7 @@ pub(super) fn handle(
     }
     let entries = results.iter().map(|(entity, error)| entry(entity, error.as_ref())).collect();
     let response = AlterClientQuotasResponse::default().with_entries(entries);
-    controller.commit(ctx, to, &records, "client quotas", ResponseKind::AlterClientQuotas(response));
+    controller.commit(ctx, to, &records, MetadataCause::Other, ResponseKind::AlterClientQuotas(response));
 }
 
 /// Returns the requested values by key, or `None` if a key appears twice.

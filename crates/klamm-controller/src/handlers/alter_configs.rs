@@ -1,6 +1,7 @@
 //! AlterConfigs (key 33): replaces the entire configuration of a resource. Superseded by
 //! IncrementalAlterConfigs.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::Authorizer;
 use klamm_wire::ApiError;
@@ -42,7 +43,7 @@ pub(super) fn handle(
         ctx,
         incoming.reply_to,
         &records,
-        "configuration",
+        MetadataCause::Other,
         ResponseKind::AlterConfigs(response),
     );
 }

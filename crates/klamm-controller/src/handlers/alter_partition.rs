@@ -1,5 +1,6 @@
 //! AlterPartition (key 56): a partition leader requests an ISR change (KIP-497, KIP-841, KIP-903).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, NodeId, ReplyTo, TopicPartition, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{AlterPartitionRequest, AlterPartitionResponse, ResponseKind};
@@ -20,7 +21,7 @@ pub(super) fn handle(
         altered.unwrap_or_else(|error| AlterPartitionResponse::default().with_error_code(error.code.code()));
     trace_rejections(controller, ctx, request, &response);
     let response = ResponseKind::AlterPartition(response);
-    controller.commit(ctx, to, &records, "proposed by the leader", response);
+    controller.commit(ctx, to, &records, MetadataCause::ProposedByLeader, response);
 }
 
 fn trace_rejections(

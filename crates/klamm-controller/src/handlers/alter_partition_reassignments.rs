@@ -1,5 +1,6 @@
 //! AlterPartitionReassignments (key 45): starts or cancels reassignments (KIP-455, KIP-860).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
 use klamm_wire::messages::alter_partition_reassignments_request::ReassignableTopic;
@@ -30,7 +31,7 @@ pub(super) fn handle(
         response = error_response(request, &error);
     }
     let response = ResponseKind::AlterPartitionReassignments(response);
-    controller.commit(ctx, to, &records, "reassignment", response);
+    controller.commit(ctx, to, &records, MetadataCause::Reassignment, response);
 }
 
 /// Builds a response with the same error for every requested partition.

@@ -2,6 +2,7 @@
 //! (`ScramControlManager`).
 
 use klamm_common::scram::ScramMechanism;
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::record::RemoveUserScramCredentialRecord;
 use klamm_metadata::{MetadataRecord, ScramImage, credential_record};
@@ -50,7 +51,13 @@ pub(super) fn handle(
     let user_results = results.iter().map(to_user_result).collect();
     let records: Vec<_> = results.into_iter().filter_map(|(_, result)| result.ok()).collect();
     let response = AlterUserScramCredentialsResponse::default().with_results(user_results);
-    controller.commit(ctx, to, &records, "credentials", ResponseKind::AlterUserScramCredentials(response));
+    controller.commit(
+        ctx,
+        to,
+        &records,
+        MetadataCause::Other,
+        ResponseKind::AlterUserScramCredentials(response),
+    );
 }
 
 const ALTERED_TWICE_MESSAGE: &str = "A user credential cannot be altered twice in the same request";

@@ -1,5 +1,6 @@
 //! AssignReplicasToDirs (key 73): a broker reports the log directories of its replicas (KIP-858).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, ResponseKind};
 
@@ -17,5 +18,5 @@ pub(super) fn handle(
     let response = assigned
         .unwrap_or_else(|error| AssignReplicasToDirsResponse::default().with_error_code(error.code.code()));
     let response = ResponseKind::AssignReplicasToDirs(response);
-    controller.commit(ctx, to, &records, "log directory assigned", response);
+    controller.commit(ctx, to, &records, MetadataCause::LogDirectoryAssigned, response);
 }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, ResponseKind};
@@ -59,7 +60,7 @@ pub(super) fn handle(
         Ok(heartbeat) => heartbeat,
         Err(error) => {
             let response = BrokerHeartbeatResponse::default().with_error_code(error.code.code());
-            controller.commit(ctx, to, &[], "heartbeat", ResponseKind::BrokerHeartbeat(response));
+            controller.commit(ctx, to, &[], MetadataCause::Other, ResponseKind::BrokerHeartbeat(response));
             return;
         }
     };
@@ -73,11 +74,11 @@ pub(super) fn handle(
     }
     controller.state.heartbeats.touch(id, heartbeat.next.is_fenced(), request.current_metadata_offset);
     let cause = match heartbeat.next {
-        BrokerState::ControlledShutdown => "controlled shutdown",
-        BrokerState::ShutdownNow => "shutdown",
-        BrokerState::Fenced => "the broker requested fencing",
-        BrokerState::Unfenced if !request.offline_log_dirs.is_empty() => "log directory offline",
-        BrokerState::Unfenced => "unfenced",
+        BrokerState::ControlledShutdown => MetadataCause::ControlledShutdown,
+        BrokerState::ShutdownNow => MetadataCause::Shutdown,
+        BrokerState::Fenced => MetadataCause::FencingRequested,
+        BrokerState::Unfenced if !request.offline_log_dirs.is_empty() => MetadataCause::LogDirectoryOffline,
+        BrokerState::Unfenced => MetadataCause::Unfenced,
     };
     controller.commit(ctx, to, &records, cause, ResponseKind::BrokerHeartbeat(heartbeat.response));
     if heartbeat.next == BrokerState::ControlledShutdown {

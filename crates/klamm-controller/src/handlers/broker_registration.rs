@@ -1,5 +1,6 @@
 //! BrokerRegistration (key 62): a broker incarnation joins the cluster and receives its epoch.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{BrokerRegistrationRequest, BrokerRegistrationResponse, ResponseKind};
 
@@ -34,7 +35,7 @@ pub(super) fn handle(
         ctx,
         to,
         &records,
-        "a new broker incarnation registered",
+        MetadataCause::NewIncarnation,
         ResponseKind::BrokerRegistration(response),
     );
 }

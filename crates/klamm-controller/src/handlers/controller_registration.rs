@@ -1,5 +1,6 @@
 //! ControllerRegistration (key 70): a controller registers with the active controller (KIP-919).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
 use klamm_wire::messages::{ControllerRegistrationRequest, ControllerRegistrationResponse, ResponseKind};
@@ -22,5 +23,5 @@ pub(super) fn handle(
     }
     let records = record.ok().into_iter().collect::<Vec<_>>();
     let response = ResponseKind::ControllerRegistration(response);
-    controller.commit(ctx, to, &records, "controller registered", response);
+    controller.commit(ctx, to, &records, MetadataCause::Other, response);
 }

@@ -1,5 +1,6 @@
 //! CreatePartitions (key 37): adds partitions to existing topics.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::Authorizer;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
@@ -48,5 +49,5 @@ pub(super) fn handle(
         records.clear();
     }
     let response = ResponseKind::CreatePartitions(response);
-    controller.commit(ctx, incoming.reply_to, &records, "partitions added", response);
+    controller.commit(ctx, incoming.reply_to, &records, MetadataCause::PartitionsAdded, response);
 }

@@ -1,5 +1,6 @@
 //! CreateTopics (key 19).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::Authorizer;
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
@@ -45,7 +46,7 @@ pub(super) fn handle(
         ctx,
         incoming.reply_to,
         &records,
-        "topic created",
+        MetadataCause::TopicCreated,
         ResponseKind::CreateTopics(response),
     );
 }

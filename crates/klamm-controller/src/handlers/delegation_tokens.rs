@@ -1,6 +1,7 @@
 //! CreateDelegationToken (key 38), RenewDelegationToken (39) and ExpireDelegationToken (40).
 //! Corresponds to `ControllerApis`.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming, Principal};
 use klamm_metadata::handlers::delegation_tokens::{authorize_token_request, create_token_response, owner};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
@@ -55,7 +56,7 @@ pub(super) fn create(
         }
     };
     let response = ResponseKind::CreateDelegationToken(response);
-    controller.commit(ctx, incoming.reply_to, &records, "delegation token created", response);
+    controller.commit(ctx, incoming.reply_to, &records, MetadataCause::Other, response);
 }
 
 /// Handles RenewDelegationToken.
@@ -76,7 +77,7 @@ pub(super) fn renew(
     let response =
         RenewDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
     let response = ResponseKind::RenewDelegationToken(response);
-    controller.commit(ctx, incoming.reply_to, &records, "delegation token renewed", response);
+    controller.commit(ctx, incoming.reply_to, &records, MetadataCause::Other, response);
 }
 
 /// Handles ExpireDelegationToken, which removes a token now or sets a new expiry time.
@@ -99,7 +100,7 @@ pub(super) fn expire(
     let response =
         ExpireDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
     let response = ResponseKind::ExpireDelegationToken(response);
-    controller.commit(ctx, incoming.reply_to, &records, "delegation token expired", response);
+    controller.commit(ctx, incoming.reply_to, &records, MetadataCause::Other, response);
 }
 
 fn find<'a>(controller: &'a Controller, hmac: &[u8]) -> Result<&'a DelegationToken, ErrorCode> {

@@ -1,5 +1,6 @@
 //! DeleteTopics (key 20): by name, and from version 6 by id (KIP-516).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::Authorizer;
 use klamm_wire::Uuid;
@@ -49,7 +50,7 @@ pub(super) fn handle(
         ctx,
         incoming.reply_to,
         &records,
-        "topic deleted",
+        MetadataCause::Other,
         ResponseKind::DeleteTopics(response),
     );
 }

@@ -1,5 +1,6 @@
 //! ElectLeaders (key 43): preferred and unclean elections on request (KIP-460).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::ApiError;
 use klamm_wire::messages::elect_leaders_request::TopicPartitions;
@@ -27,7 +28,13 @@ pub(super) fn handle(
         records.clear();
         error_response(request, &error)
     });
-    controller.commit(ctx, to, &records, "ElectLeaders request", ResponseKind::ElectLeaders(response));
+    controller.commit(
+        ctx,
+        to,
+        &records,
+        MetadataCause::ElectionRequested,
+        ResponseKind::ElectLeaders(response),
+    );
 }
 
 /// Builds a response with the same error for every requested partition.

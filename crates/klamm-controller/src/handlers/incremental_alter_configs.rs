@@ -1,6 +1,7 @@
 //! IncrementalAlterConfigs (key 44): sets, deletes, appends to and subtracts from individual keys
 //! (KIP-339).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, Incoming};
 use klamm_metadata::{Authorizer, ConfigResource, MetadataRecord};
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
@@ -37,7 +38,7 @@ pub(super) fn handle(
         ctx,
         incoming.reply_to,
         &records,
-        "configuration",
+        MetadataCause::Other,
         ResponseKind::IncrementalAlterConfigs(response),
     );
 }

@@ -1,5 +1,6 @@
 //! ListPartitionReassignments (key 46): lists the reassignments in progress (KIP-455).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::messages::{ListPartitionReassignmentsRequest, ResponseKind};
 
@@ -14,5 +15,5 @@ pub(super) fn handle(
 ) {
     let response = replication_control::list_reassignments(&controller.state, request);
     let response = ResponseKind::ListPartitionReassignments(response);
-    controller.commit(ctx, to, &[], "reassignments listed", response);
+    controller.commit(ctx, to, &[], MetadataCause::Other, response);
 }

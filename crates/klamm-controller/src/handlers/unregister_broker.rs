@@ -1,5 +1,6 @@
 //! UnregisterBroker (key 64): permanently removes a broker from the cluster.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{ResponseKind, UnregisterBrokerRequest, UnregisterBrokerResponse};
 use klamm_wire::{ApiError, ErrorCode};
@@ -23,5 +24,11 @@ pub(super) fn handle(
         let error = ApiError::new(ErrorCode::BrokerIdNotRegistered, message);
         response = response.with_error_code(error.code.code()).with_error_message(error.text());
     }
-    controller.commit(ctx, to, &records, "broker unregistered", ResponseKind::UnregisterBroker(response));
+    controller.commit(
+        ctx,
+        to,
+        &records,
+        MetadataCause::BrokerUnregistered,
+        ResponseKind::UnregisterBroker(response),
+    );
 }

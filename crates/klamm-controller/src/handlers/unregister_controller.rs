@@ -1,6 +1,7 @@
 //! UnregisterController (key 94): removes the registration of a decommissioned controller
 //! (KIP-1312).
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, NodeId, ReplyTo};
 use klamm_wire::messages::{ResponseKind, UnregisterControllerRequest, UnregisterControllerResponse};
 
@@ -21,5 +22,5 @@ pub(super) fn handle(
         Vec::new()
     });
     let response = ResponseKind::UnregisterController(response);
-    controller.commit(ctx, to, &records, "controller unregistered", response);
+    controller.commit(ctx, to, &records, MetadataCause::Other, response);
 }

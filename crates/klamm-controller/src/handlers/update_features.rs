@@ -1,6 +1,7 @@
 //! UpdateFeatures (key 57): upgrades or downgrades feature levels (KIP-584). A request is applied
 //! atomically.
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::features::KRAFT_VERSION;
@@ -51,5 +52,5 @@ pub(super) fn handle(
     } else if let Some(level) = kraft_version.filter(|_| first_error.is_none()) {
         controller.upgrade_kraft_version(ctx, level);
     }
-    controller.commit(ctx, to, &records, "features", ResponseKind::UpdateFeatures(response));
+    controller.commit(ctx, to, &records, MetadataCause::Other, ResponseKind::UpdateFeatures(response));
 }

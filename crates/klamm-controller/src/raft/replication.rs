@@ -1,5 +1,6 @@
 //! Metadata log replication: handling fetches as the leader, and fetching as a follower.
 
+use klamm_common::trace::cause::TruncationCause;
 use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
@@ -345,7 +346,7 @@ impl Raft {
                 partition: TopicPartition::new(StrBytes::from_static_str(METADATA_TOPIC), 0),
                 from: log_end,
                 to: self.log.log_end_offset(),
-                cause: "diverged from the quorum's leader",
+                cause: TruncationCause::DivergedFromQuorum.as_str(),
             });
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! Fault injection for groups: forces a rebalance or expires a member.
 
 use klamm_common::Ctx;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_wire::StrBytes;
 
 use super::GroupCoordinator;
@@ -26,7 +27,7 @@ impl GroupCoordinator {
         ctx: &mut Ctx<'_>,
         group: &StrBytes,
         member: &StrBytes,
-        cause: &'static str,
+        cause: RemovalCause,
     ) {
         if let Ok((shard, mut env)) = self.shard_of(host, ctx, group)
             && !shard.fence_timed_out(&mut env, group, member, cause)

@@ -35,6 +35,7 @@ mod write;
 use std::time::Duration;
 
 use klamm_common::config::BrokerConfig;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
@@ -126,7 +127,7 @@ impl GroupCoordinator {
             GroupTimer::Sync { group, .. } => shard.on_sync_timeout(&mut env, &group),
             GroupTimer::InitialRebalance { group, .. } => shard.on_initial_rebalance(&mut env, &group),
             GroupTimer::Session { group, member, .. } => {
-                if !shard.fence_timed_out(&mut env, &group, &member, "session expired") {
+                if !shard.fence_timed_out(&mut env, &group, &member, RemovalCause::SessionExpired) {
                     shard.on_session_timeout(&mut env, &group, &member);
                 }
             }
@@ -134,10 +135,10 @@ impl GroupCoordinator {
                 shard.on_rebalance_timeout(&mut env, &group, &member);
             }
             GroupTimer::MemberJoin { group, member, .. } => {
-                shard.fence_timed_out(&mut env, &group, &member, "did not join in time");
+                shard.fence_timed_out(&mut env, &group, &member, RemovalCause::JoinTimeout);
             }
             GroupTimer::MemberSync { group, member, .. } => {
-                shard.fence_timed_out(&mut env, &group, &member, "did not sync in time");
+                shard.fence_timed_out(&mut env, &group, &member, RemovalCause::SyncTimeout);
             }
         }
     }

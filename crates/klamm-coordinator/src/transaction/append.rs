@@ -179,7 +179,7 @@ impl TransactionCoordinator {
                     to: to.name(),
                     producer_id,
                     producer_epoch,
-                    cause: action.cause(),
+                    cause: action.cause().as_str(),
                 });
             }
         }

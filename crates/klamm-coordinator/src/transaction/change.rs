@@ -1,6 +1,7 @@
 //! State transitions that are waiting to be committed, and their completion actions.
 
 use klamm_common::ReplyTo;
+use klamm_common::trace::cause::TransactionCause;
 use klamm_wire::StrBytes;
 
 use super::metadata::TxnTransitMetadata;
@@ -43,18 +44,18 @@ pub(crate) enum CompletionAction {
 
 impl CompletionAction {
     /// Returns the cause of the transition, for the trace.
-    pub(super) const fn cause(&self) -> &'static str {
+    pub(super) const fn cause(&self) -> TransactionCause {
         match self {
-            Self::Init { .. } => "producer initialized",
-            Self::Add(_) => "partitions added",
+            Self::Init { .. } => TransactionCause::ProducerInitialized,
+            Self::Add(_) => TransactionCause::PartitionsAdded,
             Self::End { end, .. } => match (&end.reply, end.commit) {
-                (EndReply::TimedOut, _) => "timed out",
-                (EndReply::Init { .. }, _) => "a new producer fences the old one",
-                (EndReply::Client { .. }, true) => "commit requested",
-                (EndReply::Client { .. }, false) => "abort requested",
+                (EndReply::TimedOut, _) => TransactionCause::TimedOut,
+                (EndReply::Init { .. }, _) => TransactionCause::FencedByNewProducer,
+                (EndReply::Client { .. }, true) => TransactionCause::CommitRequested,
+                (EndReply::Client { .. }, false) => TransactionCause::AbortRequested,
             },
-            Self::Complete(_) => "all markers written",
-            Self::Expire => "expired",
+            Self::Complete(_) => TransactionCause::MarkersWritten,
+            Self::Expire => TransactionCause::Expired,
         }
     }
 }

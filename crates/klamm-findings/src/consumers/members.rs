@@ -1,5 +1,6 @@
 //! Tracks the members of groups, and reports their evictions.
 
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{ConnectionId, GroupEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
@@ -37,6 +38,25 @@ enum Timeout {
     Poll,
     /// The session expired after the client had disconnected.
     Disconnected,
+}
+
+impl Timeout {
+    /// Returns the timeout that a removal is due to, or `None` if it is not an eviction.
+    const fn of(cause: RemovalCause) -> Option<Self> {
+        match cause {
+            RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired => Some(Self::Session),
+            RemovalCause::SessionExpiredByFault => Some(Self::Injected),
+            RemovalCause::DisconnectedInFastMode => Some(Self::Disconnected),
+            RemovalCause::JoinTimeout
+            | RemovalCause::SyncTimeout
+            | RemovalCause::PartitionRevocationTimeout
+            | RemovalCause::TaskRevocationTimeout => Some(Self::Rebalance),
+            RemovalCause::Left
+            | RemovalCause::LeftBeforeJoining
+            | RemovalCause::RemovedByInstanceId
+            | RemovalCause::PendingIdExpired => None,
+        }
+    }
 }
 
 /// The removal of a member because of a timeout.
@@ -176,15 +196,9 @@ impl Members {
                     disconnected: model.connections.closed_by_client(member.connection),
                     poll_timed_out: member.poll_timed_out,
                 });
-                let timeout = match *cause {
-                    _ if member.poll_timed_out => Timeout::Poll,
-                    "session expired" => Timeout::Session,
-                    "session expired by a fault" => Timeout::Injected,
-                    "disconnected in fast mode" => Timeout::Disconnected,
-                    "did not join in time" | "did not sync in time" | "did not revoke partitions in time" => {
-                        Timeout::Rebalance
-                    }
-                    _ => return,
+                let timeout = RemovalCause::from_text(cause).and_then(Timeout::of);
+                let Some(timeout) = member.poll_timed_out.then_some(Timeout::Poll).or(timeout) else {
+                    return;
                 };
                 let is_gone = model.connections.closed_by(member.connection) == Some(ClosedBy::Client);
                 group.evictions.push(Eviction {

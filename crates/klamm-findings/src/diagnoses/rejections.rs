@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::is_internal_topic;
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{ConnectionId, TopicPartition, TraceKind};
 use klamm_sorted::SortedMap;
@@ -312,7 +313,7 @@ impl Case<'_> {
             }
             (ErrorCode::UnknownTopicOrPartition | ErrorCode::LeaderNotAvailable, Resource::Topic(topic)) => {
                 // The rejection of the FindCoordinator request explains a missing internal topic.
-                if topic.starts_with("__") || self.model.logs.has_existed_since(topic, self.model.test_start)
+                if is_internal_topic(topic) || self.model.logs.has_existed_since(topic, self.model.test_start)
                 {
                     return None;
                 }

@@ -2,6 +2,7 @@
 //! accept.
 
 use klamm_common::ShareEvent;
+use klamm_common::trace::cause::ShareRecordCause;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
@@ -11,11 +12,6 @@ use crate::fix::Fix;
 use crate::logs::{EntryId, LogId};
 use crate::observer::{Model, Moment};
 use crate::text::count;
-
-/// The cause of a `ShareRecordsChanged` event for a lock that has expired.
-const LOCK_TIMED_OUT: &str = "acquisition lock timed out";
-/// The same for an acknowledgement, which accepts, releases or rejects records.
-const ACKNOWLEDGED: &str = "acknowledged";
 
 /// The state of a record that a share group has acquired at least once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,7 +60,7 @@ impl Shares {
                 return;
             }
             ShareEvent::ShareRecordsAcquired { group, first, last, deliveries, .. } => {
-                (group, *first..last + 1, State::Acquired, *deliveries, "")
+                (group, *first..last + 1, State::Acquired, *deliveries, None)
             }
             ShareEvent::ShareRecordsChanged { group, first, last, state, deliveries, cause, .. } => {
                 let state = match *state {
@@ -72,7 +68,7 @@ impl Shares {
                     "ACKNOWLEDGED" => State::Accepted,
                     _ => State::Archived,
                 };
-                (group, *first..last + 1, state, *deliveries, *cause)
+                (group, *first..last + 1, state, *deliveries, ShareRecordCause::from_text(cause))
             }
             _ => return,
         };
@@ -83,9 +79,10 @@ impl Shares {
                 state,
                 deliveries,
                 changed: model.now,
-                was_released_by_consumer: (state == State::Released && cause == ACKNOWLEDGED)
+                was_released_by_consumer: (state == State::Released
+                    && cause == Some(ShareRecordCause::Acknowledged))
                     || previous.is_some_and(|record| record.was_released_by_consumer),
-                has_lock_expired: cause == LOCK_TIMED_OUT
+                has_lock_expired: cause == Some(ShareRecordCause::LockTimedOut)
                     || previous.is_some_and(|record| record.has_lock_expired),
             };
             partition.records.insert(id, record);

@@ -126,7 +126,9 @@ fn explain_event(server: &Server, id: EventId) -> Result<Why, ApiError> {
     }
     let (ids, scenes): (Vec<_>, Vec<_>) = chain.into_iter().unzip();
     let sentences = narrate(&scenes).into_iter().zip(ids);
-    Ok(Why { sentences: sentences.map(|(text, id)| Sentence { text, events: vec![id] }).collect() })
+    Ok(Why {
+        sentences: sentences.map(|(text, id)| Sentence { text, events: vec![id], fact: None }).collect(),
+    })
 }
 
 pub(super) fn routes() -> Vec<Route> {

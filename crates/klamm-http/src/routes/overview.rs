@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use klamm_common::is_internal_topic;
 use klamm_views::Cluster;
 use klamm_wire::StrBytes;
 use klamm_world::{GroupStatus, MetricValue, NodeRole, NodeStatus, World};
@@ -155,7 +156,7 @@ impl Overview {
 fn leader_counts(world: &World) -> BTreeMap<i32, usize> {
     let mut counts = BTreeMap::new();
     let topics = world.metadata().into_iter().flat_map(|metadata| metadata.topics.iter());
-    for topic in topics.filter(|topic| !topic.name.starts_with("__")) {
+    for topic in topics.filter(|topic| !is_internal_topic(&topic.name)) {
         for (_, partition) in topic.iter().filter(|(_, partition)| partition.has_leader()) {
             *counts.entry(partition.leader.0).or_default() += 1;
         }
@@ -185,7 +186,7 @@ impl TopicSummary {
         let logs = || all.iter().map(LeaderLog::of);
         Self {
             name: name.to_string(),
-            internal: name.starts_with("__"),
+            internal: is_internal_topic(&name),
             partitions: all.len(),
             replication_factor: all.iter().map(|status| status.replicas.len()).max().unwrap_or_default(),
             under_replicated_partitions: all.iter().filter(|status| status.is_under_replicated()).count(),
@@ -227,7 +228,7 @@ pub(super) fn routes() -> Vec<Route> {
             |hosted, _, TopicsQuery { contains, internal, skip, limit }: TopicsQuery| {
                 json(hosted.running_server()?.inspect(|world| {
                     let mut topics = Vec::from_iter(world.topics());
-                    topics.retain(|(name, _)| internal || !name.starts_with("__"));
+                    topics.retain(|(name, _)| internal || !is_internal_topic(name));
                     topics.retain(|(name, _)| has_part(name, contains.as_deref()));
                     PageQuery { skip, limit }.select(topics, |topic| Some(TopicSummary::new(world, topic)))
                 })?)

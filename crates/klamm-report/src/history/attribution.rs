@@ -1,24 +1,27 @@
 //! Finds the request at which a fault fired. The trace names only its connection and its API, and a
 //! broker can handle several pipelined requests in one instant.
 
-use klamm_wire::Response;
+use klamm_wire::{ErrorCode, Response};
 use klamm_world::Output;
-use klamm_world::fault::FiredRequest;
+use klamm_world::fault::{FiredRequest, RequestAction};
 
-use super::fields::{error_codes, error_name};
+use super::fields::error_codes;
 
 /// Returns `true` if a request ended in this instant without showing the fault's effect.
-pub(super) fn ended_unaffected(fired: &FiredRequest<'_>, request: i32, outputs: &[Output]) -> bool {
-    let (key, effect) = ((&fired.connection, &request), &fired.effect);
+pub(super) fn ended_unaffected(fired: FiredRequest, request: i32, outputs: &[Output]) -> bool {
+    let key = (&fired.connection, &request);
+    let is_throttle = matches!(fired.action, RequestAction::Throttle(_));
     for output in outputs {
         match output {
             Output::Response { connection, correlation_id, response, .. }
                 if (connection, correlation_id) == key =>
             {
-                return !effect.starts_with("throttled") && !has_error_of(response, effect);
+                let shows_error =
+                    matches!(fired.action, RequestAction::Error(error) if has_error(response, error));
+                return !is_throttle && !shows_error;
             }
             Output::NoResponse { connection, correlation_id } if (connection, correlation_id) == key => {
-                return !effect.starts_with("throttled");
+                return !is_throttle;
             }
             _ => {}
         }
@@ -26,8 +29,8 @@ pub(super) fn ended_unaffected(fired: &FiredRequest<'_>, request: i32, outputs: 
     false
 }
 
-/// Returns `true` if a response has an error that `effect` names.
-fn has_error_of(response: &Response, effect: &str) -> bool {
+/// Returns `true` if a response has this error.
+fn has_error(response: &Response, error: ErrorCode) -> bool {
     let codes = match response {
         Response::Fetch(response) => {
             let mut codes = vec![response.error_code.code()];
@@ -38,5 +41,5 @@ fn has_error_of(response: &Response, effect: &str) -> bool {
         }
         Response::Other(response) => error_codes(response),
     };
-    codes.into_iter().filter_map(error_name).any(|name| effect.contains(&name))
+    codes.contains(&error.code())
 }

@@ -42,7 +42,7 @@ pub(super) struct Events {
 
 fn topic(event: &TraceKind) -> Option<&str> {
     match event {
-        TraceKind::ConfigChanged { resource, .. } => resource.strip_prefix("topic "),
+        TraceKind::ConfigChanged { resource, .. } => klamm_common::trace::resource::topic(resource),
         _ => event.topic(),
     }
 }

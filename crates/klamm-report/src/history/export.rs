@@ -2,6 +2,7 @@
 //! studio's `report/history.ts` has the same types.
 
 use klamm_common::Timestamp;
+use klamm_common::is_internal_topic;
 use klamm_findings::{Finding, FindingKind};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -120,7 +121,7 @@ impl History {
             });
             let blocked =
                 candidates.filter_map(|partition| Some((&partition.name, partition.blocked_by(id, moment)?)));
-            let first = blocked.min_by_key(|(name, (last, _))| (name.topic.starts_with("__"), *last));
+            let first = blocked.min_by_key(|(name, (last, _))| (is_internal_topic(&name.topic), *last));
             if let Some((name, (last, mut offsets))) = first {
                 offsets.truncate(MAX_OFFSETS);
                 moment = last;

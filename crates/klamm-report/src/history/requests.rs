@@ -192,8 +192,10 @@ impl Requests {
             _ => {}
         }
         for event in instant.events {
-            if let TraceKind::FaultFired { fault, text } = &event.kind {
-                self.attribute(*fault, text, instant.outputs);
+            if let TraceKind::FaultFired { fault, .. } = &event.kind
+                && let Some(fired) = instant.world.fired_request(event.id)
+            {
+                self.attribute(*fault, fired, instant.outputs);
             }
         }
     }
@@ -271,18 +273,19 @@ impl Requests {
         }
     }
 
-    /// Attributes a fault to its request. `text` is that of the `FaultFired` event.
-    fn attribute(&mut self, fault: u32, text: &str, outputs: &[Output]) -> Option<()> {
-        let fired = FiredRequest::parse(text)?;
+    /// Attributes a fault to its request.
+    fn attribute(&mut self, fault: u32, fired: FiredRequest, outputs: &[Output]) -> Option<()> {
         let pending = &mut self.connections.get_mut(&fired.connection)?.pending;
         // A fault fires once per request. Prefer the oldest request that it can have affected.
         let request = pending
             .iter_mut()
-            .filter(|request| request.api == fired.api && !request.faults.contains(&fault))
-            .min_by_key(|request| ended_unaffected(&fired, request.correlation_id, outputs))?;
+            .filter(|request| {
+                request.api == klamm_wire::api::Api::of(fired.api).name && !request.faults.contains(&fault)
+            })
+            .min_by_key(|request| ended_unaffected(fired, request.correlation_id, outputs))?;
         request.faults.push(fault);
         let exchange = find(&mut self.kept, request.id?)?;
-        exchange.faults.push(AppliedFault { id: fault, effect: fired.effect });
+        exchange.faults.push(AppliedFault { id: fault, effect: fired.effect() });
         let effects: Vec<_> = exchange.faults.iter().map(|fault| fault.effect.as_str()).collect();
         exchange.row.fault = Some(effects.join("; "));
         Some(())

@@ -1,6 +1,7 @@
 //! Selects the partitions whose state a timeline shows.
 
 use klamm_common::TopicPartition;
+use klamm_common::is_internal_topic;
 use klamm_sorted::SortedMap;
 use klamm_world::World;
 
@@ -23,7 +24,7 @@ impl PartitionSelection {
         let Some(metadata) = world.last_known_metadata() else { return Vec::new() };
         let mut topics = SortedMap::new();
         for topic in
-            metadata.topics.iter().filter(|topic| !topic.name.starts_with("__") && is_selected(&topic.name))
+            metadata.topics.iter().filter(|topic| !is_internal_topic(&topic.name) && is_selected(&topic.name))
         {
             topics.insert(topic.name.clone(), i32::try_from(topic.iter().len()).unwrap_or(i32::MAX));
         }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::is_internal_topic;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_metadata::MetadataImage;
 use klamm_wire::Uuid;
@@ -15,7 +16,7 @@ use crate::report::{PartitionState, State};
 impl<T: Backend> Runner<T> {
     /// Returns the partitions of all non-internal topics.
     pub(super) fn partitions(&self) -> Vec<TopicPartition> {
-        let topics = self.backend.topics().into_iter().filter(|(topic, _)| !topic.starts_with("__"));
+        let topics = self.backend.topics().into_iter().filter(|(topic, _)| !is_internal_topic(topic));
         topics
             .flat_map(|(topic, count)| (0..count).map(move |at| TopicPartition::new(topic.clone(), at)))
             .collect()

@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_common::is_internal_topic;
 use klamm_common::trace::importance::{self, importance};
 use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_sorted::SortedMap;
@@ -97,7 +98,7 @@ impl Timeline {
     /// Records trace events.
     pub fn on_events(&mut self, events: impl IntoIterator<Item = Arc<TraceEvent>>) {
         for event in events {
-            let is_internal = event.kind.topic().is_some_and(|topic| topic.starts_with("__"));
+            let is_internal = event.kind.topic().is_some_and(is_internal_topic);
             if !is_internal {
                 self.rank_event(&event);
                 self.clients.on_event(&event);

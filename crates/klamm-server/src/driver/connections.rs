@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{ClientAddress, ConnectionId, NodeId};
 use klamm_wire::StrBytes;
 use klamm_wire::record::recompress::Codecs;
@@ -24,9 +25,6 @@ const REQUESTS_PER_TIME_CHECK: usize = 4;
 
 /// The number of failed handshakes that are recorded, because the world keeps them all.
 const MAX_FAILED_HANDSHAKES: usize = 10_000;
-
-/// The cause in [`Output::NodeStopped`] if the process exited by itself.
-pub(super) const SHUTDOWN: &str = "shutdown";
 
 impl State {
     /// Registers a new connection.
@@ -149,7 +147,7 @@ impl State {
     pub(super) fn mark_killed_connections(&self, outputs: &[Output]) {
         for output in outputs {
             if let Output::NodeStopped { node, cause } = *output
-                && cause != SHUTDOWN
+                && StopCause::from_text(cause) != Some(StopCause::Shutdown)
             {
                 // A machine that comes back resets the connections that it no longer knows.
                 let is_silent = self.world.silencing_fault(node).is_some();

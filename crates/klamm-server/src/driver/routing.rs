@@ -1,11 +1,11 @@
 //! Routes the world's outputs to connections, listeners and the log.
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{ConnectionId, NodeId};
 use klamm_world::fault::RequestAction;
 use klamm_world::{FaultSpec, Output};
 
 use super::State;
-use super::connections::SHUTDOWN;
 use crate::net::listener::ListenerState;
 use crate::net::outbox::{CloseReason, Reply};
 
@@ -33,7 +33,7 @@ impl State {
                 }
             }
             Output::NodeStarted { node } => self.set_listeners(node, ListenerState::Open),
-            Output::NodeStopped { node, cause } => self.on_node_stopped(node, cause),
+            Output::NodeStopped { node, cause } => self.on_node_stopped(node, StopCause::from_text(cause)),
             Output::NodeFailed { node, message } => self.on_node_failed(node, message),
             #[cfg(feature = "oauth")]
             Output::KeyMissing { url, key } => self.jwks_sources.on_unknown_key((url, key), self.world.now()),
@@ -54,10 +54,10 @@ impl State {
         }
     }
 
-    fn on_node_stopped(&mut self, node: NodeId, cause: &str) {
+    fn on_node_stopped(&mut self, node: NodeId, cause: Option<StopCause>) {
         let is_silent = self.world.silencing_fault(node).is_some();
         self.set_listeners(node, if is_silent { ListenerState::Silent } else { ListenerState::Closed });
-        if let Some(error) = self.disk_errors.first(node).filter(|_| cause == SHUTDOWN) {
+        if let Some(error) = self.disk_errors.first(node).filter(|_| cause == Some(StopCause::Shutdown)) {
             tracing::error!("node {node} has stopped after a disk error");
             self.failures.insert(node, error);
         }

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use klamm_common::is_internal_topic;
 use klamm_common::trace::EventDetail;
+use klamm_common::trace::cause::TruncationCause;
 use klamm_common::trace::phrases::offsets;
 use klamm_common::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 
@@ -122,7 +124,7 @@ impl<'a> Reader<'a> {
 
     fn describe(&mut self, event: &'a TraceEvent) -> Option<String> {
         let world = self.history.world;
-        let is_internal = event.kind.topic().is_some_and(|topic| topic.starts_with("__"));
+        let is_internal = event.kind.topic().is_some_and(is_internal_topic);
         if let Some(mut change) = PartitionChange::start(event, self.detail(event)) {
             self.described = event.id;
             while let Some(next) = world.trace().event(EventId(self.described.0 + 1))
@@ -162,10 +164,15 @@ impl<'a> Reader<'a> {
                  leader {leader} starts at offset {to}"
             ));
         }
-        let reason = match cause {
-            "diverged from the leader" => format!("its log diverged from the log of leader {leader}"),
-            "the leader's log end offset is lower" => format!("the log of leader {leader} is shorter"),
-            _ => "a new follower truncates to its own high watermark (truncate_to_hw)".to_owned(),
+        let reason = match TruncationCause::from_text(cause)? {
+            TruncationCause::Diverged | TruncationCause::DivergedFromQuorum => {
+                format!("its log diverged from the log of leader {leader}")
+            }
+            TruncationCause::LeaderLogIsShorter => format!("the log of leader {leader} is shorter"),
+            TruncationCause::LeaderLogStartsLater => format!("the log of leader {leader} starts later"),
+            TruncationCause::ToHighWatermark => {
+                "a new follower truncates to its own high watermark (truncate_to_hw)".to_owned()
+            }
         };
         let committed =
             (to < high_watermark).then(|| format!("{} had been committed", offsets(to, high_watermark)));

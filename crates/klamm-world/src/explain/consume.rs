@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_broker::LeaderReasons;
 use klamm_common::trace::phrases::seconds;
-use klamm_common::{EventKind, TopicPartition, WallTime};
+use klamm_common::{EventKind, TopicPartition, TraceKind, TransactionEvent, WallTime};
 
 use super::{Explainer, ago};
 
@@ -98,7 +98,7 @@ impl Explainer<'_> {
                 view.state
             ),
             self.last(EventKind::TransactionState, |event| {
-                event.kind.to_string().starts_with(&format!("transaction {id} "))
+                matches!(&event.kind, TraceKind::Transaction(TransactionEvent::TransactionState { transactional_id, .. }) if *transactional_id == id)
             }),
         );
         if view.state == "Ongoing" {

@@ -5,7 +5,7 @@ use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
-use super::{Explainer, ago, replicas_are};
+use super::{Explainer, Fact, ago, replicas_are};
 
 impl Explainer<'_> {
     pub(super) fn high_watermark(&mut self, at: &TopicPartition) -> Option<()> {
@@ -104,7 +104,10 @@ impl Explainer<'_> {
     ) {
         let id = follower.id;
         if let Some(behind) = follower.behind_for {
-            self.add(format!("Replica {id} was last caught up {}.", ago(behind)));
+            self.add_fact(
+                Fact::Lagging { replica: id, behind_for: behind },
+                format!("Replica {id} was last caught up {}.", ago(behind)),
+            );
         }
         self.explain_fetch_failure(at, id, leader);
         let fenced_in = self.explain_fencing(id);
@@ -118,12 +121,15 @@ impl Explainer<'_> {
                 "The leader (broker {leader}) has not run its check for lagging followers, which is due."
             ));
         } else if fenced_in.is_none_or(|fenced_in| left < fenced_in) {
-            self.add(format!(
-                "Unless replica {id} catches up, the leader will remove it from the ISR in {}, \
+            self.add_fact(
+                Fact::LeavesIsr { replica: id, after: left },
+                format!(
+                    "Unless replica {id} catches up, the leader will remove it from the ISR in {}, \
                  because it will have lagged for longer than replica.lag.time.max.ms ({}).",
-                seconds(left),
-                seconds(facts.max_lag)
-            ));
+                    seconds(left),
+                    seconds(facts.max_lag)
+                ),
+            );
             self.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
         }
     }

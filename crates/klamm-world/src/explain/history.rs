@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventId, NodeId, TraceEvent, TraceKind};
 use klamm_sorted::SortedMap;
@@ -67,11 +68,11 @@ impl<'a> History<'a> {
             (TraceKind::NodeStopped { cause }, Some(node)) => {
                 // The trace also records a halt as a shutdown.
                 let latest = self.outage(node).map(|outage| &outage.event.kind);
-                let predicate = match *cause {
+                let predicate = match StopCause::from_text(cause) {
                     _ if matches!(latest, Some(TraceKind::NodeHalted { .. })) => "halted",
-                    "shutdown" => "shut down",
-                    "power loss" => "lost power",
-                    _ => "crashed",
+                    Some(StopCause::Shutdown) => "shut down",
+                    Some(StopCause::PowerLoss) => "lost power",
+                    Some(StopCause::Crash) | None => "crashed",
                 };
                 self.outages.insert(node, Outage { event, predicate, is_over: false });
             }

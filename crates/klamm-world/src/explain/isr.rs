@@ -1,6 +1,7 @@
 //! Explains why a replica is still in the ISR, or why it is not and what it needs to rejoin.
 
 use klamm_broker::LeaderReasons;
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
@@ -129,7 +130,7 @@ impl<'a> Explainer<'a> {
             }
             _ => false,
         });
-        let by_leader = matches!(changed.kind, TraceKind::IsrChanged { cause: "proposed by the leader", .. });
+        let by_leader = matches!(changed.kind, TraceKind::IsrChanged { cause, .. } if MetadataCause::from_text(cause) == Some(MetadataCause::ProposedByLeader));
         proposed.filter(|_| by_leader).or(Some(changed))
     }
 

@@ -2,6 +2,7 @@
 
 use klamm_broker::LeaderReasons;
 use klamm_common::trace::EventDetail;
+use klamm_common::trace::cause::{MetadataCause, StopCause};
 use klamm_common::trace::phrases::{List, replicas};
 use klamm_common::{EventKind, LegacyBehavior, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
@@ -43,7 +44,8 @@ impl Explainer<'_> {
         self.add_event(elected);
         if let Some(TraceEvent { id, kind: TraceKind::LeaderElected { cause, .. }, .. }) = elected
             && let Some(EventDetail::Election { basis, .. }) = trace.detail(*id)
-            && let Some(basis) = describe_basis(leader, basis, cause)
+            && let Some(basis) =
+                describe_basis(leader, basis, MetadataCause::from_text(cause).unwrap_or(MetadataCause::Other))
         {
             self.add(format!("{}.", capitalize(&basis)));
         }
@@ -169,8 +171,9 @@ impl Explainer<'_> {
         }
         for id in others.iter().filter(|_| !status.elr.is_empty()) {
             let stop = self.last(EventKind::NodeStopped, |event| event.node == Some(*id));
-            let is_unclean =
-                stop.is_some_and(|stop| stop.kind != TraceKind::NodeStopped { cause: "shutdown" });
+            let is_unclean = stop.is_some_and(|stop| {
+                stop.kind != TraceKind::NodeStopped { cause: StopCause::Shutdown.as_str() }
+            });
             let start = self.last(EventKind::NodeStarted, |event| event.node == Some(*id));
             let later_membership = self.last(EventKind::IsrChanged, |event| {
                 let is_later = start.is_some_and(|start| start.id < event.id);

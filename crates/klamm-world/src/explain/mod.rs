@@ -8,6 +8,7 @@
 mod brokers;
 mod changes;
 mod consume;
+mod fact;
 mod fetch;
 mod group;
 mod high_watermark;
@@ -29,6 +30,7 @@ use klamm_common::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceE
 use klamm_wire::StrBytes;
 
 pub use self::changes::ExplainedChange;
+pub use self::fact::Fact;
 use crate::world::World;
 
 /// A question about the cluster's current state.
@@ -60,6 +62,8 @@ pub struct Reason {
     pub sentence: String,
     /// The trace events that support the sentence, if they are still in the trace.
     pub events: Vec<EventId>,
+    /// The cause or prediction that the sentence states, if it states one.
+    pub fact: Option<Fact>,
 }
 
 /// The explanation for a [`Question`]. Times in it are relative to the time of the question.
@@ -130,7 +134,12 @@ impl<'a> Explainer<'a> {
     /// Adds a sentence that is supported by `event`, if the trace still has it.
     fn add_with_event(&mut self, sentence: impl Into<String>, event: Option<&TraceEvent>) {
         let events = event.map(|event| event.id).into_iter().collect();
-        self.reasons.push(Reason { sentence: sentence.into(), events });
+        self.reasons.push(Reason { sentence: sentence.into(), events, fact: None });
+    }
+
+    /// Adds a sentence that states a cause or a prediction.
+    fn add_fact(&mut self, fact: Fact, sentence: impl Into<String>) {
+        self.reasons.push(Reason { sentence: sentence.into(), events: Vec::new(), fact: Some(fact) });
     }
 
     /// Adds an event's own description, prefixed with how long ago it happened.

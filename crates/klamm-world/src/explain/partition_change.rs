@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::cause::MetadataCause;
 use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::trace::{ElectionBasis, EventDetail};
 use klamm_common::{NodeId, TopicPartition, TraceEvent, TraceKind};
@@ -15,7 +16,7 @@ use super::without;
 pub(super) struct PartitionChange<'a> {
     first: &'a TraceEvent,
     pub(super) partition: &'a TopicPartition,
-    cause: &'static str,
+    cause: MetadataCause,
     /// What has changed, such as `ISR 1,2 -> 2`.
     effects: Vec<String>,
     left: Vec<NodeId>,
@@ -35,7 +36,7 @@ impl<'a> PartitionChange<'a> {
     /// Returns the change that starts with an event, if the event changes an existing partition.
     pub(super) fn start(first: &'a TraceEvent, detail: Option<EventDetail>) -> Option<Self> {
         let (partition, cause) = partition_and_cause(first)?;
-        if matches!(cause, "topic created" | "partitions added") {
+        if matches!(cause, MetadataCause::TopicCreated | MetadataCause::PartitionsAdded) {
             return None;
         }
         let mut change = Self {
@@ -99,11 +100,11 @@ impl<'a> PartitionChange<'a> {
     pub(super) fn describe(&self, history: &History<'_>, shrink: Option<&TraceEvent>) -> String {
         let mut clauses =
             vec![format!("{}, because {}", self.effects.join(", "), self.reason(history, shrink))];
-        if self.has_new_replicas && self.cause != "reassignment" {
+        if self.has_new_replicas && self.cause != MetadataCause::Reassignment {
             clauses.push("this completed the reassignment".to_owned());
         }
         if let Some(Election { former, leader, basis }) = self.election.filter(|it| it.former != it.leader) {
-            if leader.0 < 0 && self.cause != LEADER_REMOVAL {
+            if leader.0 < 0 && self.cause != MetadataCause::LeaderRemoval {
                 clauses.push("no other replica was eligible".to_owned());
             } else if former.0 < 0 && basis == ElectionBasis::Isr {
                 clauses.push(format!("broker {leader} was still in the ISR"));
@@ -124,13 +125,13 @@ impl<'a> PartitionChange<'a> {
             _ => None,
         };
         match (self.cause, departed, elected) {
-            ("proposed by the leader", ..) if self.joined.is_empty() => self.lag(history, shrink),
-            ("proposed by the leader", ..) => {
+            (MetadataCause::ProposedByLeader, ..) if self.joined.is_empty() => self.lag(history, shrink),
+            (MetadataCause::ProposedByLeader, ..) => {
                 // A proposal can predate the follower's restart (KIP-903).
                 let outages = self.joined.iter().filter_map(|id| history.describe_current_outage(*id, now));
                 with_facts(format!("the leader saw {} catch up", replicas(&self.joined)), outages)
             }
-            ("session timed out", Some(from), _) => {
+            (MetadataCause::SessionTimedOut, Some(from), _) => {
                 let route = Route {
                     api: ApiKey::BrokerHeartbeat,
                     from,
@@ -144,44 +145,71 @@ impl<'a> PartitionChange<'a> {
                     history.obstacles(route, now, Duration::ZERO),
                 )
             }
-            ("session expired by a fault", Some(broker), _) => with_facts(
+            (MetadataCause::SessionExpiredByFault, Some(broker), _) => with_facts(
                 format!("a fault fenced broker {broker}"),
                 history.describe_current_outage(broker, now),
             ),
-            ("controlled shutdown" | "shutdown", Some(broker), _) => {
+            (MetadataCause::ControlledShutdown | MetadataCause::Shutdown, Some(broker), _) => {
                 format!("broker {broker} is shutting down gracefully")
             }
-            ("the broker requested fencing", Some(broker), _) => {
+            (MetadataCause::FencingRequested, Some(broker), _) => {
                 format!("broker {broker} requested to be fenced")
             }
-            ("broker unregistered", Some(broker), _) => format!("broker {broker} was unregistered"),
-            ("a new broker incarnation registered", Some(broker), _) => {
+            (MetadataCause::BrokerUnregistered, Some(broker), _) => {
+                format!("broker {broker} was unregistered")
+            }
+            (MetadataCause::NewIncarnation, Some(broker), _) => {
                 with_facts(format!("broker {broker} restarted"), history.describe_outage(broker, now))
             }
-            ("a new broker incarnation registered", None, Some(_)) if self.is_unclean() => {
+            (MetadataCause::NewIncarnation, None, Some(_)) if self.is_unclean() => {
                 "a broker left the ELR when it restarted after an unclean shutdown".to_owned()
             }
-            ("unfenced" | "log directory assigned" | "log directory offline", _, Some(leader))
-                if former.is_none() =>
-            {
-                match history.outage_predicate(leader, now) {
-                    Some(outage) => format!("broker {leader} is back after it {outage}"),
-                    None => format!("broker {leader} is available"),
-                }
-            }
-            ("log directory offline" | "log directory assigned", Some(broker), _) => {
+            (
+                MetadataCause::Unfenced
+                | MetadataCause::LogDirectoryAssigned
+                | MetadataCause::LogDirectoryOffline,
+                _,
+                Some(leader),
+            ) if former.is_none() => match history.outage_predicate(leader, now) {
+                Some(outage) => format!("broker {leader} is back after it {outage}"),
+                None => format!("broker {leader} is available"),
+            },
+            (MetadataCause::LogDirectoryOffline | MetadataCause::LogDirectoryAssigned, Some(broker), _) => {
                 format!("the replica's log directory on broker {broker} is offline")
             }
-            ("ElectLeaders request", ..) => "a client requested an election".to_owned(),
-            ("preferred leader election", ..) => {
+            (MetadataCause::ElectionRequested, ..) => "a client requested an election".to_owned(),
+            (MetadataCause::PreferredElection, ..) => {
                 "auto.leader.rebalance.enable returns the leadership to the preferred replica".to_owned()
             }
-            ("unclean leader election", ..) => "the controller's periodic check found no leader".to_owned(),
-            ("reassignment", ..) => "a client changed the assignment".to_owned(),
-            ("moved by a fault" | "set by a fault", ..) => "a fault forced this change".to_owned(),
-            (LEADER_REMOVAL, _, None) => "a fault removed the leader".to_owned(),
-            (LEADER_REMOVAL, _, Some(_)) => "the fault that removed the leader was healed".to_owned(),
-            (cause, ..) => format!("of this event: {cause}"),
+            (MetadataCause::UncleanElection, ..) => {
+                "the controller's periodic check found no leader".to_owned()
+            }
+            (MetadataCause::Reassignment, ..) => "a client changed the assignment".to_owned(),
+            (MetadataCause::LeaderMovedByFault | MetadataCause::IsrSetByFault, ..) => {
+                "a fault forced this change".to_owned()
+            }
+            (MetadataCause::LeaderRemoval, _, None) => "a fault removed the leader".to_owned(),
+            (MetadataCause::LeaderRemoval, _, Some(_)) => {
+                "the fault that removed the leader was healed".to_owned()
+            }
+            // The events do not show which broker the change is about.
+            (
+                MetadataCause::SessionTimedOut
+                | MetadataCause::SessionExpiredByFault
+                | MetadataCause::ControlledShutdown
+                | MetadataCause::Shutdown
+                | MetadataCause::FencingRequested
+                | MetadataCause::Unfenced
+                | MetadataCause::NewIncarnation
+                | MetadataCause::BrokerUnregistered
+                | MetadataCause::ClusterRestarted
+                | MetadataCause::LogDirectoryOffline
+                | MetadataCause::LogDirectoryAssigned
+                | MetadataCause::TopicCreated
+                | MetadataCause::PartitionsAdded
+                | MetadataCause::Other,
+                ..,
+            ) => format!("of this event: {}", self.cause.as_str()),
         }
     }
 
@@ -209,17 +237,14 @@ impl<'a> PartitionChange<'a> {
     }
 }
 
-/// The cause of the changes by `FaultSpec::RemoveLeader`.
-const LEADER_REMOVAL: &str = "a fault was injected or healed";
-
 /// Describes the election of a replica from outside the ISR.
-pub(super) fn describe_basis(leader: NodeId, basis: ElectionBasis, cause: &str) -> Option<String> {
+pub(super) fn describe_basis(leader: NodeId, basis: ElectionBasis, cause: MetadataCause) -> Option<String> {
     let unclean = format!("the election was unclean: broker {leader} was not in the ISR");
     Some(match basis {
         ElectionBasis::Isr => return None,
         ElectionBasis::Elr => format!("broker {leader} was an eligible leader replica (ELR)"),
         ElectionBasis::LastKnownLeader => format!("{unclean} or the ELR, but was the last known leader"),
-        ElectionBasis::Unclean if cause == "ElectLeaders request" => unclean,
+        ElectionBasis::Unclean if cause == MetadataCause::ElectionRequested => unclean,
         ElectionBasis::Unclean => format!("{unclean}, which unclean.leader.election.enable allows"),
     })
 }
@@ -235,11 +260,13 @@ pub(super) fn with_facts(reason: String, facts: impl IntoIterator<Item = String>
     if distinct.is_empty() { reason } else { format!("{reason} ({})", distinct.join("; ")) }
 }
 
-const fn partition_and_cause(event: &TraceEvent) -> Option<(&TopicPartition, &'static str)> {
+fn partition_and_cause(event: &TraceEvent) -> Option<(&TopicPartition, MetadataCause)> {
     match &event.kind {
         TraceKind::IsrChanged { partition, cause, .. }
         | TraceKind::ReplicasChanged { partition, cause, .. }
-        | TraceKind::LeaderElected { partition, cause, .. } => Some((partition, *cause)),
+        | TraceKind::LeaderElected { partition, cause, .. } => {
+            Some((partition, MetadataCause::from_text(cause)?))
+        }
         _ => None,
     }
 }

@@ -16,6 +16,7 @@ mod certificate;
 mod cluster;
 mod disk;
 mod error;
+pub(crate) mod fired_request;
 mod network;
 mod node;
 pub(crate) mod release;
@@ -39,6 +40,8 @@ pub use disk::{DiskFault, DiskLocation, DiskOperation, DiskScope, PowerLossPolic
 #[doc(hidden)]
 pub use disk::{DiskLocation as Place, PowerLossPolicy as Keep};
 pub use error::FaultError;
+#[doc(hidden)]
+pub use fired_request::FiredRequest;
 pub use network::{CutMode, Link, MessageFilter, NetworkFault, Peer};
 #[doc(hidden)]
 pub use network::{CutMode as Fate, MessageFilter as Messages};
@@ -47,8 +50,6 @@ pub use request::{Chance, RequestAction, RequestFault, RequestMatch, RequestOrig
 #[doc(hidden)]
 pub use request::{MatchedRequest, MatchedRequest as Asked};
 pub use request_options::RequestFaultOptions;
-#[doc(hidden)]
-pub use request_text::FiredRequest;
 #[doc(hidden)]
 pub use schema_registry::SchemaRegistryRequest;
 pub use schema_registry::{SchemaRegistryAction, SchemaRegistryFault, SchemaRegistryMatch};

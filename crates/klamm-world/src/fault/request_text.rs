@@ -7,18 +7,16 @@ use klamm_common::trace::phrases::ordinal;
 
 use super::{RequestAction, RequestFault, RequestMatch, RequestOrigin};
 
-const NO_RESPONSE: &str = ", without sending the response";
-
 impl RequestAction {
     /// Describes what the action has done to a request, such as `the Fetch request from node 1`.
     pub(crate) fn describe_fired(&self, request: &str) -> String {
         let (_, past, object) = self.phrase(request);
-        let outcome = if *self == Self::CloseAfter { NO_RESPONSE } else { "" };
+        let outcome = if *self == Self::CloseAfter { ", without sending the response" } else { "" };
         format!("{past} {object}{outcome}")
     }
 
     /// Returns the action's verb, the verb's past tense, and the rest of the phrase.
-    fn phrase(&self, request: impl fmt::Display) -> (&'static str, &'static str, String) {
+    pub(super) fn phrase(&self, request: impl fmt::Display) -> (&'static str, &'static str, String) {
         match *self {
             Self::Error(error) => ("respond", "responded", format!("with {} to {request}", error.name())),
             Self::Delay(by) => ("delay", "delayed", format!("{request} by {by:?}")),
@@ -94,39 +92,6 @@ impl fmt::Display for RequestMatch {
     }
 }
 
-/// The request of an external client at which a fault fired.
-#[derive(Debug, PartialEq, Eq)]
-pub struct FiredRequest<'a> {
-    /// The name of the request's API.
-    pub api: &'a str,
-    pub connection: ConnectionId,
-    /// What the fault did, such as `dropped the request`.
-    pub effect: String,
-}
-
-impl<'a> FiredRequest<'a> {
-    /// Returns `true` if the text of a `FaultFired` event names a request of the simulated client
-    /// that has this connection.
-    pub fn is_simulated(text: &str, api: &str, connection: ConnectionId) -> bool {
-        let Some(client) = klamm_sim_client::owner(connection) else { return false };
-        let rest = text.split_once(&format!("the {api} request from client {}", client.0));
-        rest.is_some_and(|(_, rest)| !rest.starts_with(|character: char| character.is_ascii_digit()))
-    }
-
-    /// Parses the text of a `FaultFired` event, which has no fields for the request.
-    pub fn parse(text: &'a str) -> Option<Self> {
-        let (before, after) = text.split_once(" request on connection ")?;
-        let (before, api) = before.rsplit_once(' ')?;
-        let (number, after) = after.split_at(after.bytes().take_while(u8::is_ascii_digit).count());
-        let after = after.trim_end_matches(NO_RESPONSE);
-        Some(Self {
-            api,
-            connection: ConnectionId(number.parse().ok()?),
-            effect: format!("{before} request{after}"),
-        })
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -142,15 +107,5 @@ mod tests {
         ] {
             assert_eq!(RequestMatch { skip, count, ..RequestMatch::default() }.to_string(), expected);
         }
-    }
-
-    #[test]
-    fn fired_request_is_parsed_from_its_description() {
-        let text = RequestAction::Truncate { bytes: 4 }.describe_fired("the Fetch request on connection 17");
-        let effect = "truncated the response to the request to 4 bytes".to_owned();
-        assert_eq!(
-            FiredRequest::parse(&text),
-            Some(FiredRequest { api: "Fetch", connection: ConnectionId(17), effect })
-        );
     }
 }

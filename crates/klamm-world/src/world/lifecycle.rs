@@ -1,6 +1,7 @@
 //! Starting and stopping node processes.
 
 use klamm_broker::{Broker, BrokerSettings};
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{Address, NodeId, Rng, SendError, TraceKind};
 use klamm_controller::{Controller, ControllerSettings};
 use klamm_wire::StrBytes;
@@ -12,7 +13,7 @@ use crate::fault::FaultError;
 use crate::fault::armed::FaultyDisk;
 use crate::input::Output;
 use crate::network::Body;
-use crate::node::{ExitKind, Node, Slot};
+use crate::node::{Node, Slot};
 
 impl World {
     pub(crate) fn start(&mut self, id: NodeId, out: &mut Vec<Output>) {
@@ -140,25 +141,25 @@ impl World {
         let mut is_graceful = true;
         self.run_step(slot, out, |node, ctx| is_graceful = node.start_shutdown(ctx));
         if !is_graceful {
-            self.end(id, ExitKind::Shutdown, out);
+            self.end(id, StopCause::Shutdown, out);
         }
     }
 
-    pub(crate) fn end(&mut self, id: NodeId, exit: ExitKind, out: &mut Vec<Output>) {
+    pub(crate) fn end(&mut self, id: NodeId, exit: StopCause, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(id) else { return };
         let Some(disk) = self.slots[slot].end() else { return };
-        if exit == ExitKind::PowerLoss {
+        if exit == StopCause::PowerLoss {
             let mut torn = Rng::stream(self.settings.seed, &format!("power loss of {id} at {}", self.now.0));
             disk.power_loss(&mut |_, unflushed| torn.below(unflushed.saturating_add(1)));
         } else {
             disk.crash();
         }
-        self.trace.record(self.now, Some(id), TraceKind::NodeStopped { cause: exit.cause() });
+        self.trace.record(self.now, Some(id), TraceKind::NodeStopped { cause: exit.as_str() });
         self.schedule.set_cause(self.trace.effect());
         if self.faults.disks {
             self.collect_disk_faults(slot);
         }
-        if exit == ExitKind::PowerLoss
+        if exit == StopCause::PowerLoss
             && let Some(silence) = self.silencing_fault(id)
         {
             self.fired(silence, Some(id), || "the node stops responding".to_owned());
@@ -174,13 +175,13 @@ impl World {
                 self.send(id, caller, Body::Failure { call, error: SendError::Disconnected });
             }
         }
-        out.push(Output::NodeStopped { node: id, cause: exit.cause() });
+        out.push(Output::NodeStopped { node: id, cause: exit.as_str() });
         if let Some(pause) = self.slots[slot].inbox.reset() {
             self.faults.registry.disarm(pause);
         }
         self.discard_response_faults(|node, _| node == id);
         self.faults.throttled.remove_node(id);
-        if std::mem::take(&mut self.slots[slot].restarts) && exit == ExitKind::Shutdown {
+        if std::mem::take(&mut self.slots[slot].restarts) && exit == StopCause::Shutdown {
             self.schedule.push(self.now, self.now, Event::Restart(id));
         }
     }

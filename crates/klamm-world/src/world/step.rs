@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo, Timestamp, TraceKind};
 use klamm_log::disk::FlushOutcome;
 use klamm_metadata::quotas::REQUEST_PERCENTAGE;
@@ -16,7 +17,7 @@ use super::World;
 use crate::event::Event;
 use crate::input::Output;
 use crate::network::Body;
-use crate::node::{ExitKind, Node};
+use crate::node::Node;
 
 impl World {
     /// Runs one step of a node, then applies its effects.
@@ -154,7 +155,7 @@ impl World {
                 Effect::BreakpointReached { fault, at, partition } => {
                     self.on_breakpoint_reached(node, fault, at, &partition)
                 }
-                Effect::Halt => self.end(node, ExitKind::Shutdown, out),
+                Effect::Halt => self.end(node, StopCause::Shutdown, out),
             }
         }
     }

@@ -2,6 +2,7 @@
 
 use super::super::GroupEvent;
 use super::phrases::{List, count};
+use crate::trace::cause::RemovalCause;
 
 /// `broker` is the coordinator.
 pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
@@ -28,14 +29,14 @@ pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
              is fenced"
         ),
         GroupEvent::MemberRemoved { group, member, cause } => {
-            let why = match *cause {
-                "session expired" | "session timed out" => {
+            let why = match RemovalCause::from_text(cause) {
+                Some(RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired) => {
                     ", because it sent no heartbeat within its session timeout".to_owned()
                 }
-                "did not join in time" => {
+                Some(RemovalCause::JoinTimeout) => {
                     ", because it did not rejoin within the rebalance timeout".to_owned()
                 }
-                other => format!(": {other}"),
+                _ => format!(": {cause}"),
             };
             format!("{broker} removed member {member} from group {group}{why}")
         }

@@ -5,6 +5,7 @@ use super::super::TraceKind;
 use super::phrases::{List, because, count, node_name, offsets, replicas};
 use super::{clients, groups, share, transactions};
 use crate::ids::{NodeId, TopicPartition};
+use crate::trace::cause::{MetadataCause, ProposalCause, StopCause};
 
 /// Describes an event, without a final period. `node` recorded the event. `role` is used to refer
 /// to it if the event does not imply whether it is a broker or a controller.
@@ -125,12 +126,12 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
             )
         }
         TraceKind::IsrProposed { partition, isr, cause } => {
-            let why = match *cause {
-                "replica lags" => {
+            let why = match ProposalCause::from_text(cause) {
+                Some(ProposalCause::ReplicaLags) => {
                     ", because a follower lagged for longer than replica.lag.time.max.ms".to_owned()
                 }
-                "follower caught up" => ", because a follower caught up".to_owned(),
-                other => format!(": {other}"),
+                Some(ProposalCause::FollowerCaughtUp) => ", because a follower caught up".to_owned(),
+                None => format!(": {cause}"),
             };
             format!("{} proposed changing the ISR of {partition} to {}{why}", broker(), List(isr))
         }
@@ -242,21 +243,25 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
 }
 
 fn stopped(node: &str, cause: &str) -> String {
-    match cause {
-        "crash" => format!("{node} crashed"),
-        "shutdown" => format!("{node} shut down gracefully"),
-        "power loss" => format!("{node} lost power, and may have lost unflushed data"),
-        other => format!("{node} stopped: {other}"),
+    match StopCause::from_text(cause) {
+        Some(StopCause::Crash) => format!("{node} crashed"),
+        Some(StopCause::Shutdown) => format!("{node} shut down gracefully"),
+        Some(StopCause::PowerLoss) => format!("{node} lost power, and may have lost unflushed data"),
+        None => format!("{node} stopped: {cause}"),
     }
 }
 
 fn fenced(broker: NodeId, cause: &str) -> String {
-    let why = match cause {
-        "session timed out" => ", because no heartbeat arrived within broker.session.timeout.ms".to_owned(),
-        "controlled shutdown" | "shutdown" => ", because it is shutting down gracefully".to_owned(),
-        "a new broker incarnation registered" => ", because it restarted and registered again".to_owned(),
-        "the broker requested fencing" => ", because it requested to be fenced".to_owned(),
-        other => format!(": {other}"),
+    let why = match MetadataCause::from_text(cause) {
+        Some(MetadataCause::SessionTimedOut) => {
+            ", because no heartbeat arrived within broker.session.timeout.ms".to_owned()
+        }
+        Some(MetadataCause::ControlledShutdown | MetadataCause::Shutdown) => {
+            ", because it is shutting down gracefully".to_owned()
+        }
+        Some(MetadataCause::NewIncarnation) => ", because it restarted and registered again".to_owned(),
+        Some(MetadataCause::FencingRequested) => ", because it requested to be fenced".to_owned(),
+        _ => format!(": {cause}"),
     };
     format!("the controller fenced broker {broker}{why}")
 }
@@ -267,7 +272,7 @@ fn isr_changed(partition: &TopicPartition, from: &[NodeId], to: &[NodeId], cause
     };
     let (left, joined) = (only(from, to), only(to, from));
     let action = match (&left[..], &joined[..]) {
-        _ if matches!(cause, "topic created" | "partitions added") => {
+        _ if MetadataCause::is_creation(cause) => {
             format!("set the initial ISR of {partition} to {}", List(to))
         }
         (left, []) => {

@@ -4,6 +4,7 @@ use std::fmt::{self, Display};
 use std::time::Duration;
 
 use crate::ids::NodeId;
+use crate::trace::cause::MetadataCause;
 
 /// Formats a list as `1, 2 and 3`, or `none` if it is empty.
 #[derive(Debug, Clone, Copy)]
@@ -63,24 +64,33 @@ pub(super) fn node_name(role: &str, node: Option<NodeId>) -> String {
 
 /// Returns the end of a sentence that explains the cause of a partition change by the controller.
 pub(super) fn because(cause: &str) -> String {
-    let why = match cause {
-        "session timed out" => "a broker's heartbeat did not arrive within broker.session.timeout.ms",
-        "controlled shutdown" | "shutdown" => "a broker is shutting down gracefully",
-        "a new broker incarnation registered" => "a broker restarted and registered again",
-        "unfenced" => "a broker was unfenced",
-        "the broker requested fencing" => "a broker requested to be fenced",
-        "log directory offline" => "a log directory failed",
-        "broker unregistered" => "a broker was removed from the cluster",
-        "proposed by the leader" => "the partition leader requested it",
-        "ElectLeaders request" => "a client requested an election",
-        "preferred leader election" => "leadership returns to the preferred replica",
-        "unclean leader election" => {
+    let Some(known) = MetadataCause::from_text(cause) else { return format!(": {cause}") };
+    let why = match known {
+        MetadataCause::SessionTimedOut => {
+            "a broker's heartbeat did not arrive within broker.session.timeout.ms"
+        }
+        MetadataCause::ControlledShutdown | MetadataCause::Shutdown => "a broker is shutting down gracefully",
+        MetadataCause::NewIncarnation => "a broker restarted and registered again",
+        MetadataCause::Unfenced => "a broker was unfenced",
+        MetadataCause::FencingRequested => "a broker requested to be fenced",
+        MetadataCause::LogDirectoryOffline => "a log directory failed",
+        MetadataCause::BrokerUnregistered => "a broker was removed from the cluster",
+        MetadataCause::ProposedByLeader => "the partition leader requested it",
+        MetadataCause::ElectionRequested => "a client requested an election",
+        MetadataCause::PreferredElection => "leadership returns to the preferred replica",
+        MetadataCause::UncleanElection => {
             "unclean.leader.election.enable allows electing a replica that may be missing records"
         }
-        "reassignment" => "a client requested a reassignment",
-        "topic created" => "the topic was created",
-        "partitions added" => "the partition was created",
-        other => return format!(": {other}"),
+        MetadataCause::Reassignment => "a client requested a reassignment",
+        MetadataCause::TopicCreated => "the topic was created",
+        MetadataCause::PartitionsAdded => "the partition was created",
+        MetadataCause::SessionExpiredByFault
+        | MetadataCause::ClusterRestarted
+        | MetadataCause::LogDirectoryAssigned
+        | MetadataCause::LeaderMovedByFault
+        | MetadataCause::IsrSetByFault
+        | MetadataCause::LeaderRemoval
+        | MetadataCause::Other => return format!(": {cause}"),
     };
     format!(", because {why}")
 }

@@ -1,6 +1,7 @@
 //! LeaveGroup handling for classic groups (Kafka's `GroupMetadataManager.classicGroupLeave*`).
 
 use klamm_common::RequestContext;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_sorted::Entry;
 
 use klamm_sorted::SortedMap;
@@ -33,7 +34,7 @@ impl Shard {
             return self.leave_consumer_group(env, &id, requester, identities);
         }
         let mut members = Vec::with_capacity(identities.len());
-        let mut leaving: SortedMap<StrBytes, &'static str> = SortedMap::new();
+        let mut leaving: SortedMap<StrBytes, RemovalCause> = SortedMap::new();
         let mut any_left = false;
         for identity in identities {
             let result = self.resolve_leaving_member(env, &id, &identity, &mut leaving);
@@ -71,21 +72,21 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         identity: &MemberIdentity,
-        leaving: &mut SortedMap<StrBytes, &'static str>,
+        leaving: &mut SortedMap<StrBytes, RemovalCause>,
     ) -> Result<(), ErrorCode> {
         let group = self.groups.classic_mut(id).ok_or(ErrorCode::UnknownMemberId)?;
         let instance_id = identity.group_instance_id.as_ref();
         let (member, cause) = if identity.member_id.is_empty() {
             let member = instance_id.and_then(|instance| group.static_member(instance)).cloned();
-            (member.ok_or(ErrorCode::UnknownMemberId)?, "removed by its instance id")
+            (member.ok_or(ErrorCode::UnknownMemberId)?, RemovalCause::RemovedByInstanceId)
         } else if group.is_pending_member(&identity.member_id) {
             group.remove(&identity.member_id);
-            trace_removed(env.ctx, id, &identity.member_id, "left before it joined");
+            trace_removed(env.ctx, id, &identity.member_id, RemovalCause::LeftBeforeJoining);
             self.cancel_session(env, id, &identity.member_id);
             return Ok(());
         } else {
             group.validate_member(&identity.member_id, instance_id)?;
-            (identity.member_id.clone(), "left")
+            (identity.member_id.clone(), RemovalCause::Left)
         };
         match leaving.entry(member) {
             // The member appeared earlier in this request and has already left.

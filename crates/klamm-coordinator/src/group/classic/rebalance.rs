@@ -1,6 +1,7 @@
 //! The rebalance of a classic group up to the JoinGroup responses, and member removal (Kafka's
 //! `GroupMetadataManager.prepareRebalance`, `completeClassicGroupJoin` and their callers).
 
+use klamm_common::trace::cause::RemovalCause;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::JoinGroupResponse;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -124,7 +125,7 @@ impl Shard {
         group.initial_delay = None;
         let removed_members = group.remove_where(|member| member.joining.is_none() && !member.is_static());
         for member in &removed_members {
-            trace_removed(env.ctx, id, &member.id, "did not join in time");
+            trace_removed(env.ctx, id, &member.id, RemovalCause::JoinTimeout);
             self.cancel_session(env, id, &member.id);
         }
         let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
@@ -188,7 +189,7 @@ impl Shard {
         let unsynced = group.take_pending_sync();
         let removed_members = group.remove_where(|member| unsynced.contains(&member.id));
         for member in removed_members {
-            trace_removed(env.ctx, id, &member.id, "did not sync in time");
+            trace_removed(env.ctx, id, &member.id, RemovalCause::SyncTimeout);
             if let Some(parked) = member.joining {
                 reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::UnknownMemberId);
             }
@@ -203,7 +204,7 @@ impl Shard {
         let Some(group) = self.groups.classic_mut(id) else { return };
         if group.is_pending_member(member) {
             group.remove(member);
-            trace_removed(env.ctx, id, member, "pending member id expired");
+            trace_removed(env.ctx, id, member, RemovalCause::PendingIdExpired);
             if group.is(ClassicState::PreparingRebalance) && group.has_all_members_joined() {
                 let _ = self.complete_join(env, id);
             }
@@ -212,7 +213,7 @@ impl Shard {
         if group.member(member).is_none_or(super::member::Member::has_satisfied_heartbeat) {
             return;
         }
-        self.expire_member(env, id, member, "session expired");
+        self.expire_member(env, id, member, RemovalCause::SessionExpired);
     }
 
     /// Removes a member whose session has expired.
@@ -221,7 +222,7 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         member: &StrBytes,
-        cause: &'static str,
+        cause: RemovalCause,
     ) {
         self.remove_members(env, id, &SortedMap::from([(member.clone(), cause)]));
         let Some(group) = self.groups.classic(id) else { return };
@@ -240,15 +241,16 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         id: &StrBytes,
-        leaving: &SortedMap<StrBytes, &'static str>,
+        leaving: &SortedMap<StrBytes, RemovalCause>,
     ) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         if leaving.is_empty() {
             return;
         }
         for removed in group.remove_where(|member| leaving.contains_key(&member.id)) {
-            let cause = leaving.get(&removed.id).copied().unwrap_or("removed");
-            trace_removed(env.ctx, id, &removed.id, cause);
+            if let Some(cause) = leaving.get(&removed.id) {
+                trace_removed(env.ctx, id, &removed.id, *cause);
+            }
             if let Some(parked) = removed.joining {
                 reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::UnknownMemberId);
             }

@@ -1,5 +1,6 @@
 //! Trace events for classic groups.
 
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{Ctx, GroupEvent};
 use klamm_wire::StrBytes;
 
@@ -37,8 +38,12 @@ pub(crate) fn trace_state(ctx: &mut Ctx<'_>, group: &ClassicGroup, from: Classic
 }
 
 /// Traces the removal of a member.
-pub(crate) fn trace_removed(ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes, cause: &'static str) {
+pub(crate) fn trace_removed(ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes, cause: RemovalCause) {
     if ctx.tracing() {
-        ctx.trace(GroupEvent::MemberRemoved { group: group.clone(), member: member.clone(), cause });
+        ctx.trace(GroupEvent::MemberRemoved {
+            group: group.clone(),
+            member: member.clone(),
+            cause: cause.as_str(),
+        });
     }
 }

@@ -1,14 +1,18 @@
 //! The registry of injected faults and their fire counts.
 
-use klamm_common::{NodeId, Timestamp, Trace, TraceKind};
+use std::collections::VecDeque;
+
+use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::SortedMap;
 
-use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec};
+use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec, FiredRequest};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Registry {
     all: SortedMap<FaultId, Entry>,
+    /// The requests of the `FaultFired` events that the trace still has, in order.
+    fired_requests: VecDeque<(EventId, FiredRequest)>,
 }
 
 #[derive(Debug, Clone)]
@@ -44,6 +48,19 @@ impl Registry {
         if trace.is_enabled() {
             trace.record(at, node, TraceKind::FaultFired { fault: id.0, text: text() });
         }
+    }
+
+    /// Attaches a request to the latest event of the trace.
+    pub(crate) fn attach_request(&mut self, trace: &Trace, request: FiredRequest) {
+        let Some(available) = trace.available_ids() else { return };
+        let expired = self.fired_requests.partition_point(|(id, _)| id < available.start());
+        self.fired_requests.drain(..expired);
+        self.fired_requests.push_back((*available.end(), request));
+    }
+
+    pub(crate) fn fired_request(&self, event: EventId) -> Option<FiredRequest> {
+        let index = self.fired_requests.binary_search_by_key(&event, |(id, _)| *id).ok()?;
+        Some(self.fired_requests[index].1)
     }
 
     pub(crate) fn spec(&self, id: FaultId) -> Option<&FaultSpec> {

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use klamm_broker::{Broker, ReplicaInspection};
 use klamm_common::config::topic;
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
 use klamm_metadata::{ConfigResource, MetadataRecord, PartitionRegistration};
@@ -42,7 +43,8 @@ impl Checker {
     pub(super) fn track_node_lifecycles(&mut self, world: &World, out: &[Output]) {
         for output in out {
             if let Output::NodeStopped { node, cause } = output {
-                self.nodes.entry(*node).or_default().lost_power = *cause == "power loss";
+                self.nodes.entry(*node).or_default().lost_power =
+                    StopCause::from_text(cause) == Some(StopCause::PowerLoss);
             }
         }
         let turns = world.lifecycle_changes();

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{NodeId, Timestamp};
 
 use crate::fault::armed::ExtraFilter;
 use crate::fault::{Fault, FaultId, NodeFault, RequestAction, RequestMatch, WrongCertificate};
 use crate::input::Output;
-use crate::node::ExitKind;
 use crate::world::World;
 
 impl World {
@@ -48,8 +48,8 @@ impl World {
                     self.start(node, out);
                 }
             }
-            NodeFault::Crash => self.end(node, ExitKind::Crash, out),
-            NodeFault::PowerLoss => self.end(node, ExitKind::PowerLoss, out),
+            NodeFault::Crash => self.end(node, StopCause::Crash, out),
+            NodeFault::PowerLoss => self.end(node, StopCause::PowerLoss, out),
             NodeFault::Pause => self.slots[slot].inbox.paused = Some(id),
             NodeFault::Resume => {
                 if let Some(pause) = self.slots[slot].inbox.paused {

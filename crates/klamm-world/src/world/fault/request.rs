@@ -1,7 +1,7 @@
 //! Applies faults to requests and their responses.
 
 use bytes::{Bytes, BytesMut};
-use klamm_common::{Incoming, NodeId, ReplyTo};
+use klamm_common::{EventId, Incoming, NodeId, ReplyTo};
 use klamm_sim_client as client;
 use klamm_wire::error_response::error_response;
 use klamm_wire::throttle::set_throttle_time;
@@ -9,7 +9,8 @@ use klamm_wire::{ApiKey, FetchResponse, Request, Response};
 
 use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
-use crate::fault::{FaultId, RequestAction, RequestMatch, RequestOrigin};
+use crate::fault::fired_request::timing;
+use crate::fault::{FaultId, FiredRequest, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::{Output, ResponseCorruption};
 use crate::world::World;
 
@@ -91,7 +92,7 @@ impl World {
             RequestAction::CloseBefore => self.disconnect_caller(node, to, out),
             _ => self.leave_without_response(to),
         }
-        self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)));
+        self.fired_at_request(PendingResponseFault { id, action, api, node }, to, false);
         None
     }
 
@@ -173,7 +174,7 @@ impl World {
             | RequestAction::Hold
             | RequestAction::CloseBefore => {}
         }
-        self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)));
+        self.fired_at_request(PendingResponseFault { id, action, api, node }, to, false);
         None
     }
 
@@ -238,8 +239,27 @@ impl World {
             RequestAction::Throttle(by) if self.throttles_like_a_quota(to) => self.mute(to, by),
             _ => return has_failed,
         }
-        self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)));
+        self.fired_at_request(PendingResponseFault { id, action, api, node }, to, false);
         has_failed || action == RequestAction::CloseAfter
+    }
+
+    /// Records that a fault has fired at a request. See [`FiredRequest`] for `was_handled`.
+    pub(super) fn fired_at_request(&mut self, fault: PendingResponseFault, to: ReplyTo, was_handled: bool) {
+        let PendingResponseFault { id, action, api, node } = fault;
+        self.fired(id, Some(node), || {
+            action.describe_fired(&describe_request(api, &to)) + timing(was_handled)
+        });
+        if let ReplyTo::Client { connection, .. } = to {
+            let request = FiredRequest { api, connection, action, was_handled };
+            self.faults.registry.attach_request(&self.trace, request);
+        }
+    }
+
+    /// Returns the client request of a `FaultFired` event that is retained, or that a subscriber
+    /// has taken since the world last handled an input.
+    #[doc(hidden)]
+    pub fn fired_request(&self, event: EventId) -> Option<FiredRequest> {
+        self.faults.registry.fired_request(event)
     }
 
     /// Returns `true` if a throttled Fetch is empty, and a write with `acks=0` is throttled too.
@@ -265,7 +285,7 @@ impl World {
 }
 
 /// Returns a phrase such as `the Fetch request from node 1`.
-pub(super) fn describe_request(api: ApiKey, to: &ReplyTo) -> String {
+fn describe_request(api: ApiKey, to: &ReplyTo) -> String {
     let sender = match to {
         ReplyTo::Node { node, .. } => format!("from node {node}"),
         ReplyTo::Client { connection, .. } => match client::owner(*connection) {

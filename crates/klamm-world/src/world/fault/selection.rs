@@ -5,7 +5,6 @@ use klamm_wire::api::api_of;
 use klamm_wire::resource_error::Remainder;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
-use super::request::describe_request;
 use crate::fault::armed::{Arrival, ExtraFilter, PendingResponseFault, PendingSelection, RequestRule};
 use crate::fault::armed::{Selection, prepare_throttled};
 use crate::fault::release::FormerRelease;
@@ -38,7 +37,7 @@ impl World {
         let selection = self.select_faults(node, api, &incoming);
         for (id, error) in &selection.errors {
             let action = RequestAction::Error(error.code());
-            self.fired(*id, Some(node), || action.describe_fired(&describe_request(api, &to)));
+            self.fired_at_request(PendingResponseFault { id: *id, action, api, node }, to, false);
             self.warn_about_sender(*id, api, to);
         }
         let action = selection.action;
@@ -135,8 +134,7 @@ impl World {
         for (id, action) in selection.complete(&mut self.faults.requests, response.as_deref_mut()) {
             let is_late =
                 self.faults.requests.iter().any(|rule| rule.id == id && rule.options.errors_after_handling);
-            let timing = if is_late { " after handling it" } else { "" };
-            self.fired(id, Some(node), || action.describe_fired(&describe_request(api, &to)) + timing);
+            self.fired_at_request(PendingResponseFault { id, action, api, node }, to, is_late);
             self.warn_about_sender(id, api, to);
             closes |= action == RequestAction::CloseAfter;
         }

@@ -6,6 +6,7 @@
 //! step, SyncGroup returns the member's current assignment, and Heartbeat returns
 //! `REBALANCE_IN_PROGRESS` when the next step is due.
 
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{GroupEvent, RequestContext, uuid_text};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::leave_group_request::MemberIdentity;
@@ -353,7 +354,13 @@ impl Shard {
                 .with_error_code(error.code())
         });
         let response = LeaveGroupResponse::default().with_members(members.collect());
-        let _ = self.fence_members(env, id, &leaving, DeferredEvent::Leave { requester, response }, "left");
+        let _ = self.fence_members(
+            env,
+            id,
+            &leaving,
+            DeferredEvent::Leave { requester, response },
+            RemovalCause::Left,
+        );
     }
 }
 

@@ -1,6 +1,7 @@
 //! Removes members that leave, whose session expires, or that do not revoke partitions in time
 //! (Kafka's `consumerGroupLeave`, `consumerGroupFenceMembers`).
 
+use klamm_common::trace::cause::RemovalCause;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::ConsumerGroupHeartbeatResponse;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -50,7 +51,13 @@ impl Shard {
             let _ =
                 self.write_modern(env, &heartbeat.group, records, deferred, "static member left temporarily");
         } else {
-            let _ = self.fence_members(env, &heartbeat.group, &SortedSet::from([id]), deferred, "left");
+            let _ = self.fence_members(
+                env,
+                &heartbeat.group,
+                &SortedSet::from([id]),
+                deferred,
+                RemovalCause::Left,
+            );
         }
         Ok(())
     }
@@ -62,7 +69,7 @@ impl Shard {
         id: &StrBytes,
         members: &SortedSet<StrBytes>,
         deferred: DeferredEvent,
-        cause: &'static str,
+        cause: RemovalCause,
     ) -> WriteOutcome {
         let Some(group) = self.groups.consumer(id) else {
             self.after_writes(env, deferred);
@@ -73,10 +80,10 @@ impl Shard {
             return WriteOutcome::Nothing;
         }
         if self.can_downgrade(env, group, members) {
-            return self.downgrade_without(env, id, members, deferred, cause);
+            return self.downgrade_without(env, id, members, deferred, cause.as_str());
         }
         let records = member_removal_records(env, group, members);
-        let write_outcome = self.write_modern(env, id, records, deferred, cause);
+        let write_outcome = self.write_modern(env, id, records, deferred, cause.as_str());
         if write_outcome == WriteOutcome::Appended {
             for member in members {
                 self.cancel_member_timers(env, id, member);
@@ -92,7 +99,7 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         member: &StrBytes,
-        cause: &'static str,
+        cause: RemovalCause,
     ) -> bool {
         if self.fence_timed_out_share(env, id, member) || self.fence_timed_out_streams(env, id, member, cause)
         {
@@ -130,9 +137,9 @@ impl Shard {
             .and_then(|group| group.member(member))
             .is_some_and(|member| member.state == MemberState::UnrevokedPartitions);
         if has_unrevoked {
-            self.fence_timed_out(env, id, member, "did not revoke partitions in time");
+            self.fence_timed_out(env, id, member, RemovalCause::PartitionRevocationTimeout);
         } else if self.has_unrevoked_tasks(id, member) {
-            self.fence_timed_out_streams(env, id, member, "did not revoke tasks in time");
+            self.fence_timed_out_streams(env, id, member, RemovalCause::TaskRevocationTimeout);
         }
     }
 }

@@ -4,6 +4,7 @@
 use klamm_common::config::group_resource::{
     SHARE_ASSIGNMENT_INTERVAL_MS, SHARE_HEARTBEAT_INTERVAL_MS, SHARE_SESSION_TIMEOUT_MS,
 };
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{GroupEvent, ReplyTo, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
@@ -259,7 +260,7 @@ impl Shard {
             group: heartbeat.group.clone(),
             initialize: None,
         };
-        self.fence_share_member(env, &heartbeat.group, &heartbeat.member, deferred, "left");
+        self.fence_share_member(env, &heartbeat.group, &heartbeat.member, deferred, RemovalCause::Left);
         Ok(())
     }
 
@@ -270,7 +271,7 @@ impl Shard {
         id: &StrBytes,
         member: &StrBytes,
         deferred: DeferredEvent,
-        cause: &'static str,
+        cause: RemovalCause,
     ) {
         let Some((group, removed)) =
             self.groups.share(id).and_then(|group| Some((group, group.member(member)?)))
@@ -286,7 +287,7 @@ impl Shard {
         if group.members().len() == 1 {
             records.push(group.record(ShareRecord::Target(Some((epoch, 0)))));
         }
-        if self.write_modern(env, id, records, deferred, cause) == WriteOutcome::Appended {
+        if self.write_modern(env, id, records, deferred, cause.as_str()) == WriteOutcome::Appended {
             self.cancel_session(env, id, member);
         }
     }
@@ -302,7 +303,7 @@ impl Shard {
         if self.groups.share(id).is_none() {
             return false;
         }
-        self.fence_share_member(env, id, member, DeferredEvent::Noop, "session timed out");
+        self.fence_share_member(env, id, member, DeferredEvent::Noop, RemovalCause::ShareSessionExpired);
         true
     }
 

@@ -2,6 +2,7 @@
 //! time (Kafka's `streamsGroupLeave`, `streamsGroupFenceMember`).
 
 use klamm_common::config::group_resource::STREAMS_SESSION_TIMEOUT_MS;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::StreamsGroupHeartbeatResponse;
 
@@ -60,7 +61,13 @@ impl Shard {
             let _ =
                 self.write_modern(env, &heartbeat.group, records, deferred, "static member left temporarily");
         } else {
-            let _ = self.fence_streams_member(env, &heartbeat.group, &heartbeat.member, deferred, "left");
+            let _ = self.fence_streams_member(
+                env,
+                &heartbeat.group,
+                &heartbeat.member,
+                deferred,
+                RemovalCause::Left,
+            );
         }
         Ok(())
     }
@@ -72,7 +79,7 @@ impl Shard {
         id: &StrBytes,
         member: &StrBytes,
         deferred: DeferredEvent,
-        cause: &'static str,
+        cause: RemovalCause,
     ) -> WriteOutcome {
         let Some(group) = self.groups.streams(id).filter(|group| group.member(member).is_some()) else {
             self.after_writes(env, deferred);
@@ -90,7 +97,7 @@ impl Shard {
             // have to wait.
             records.push(group.record(StreamsRecord::Target(Some((epoch, 0)))));
         }
-        let write_outcome = self.write_modern(env, id, records, deferred, cause);
+        let write_outcome = self.write_modern(env, id, records, deferred, cause.as_str());
         if write_outcome == WriteOutcome::Appended {
             self.cancel_member_timers(env, id, member);
         }
@@ -104,7 +111,7 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         member: &StrBytes,
-        cause: &'static str,
+        cause: RemovalCause,
     ) -> bool {
         if self.groups.streams(id).is_none() {
             return false;

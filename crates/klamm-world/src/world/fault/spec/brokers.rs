@@ -1,12 +1,12 @@
 //! Faults that start a broker at an address that clients do not know yet.
 
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{Address, NodeId};
 use klamm_wire::StrBytes;
 
 use super::cannot;
 use crate::fault::{Fault, FaultError, FaultId, FaultSpec, NodeFault};
 use crate::input::Output;
-use crate::node::ExitKind;
 use crate::settings::BrokerSpec;
 use crate::world::World;
 
@@ -32,7 +32,7 @@ impl World {
         if let Some(silence) = self.silencing_fault(node) {
             self.end_fault(silence, out);
         }
-        self.end(node, ExitKind::Crash, out);
+        self.end(node, StopCause::Crash, out);
         // Otherwise the new incarnation could not register until the old session has timed out.
         self.expire_session(node, out);
         if let Some(listeners) = self.settings.listeners.get_mut(&node) {

@@ -1,12 +1,12 @@
 //! Replaces a broker's disk.
 
 use klamm_common::NodeId;
+use klamm_common::trace::cause::StopCause;
 
 use super::cannot;
 use crate::fault::armed::FaultyDisk;
 use crate::fault::{Fault, FaultError, FaultId, FaultSpec};
 use crate::input::Output;
-use crate::node::ExitKind;
 use crate::world::{World, empty_disk};
 
 impl World {
@@ -21,7 +21,7 @@ impl World {
     /// Crashes a broker, ends the faults of its disk, and gives it an empty disk.
     pub(super) fn replace_disk(&mut self, id: FaultId, broker: NodeId, out: &mut Vec<Output>) {
         let Some(slot) = self.slot(broker) else { return };
-        self.end(broker, ExitKind::Crash, out);
+        self.end(broker, StopCause::Crash, out);
         let mut disk_faults = Vec::new();
         for (id, fault) in self.faults.registry.armed() {
             if matches!(fault, Fault::Disk { node, .. } if *node == broker) {

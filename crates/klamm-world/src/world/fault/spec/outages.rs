@@ -1,13 +1,13 @@
 //! Faults that keep all clients from making progress until they are healed.
 
 use klamm_common::NodeId;
+use klamm_common::trace::cause::StopCause;
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::cannot;
 use crate::fault::armed::ExtraFilter;
 use crate::fault::{FaultError, FaultId, FaultSpec, Link, Peer, RequestAction, RequestMatch};
 use crate::input::Output;
-use crate::node::ExitKind;
 use crate::world::World;
 
 impl World {
@@ -23,7 +23,7 @@ impl World {
     pub(super) fn take_brokers_down(&mut self, id: FaultId, out: &mut Vec<Output>) {
         self.fired(id, None, || "all brokers crash".to_owned());
         for broker in self.broker_ids() {
-            self.end(broker, ExitKind::Crash, out);
+            self.end(broker, StopCause::Crash, out);
         }
     }
 

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use klamm_broker::StoredRecord;
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{Incoming, NodeId, TopicPartition};
 use klamm_sim_client::rules::produce::{Produce, partition_response};
 use klamm_wire::{ErrorCode, Request, StrBytes};
@@ -9,7 +10,6 @@ use klamm_wire::{ErrorCode, Request, StrBytes};
 use super::cannot;
 use crate::fault::{FaultError, FaultId, FaultSpec, RequestMatch};
 use crate::input::Output;
-use crate::node::ExitKind;
 use crate::world::World;
 
 /// The oldest version of Produce that every emulated release supports.
@@ -46,7 +46,7 @@ impl World {
         self.fire_once(id, leader, || {
             format!("crashed the leader of {partition} before it replicated a Produce request")
         });
-        self.end(leader, ExitKind::Crash, out);
+        self.end(leader, StopCause::Crash, out);
         self.expire_session(leader, out);
     }
 

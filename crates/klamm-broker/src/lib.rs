@@ -50,13 +50,14 @@ pub use introspection::explain::{FollowerReasons, GroupReasons, LeaderReasons, R
 pub use introspection::faults::partition_for_group;
 pub use introspection::inspect::{FollowerView, LeaderView, ReplicaInspection, ReplicaView};
 pub use introspection::metrics::{MetadataPosition, PurgatoryMetrics, ReplicaState};
+pub use introspection::retention::{PeriodicTask, RetentionReasons};
 pub use introspection::status::PartitionView;
 pub use introspection::stored_log::{LogRecord, RecordHeader, StoredLog, StoredRecord};
 pub use klamm_coordinator::group::{
     AssignedPartitions, GroupDetails, GroupInspection, GroupLookup, GroupMemberInspection, GroupView,
     assigned_partitions, owned_partitions,
 };
-pub use klamm_coordinator::host::{GROUP_METADATA_TOPIC, is_internal};
+pub use klamm_coordinator::host::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC, is_internal};
 pub use klamm_coordinator::transaction::{TransactionMetrics, TransactionView, TransactionViews};
 pub use quota::ClientQuotaUsage;
 pub use replication::fast_fetch_response::FastFetchResponse;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_common::idle::next_occurrence;
 use klamm_common::{NodeId, Timestamp, TopicIdPartition};
+use klamm_metadata::MetadataRecord;
 use klamm_wire::Uuid;
 use klamm_wire::record::batch::BatchHeader;
 
@@ -73,6 +74,31 @@ impl Controller {
         let check = self.timers.deadline(&Timer::FenceStaleBroker)?;
         // A session expires strictly after its deadline.
         Some(next_occurrence(check, self.fence_interval(), expiry + Duration::from_nanos(1)))
+    }
+
+    /// Returns the monotonic time of the next automatic rebalance of leaders, or `None` if
+    /// `auto.leader.rebalance.enable` is false.
+    pub fn next_leader_rebalance(&self) -> Option<Timestamp> {
+        self.timers.deadline(&Timer::BalanceLeaders)
+    }
+
+    /// Returns the partitions that a rebalance of leaders would move now.
+    pub fn rebalanced_partitions(&self) -> Vec<TopicIdPartition> {
+        let mut records = Vec::new();
+        replication_control::balance_leaders(&self.state, &mut records);
+        let mut partitions = Vec::new();
+        for record in records {
+            if let MetadataRecord::PartitionChange(change) = record {
+                partitions
+                    .push(TopicIdPartition { topic_id: change.topic_id, partition: change.partition_id });
+            }
+        }
+        partitions
+    }
+
+    /// Returns the monotonic time of the next periodic unclean election, if this release has one.
+    pub fn next_unclean_election(&self) -> Option<Timestamp> {
+        self.timers.deadline(&Timer::ElectUncleanLeaders)
     }
 
     /// Returns this controller's state in the metadata quorum.

@@ -228,6 +228,12 @@ impl Segment {
             || !self.can_hold(last_offset)
     }
 
+    /// Returns the time after which [`Segment::should_roll`] finds this segment too old.
+    pub(crate) fn rolls_at(&self, config: &LogConfig) -> i64 {
+        let start = self.first_batch_timestamp.filter(|first| *first >= 0).unwrap_or(self.created_ms);
+        start.saturating_add(config.max_segment_ms() - self.roll_jitter_ms)
+    }
+
     /// Appends batches. `chunks` are their bytes, and `batches` their metadata.
     pub(crate) fn append(
         &mut self,

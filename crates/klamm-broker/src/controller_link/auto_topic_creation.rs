@@ -175,6 +175,16 @@ fn creatable(config: &BrokerConfig, image: &MetadataImage, topic: &StrBytes) -> 
     creatable.with_num_partitions(partitions).with_replication_factor(replication_factor)
 }
 
+/// Returns the key that sets an internal topic's replication factor, and the factor that is used.
+pub(crate) fn replication_factor_of(
+    config: &BrokerConfig,
+    image: &MetadataImage,
+    topic: &str,
+) -> Option<(&'static str, i16)> {
+    let key = internal(config, image, topic)?.replication_factor;
+    Some((key.name(), internal_replication_factor(config, image, key)))
+}
+
 /// The creation settings of an internal topic.
 struct InternalTopicSettings {
     partitions: Key<i32>,

@@ -7,7 +7,7 @@
 //! returns a [`ControllerEvent`] for the broker to handle.
 
 pub(crate) mod assignments;
-mod auto_topic_creation;
+pub(crate) mod auto_topic_creation;
 pub(crate) mod controller_channel;
 pub(crate) mod event;
 pub(crate) mod lifecycle;
@@ -46,7 +46,7 @@ pub(crate) struct ControllerLink {
     pub(crate) assignments: AssignmentsManager,
     /// Topics being auto-created for clients and coordinators.
     auto_topics: AutoTopicCreationManager,
-    producer_ids: ProducerIdManager,
+    pub(crate) producer_ids: ProducerIdManager,
 }
 
 impl ControllerLink {

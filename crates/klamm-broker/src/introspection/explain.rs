@@ -12,6 +12,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::broker::Broker;
+use crate::controller_link::auto_topic_creation::replication_factor_of;
 use crate::replication::isr_check_interval;
 use crate::replication::partition::isr::is_eligible;
 use crate::replication::partition::replica::Replica;
@@ -169,6 +170,22 @@ impl Broker {
             as_leader: quotas.leader.bound().filter(|_| partition.throttled.as_leader),
             as_follower: quotas.follower.bound().filter(|_| partition.throttled.as_follower),
         }
+    }
+
+    /// Returns the key that sets an internal topic's replication factor, and the factor that this
+    /// broker would create the topic with.
+    pub fn internal_replication_factor(&self, topic: &str) -> Option<(&'static str, i16)> {
+        replication_factor_of(&self.components.services.config, self.image(), topic)
+    }
+
+    /// Returns `true` if this broker has begun a graceful shutdown.
+    pub const fn is_shutting_down(&self) -> bool {
+        self.components.services.controller_link.lifecycle.is_stopping()
+    }
+
+    /// Returns `true` if this broker needs the controller to give a producer a new ID.
+    pub const fn lacks_producer_ids(&self) -> bool {
+        self.components.services.controller_link.producer_ids.is_exhausted()
     }
 
     /// Returns `true` if this broker's replica of a partition is in a failed log directory.

@@ -10,5 +10,6 @@ mod idle;
 mod injected_errors;
 pub(crate) mod inspect;
 pub(crate) mod metrics;
+pub(crate) mod retention;
 pub(crate) mod status;
 pub(crate) mod stored_log;

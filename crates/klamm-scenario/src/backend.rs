@@ -236,7 +236,15 @@ pub trait Backend: Transport {
 
     /// Returns the partition count of each topic.
     fn topics(&self) -> BTreeMap<StrBytes, i32> {
-        self.with_world(World::topics).unwrap_or_default()
+        // The topics also exist while no controller is running.
+        let topics = |world: &World| {
+            let mut topics = BTreeMap::new();
+            for topic in world.last_known_metadata()?.topics.iter() {
+                topics.insert(topic.name.clone(), i32::try_from(topic.iter().len()).ok()?);
+            }
+            Some(topics)
+        };
+        self.with_world(topics).flatten().unwrap_or_default()
     }
 
     /// Returns `true` if a newly created topic is ready for use.

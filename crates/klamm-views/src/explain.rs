@@ -22,6 +22,8 @@ pub enum About {
     Produce,
     /// The reason that a consumer does not see a record.
     Consume,
+    /// The reason that retention and compaction have not removed a record.
+    Retention,
 }
 
 impl About {
@@ -33,6 +35,7 @@ impl About {
             Self::Isr => Question::Isr(partition, None),
             Self::Produce => Question::Produce(partition),
             Self::Consume => Question::Consume { partition, offset: None, read_committed: false },
+            Self::Retention => Question::Retention { partition, offset: None, replica: None },
         }
     }
 }

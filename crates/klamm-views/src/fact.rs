@@ -2,29 +2,83 @@
 
 use std::time::Duration;
 
+use klamm_world::Fact as Source;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A cause or a prediction. Later releases can add kinds.
+/// A conclusion, a cause or a prediction. Later releases can add kinds.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Fact {
+    /// What the question is about cannot happen now.
+    Blocked,
+    /// The block would remain if every fault were healed and every node started.
+    Permanent,
+    /// An armed fault contributes to the block, or to a delay.
+    Fault { fault: u32 },
+    /// A node that is needed is not running, or is shutting down.
+    NodeDown { node: i32 },
+    /// A replica has lost its place in the ELR, because its broker did not shut down cleanly.
+    UncleanShutdown { broker: i32 },
     /// A follower was last caught up `for_ms` ago.
     Lagging { replica: i32, for_ms: u64 },
-    /// A follower leaves the ISR in `in_ms`, unless it catches up.
+    /// A follower leaves the ISR, unless it catches up.
     LeavesIsr { replica: i32, in_ms: u64 },
+    /// A follower joins the ISR with its next fetch.
+    JoinsIsr { replica: i32 },
+    /// The controller fences a broker, unless a heartbeat arrives. The registration of a restarted
+    /// broker can bring that forward.
+    Fenced { broker: i32, in_ms: u64 },
+    /// The controller elects a leader that may be missing records.
+    UncleanElection { in_ms: u64 },
+    /// The controller returns these partitions to their preferred leaders, unless they change.
+    PreferredElection { partitions: Vec<String>, in_ms: u64 },
+    /// The oldest waiting Produce request times out, unless the high watermark passes it.
+    ProduceTimesOut { in_ms: u64 },
+    /// The coordinator removes a member, unless it sends a heartbeat.
+    MemberRemoved { member: String, in_ms: u64 },
+    /// The current phase of a rebalance ends at the latest after this time.
+    RebalanceProceeds { in_ms: u64 },
+    /// The coordinator aborts a transaction at its first check after this time, unless it ends.
+    TransactionTimesOut { in_ms: u64 },
+    /// The first record that is written after this time starts a new segment.
+    SegmentRolls { in_ms: u64 },
+    /// Retention deletes the records below offset `end`, unless their segment gets another record.
+    SegmentDeleted { end: i64, in_ms: u64 },
+    /// The cleaner compacts the records below offset `end`.
+    Compacted { end: i64, in_ms: u64 },
 }
 
-impl From<klamm_world::Fact> for Fact {
-    fn from(fact: klamm_world::Fact) -> Self {
-        use klamm_world::Fact as Source;
+impl From<Source> for Fact {
+    fn from(fact: Source) -> Self {
         match fact {
+            Source::Blocked => Self::Blocked,
+            Source::Permanent => Self::Permanent,
+            Source::Fault(id) => Self::Fault { fault: id.0 },
+            Source::NodeDown(node) => Self::NodeDown { node: node.0 },
+            Source::UncleanShutdown(broker) => Self::UncleanShutdown { broker: broker.0 },
             Source::Lagging { replica, behind_for } => {
                 Self::Lagging { replica: replica.0, for_ms: millis(behind_for) }
             }
             Source::LeavesIsr { replica, after } => {
                 Self::LeavesIsr { replica: replica.0, in_ms: millis(after) }
             }
+            Source::JoinsIsr { replica } => Self::JoinsIsr { replica: replica.0 },
+            Source::Fenced { broker, after } => Self::Fenced { broker: broker.0, in_ms: millis(after) },
+            Source::UncleanElection { after } => Self::UncleanElection { in_ms: millis(after) },
+            Source::PreferredElection { partitions, after } => Self::PreferredElection {
+                partitions: partitions.iter().map(ToString::to_string).collect(),
+                in_ms: millis(after),
+            },
+            Source::ProduceTimesOut { after } => Self::ProduceTimesOut { in_ms: millis(after) },
+            Source::MemberRemoved { member, after } => {
+                Self::MemberRemoved { member: member.to_string(), in_ms: millis(after) }
+            }
+            Source::RebalanceProceeds { within } => Self::RebalanceProceeds { in_ms: millis(within) },
+            Source::TransactionTimesOut { after } => Self::TransactionTimesOut { in_ms: millis(after) },
+            Source::SegmentRolls { after } => Self::SegmentRolls { in_ms: millis(after) },
+            Source::SegmentDeleted { end, after } => Self::SegmentDeleted { end, in_ms: millis(after) },
+            Source::Compacted { end, after } => Self::Compacted { end, in_ms: millis(after) },
         }
     }
 }

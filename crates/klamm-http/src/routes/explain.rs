@@ -14,49 +14,85 @@ use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
 use crate::route::{ResponseFormat, Route, json, query};
 
-/// The subject to explain: a partition, a group or a trace event.
+/// The subject to explain: a partition, a group, a transactional id, the leaders or a trace event.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct ExplainQuery {
     /// The partition to explain, such as `orders-0`.
     partition: Option<String>,
     /// The aspect of the partition to explain: `high-watermark` (the default), `leader`, `isr`,
-    /// `produce` or `consume`.
+    /// `produce`, `consume` or `retention`.
     about: Option<About>,
-    /// With `about=isr`, the broker id of the replica to explain.
+    /// With `about=isr` or `about=retention`, the broker id of the replica to explain.
     replica: Option<i32>,
-    /// With `about=consume`, the offset of the record.
+    /// With `about=consume` or `about=retention`, the offset of the record.
     offset: Option<i64>,
     /// With `about=consume`, whether the consumer uses `isolation.level=read_committed`.
     read_committed: Option<bool>,
     /// Instead of a partition, a group. Explains why it is rebalancing or not making progress.
     group: Option<String>,
+    /// Instead of a partition, a `transactional.id`. Explains why its transactions do not start or end.
+    transactional_id: Option<String>,
+    /// Instead of a partition, `true` to explain how the leaders are spread over the brokers.
+    leaders: Option<bool>,
+    /// The `client.id` that the question is about. Faults that select other clients are left out.
+    client_id: Option<String>,
     /// Instead of a partition, the id of a trace event. Explains what caused it.
     event: Option<u64>,
 }
 
 impl ExplainQuery {
     fn explain(self, hosted: &HostedCluster) -> Result<Why, ApiError> {
-        let server = hosted.server();
-        match (&self.partition, &self.group, self.event) {
-            (Some(partition), None, None) => self.explain_partition(hosted, partition),
-            (None, Some(group), None) => {
-                self.reject_partition_params()?;
-                let question = Question::Group(StrBytes::from(group.clone()));
-                let explanation = server.inspect(|world| world.why(&question));
-                explanation.map(Why::from).ok_or_else(|| {
-                    ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
-                })
-            }
-            (None, None, Some(event)) => {
-                self.reject_partition_params()?;
-                explain_event(&server, EventId(event))
-            }
-            _ => Err(ApiError::invalid(
-                "specify exactly one subject: ?partition=orders-0, ?group=billing or ?event=12 (a \
-                 trace event id)",
-            )),
+        let asks_leaders = self.leaders == Some(true);
+        let subjects = [
+            self.partition.is_some(),
+            self.group.is_some(),
+            self.transactional_id.is_some(),
+            asks_leaders,
+            self.event.is_some(),
+        ];
+        if subjects.into_iter().filter(|is_given| *is_given).count() != 1 {
+            return Err(ApiError::invalid(
+                "specify exactly one subject: ?partition=orders-0, ?group=billing, ?transactional_id=payments, \
+                 ?leaders=true or ?event=12 (a trace event id)",
+            ));
         }
+        let is_about_clients = self.group.is_some()
+            || self.transactional_id.is_some()
+            || matches!(self.about, Some(About::Produce | About::Consume));
+        if self.client_id.is_some() && !is_about_clients {
+            return Err(ApiError::invalid(
+                "`client_id` requires `group`, `transactional_id`, about=produce or about=consume",
+            ));
+        }
+        if let Some(partition) = &self.partition {
+            return self.explain_partition(hosted, partition);
+        }
+        self.reject_partition_params()?;
+        if let Some(group) = &self.group {
+            let explanation = self.ask(hosted, &Question::Group(StrBytes::from(group.clone())));
+            explanation.ok_or_else(|| {
+                ApiError::not_found("GROUP_ID_NOT_FOUND", format!("group {group:?} does not exist"))
+            })
+        } else if let Some(id) = &self.transactional_id {
+            let explanation = self.ask(hosted, &Question::Transaction(StrBytes::from(id.clone())));
+            explanation.ok_or_else(|| {
+                ApiError::not_found(
+                    "TRANSACTIONAL_ID_NOT_FOUND",
+                    format!("transactional id {id:?} does not exist"),
+                )
+            })
+        } else if let Some(event) = self.event {
+            explain_event(&hosted.server(), EventId(event))
+        } else {
+            self.ask(hosted, &Question::Balance).ok_or_else(|| {
+                ApiError::conflict("BROKER_NOT_AVAILABLE", "no node is running; start one first")
+            })
+        }
+    }
+
+    fn ask(&self, hosted: &HostedCluster, question: &Question) -> Option<Why> {
+        hosted.server().inspect(|world| world.why_for(question, self.client_id.as_deref())).map(Why::from)
     }
 
     /// Returns an error if a partition-only parameter is given without a partition.
@@ -75,14 +111,21 @@ impl ExplainQuery {
 
     fn explain_partition(&self, hosted: &HostedCluster, name: &str) -> Result<Why, ApiError> {
         let about = self.about.unwrap_or_default();
-        let given = [
-            ("replica", self.replica.is_some(), About::Isr, "isr"),
-            ("offset", self.offset.is_some(), About::Consume, "consume"),
-            ("read_committed", self.read_committed.is_some(), About::Consume, "consume"),
+        let is_retention = about == About::Retention;
+        let misplaced = [
+            (
+                "replica",
+                self.replica.is_some() && about != About::Isr && !is_retention,
+                "isr or about=retention",
+            ),
+            (
+                "offset",
+                self.offset.is_some() && about != About::Consume && !is_retention,
+                "consume or about=retention",
+            ),
+            ("read_committed", self.read_committed.is_some() && about != About::Consume, "consume"),
         ];
-        if let Some((name, _, _, with)) =
-            given.iter().find(|(_, is_given, with, _)| *is_given && *with != about)
-        {
+        if let Some((name, _, with)) = misplaced.iter().find(|(_, is_misplaced, _)| *is_misplaced) {
             return Err(ApiError::invalid(format!("`{name}` requires about={with}")));
         }
         let Some(topic_partition) = partition(name) else {
@@ -98,10 +141,15 @@ impl ExplainQuery {
                 offset: self.offset,
                 read_committed: self.read_committed.unwrap_or_default(),
             },
+            About::Retention => Question::Retention {
+                partition: topic_partition,
+                offset: self.offset,
+                replica: self.replica.map(NodeId),
+            },
             _ => about.question(topic_partition),
         };
-        if let Some(explanation) = hosted.server().inspect(|world| world.why(&question)) {
-            return Ok(explanation.into());
+        if let Some(explanation) = self.ask(hosted, &question) {
+            return Ok(explanation);
         }
         // Look the partition up for its error, which reports whether the topic or the index is
         // unknown.
@@ -135,7 +183,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![query(
         ("GET", "/v1/why"),
         "why",
-        "Explains the current state of a partition or group, or the causes of a trace event, in plain \
+        "Explains the current state of a partition, a group, a transaction or the leaders, or the causes of a trace event, in plain \
          sentences.",
         ResponseFormat::Json(|generator| generator.subschema_for::<Why>()),
         |hosted, _, params: ExplainQuery| json(params.explain(hosted)?),

@@ -1,29 +1,42 @@
-//! Decides after which steps a report explains the partitions that are blocked.
+//! Decides after which steps a report explains the partitions and the clients that are blocked.
 
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
+use klamm_world::{Explanation, Fact, World};
 
 use super::Runner;
+use super::symptoms::Symptom;
 use crate::backend::Backend;
 use crate::report::Failure;
 use crate::step::Step;
 
 /// The duration from which a step has given the cluster time to recover.
 const MIN_WAIT: Duration = Duration::from_secs(5);
-/// The number of partitions that are explained. Each explanation searches the trace.
+/// The number of partitions that are explained, and the number of symptoms. Each explanation
+/// searches the trace.
 const MAX_EXPLAINED: usize = 3;
 
-/// The explanations of blocked partitions.
+/// The explanations of blocked partitions and clients.
 #[derive(Debug, Clone, Default)]
 pub(super) struct BlockedPartitions {
-    /// The partition epoch at which each partition was last explained.
-    explained: SortedMap<TopicPartition, i32>,
+    /// The state in which each partition, group or transactional id was last explained.
+    explained: SortedMap<String, Explained>,
     /// Whether the cluster had no active controller at the last check.
     lacked_controller: bool,
+    /// The partition of each producer's latest `send` or `load`.
+    pub(super) targets: SortedMap<String, TopicPartition>,
     pending: Vec<String>,
+    pending_facts: Vec<Fact>,
+}
+
+/// What must change for an explanation to be repeated.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Explained {
+    partition_epoch: Option<i32>,
+    causes: Vec<Fact>,
 }
 
 impl BlockedPartitions {
@@ -31,25 +44,51 @@ impl BlockedPartitions {
     pub(super) fn take(&mut self) -> Vec<String> {
         std::mem::take(&mut self.pending)
     }
+
+    /// Takes the facts of the explanations since the last call.
+    pub(super) fn take_facts(&mut self) -> Vec<Fact> {
+        std::mem::take(&mut self.pending_facts)
+    }
+
+    fn add(&mut self, explanation: &Explanation) {
+        self.pending.push(explanation.to_string());
+        self.pending_facts.extend(explanation.facts().cloned());
+    }
+}
+
+fn causes_of(explanation: &Explanation) -> Vec<Fact> {
+    explanation.facts().filter(|fact| fact.is_cause()).cloned().collect()
+}
+
+/// Returns `true` if a step expects its client to get an error.
+fn expects_error(step: &Step) -> bool {
+    let error = match step {
+        Step::Send { wait: Some(wait), .. } | Step::Await { wait, .. } => &wait.error,
+        Step::Consume(consume) => &consume.error,
+        Step::Member { error, .. } => error,
+        Step::Transaction(transaction) => &transaction.error,
+        _ => return false,
+    };
+    error != ErrorCode::None.name()
 }
 
 impl<T: Backend> Runner<T> {
-    /// Explains the blocked partitions after a wait, an expectation or an error. An explanation is
-    /// repeated only after a change of its partition, a fault or an admin request.
+    /// Explains what is blocked after a wait, an expectation or an error. An explanation is repeated
+    /// only after a change of its partition or its causes, a fault or an admin request.
     pub(super) fn find_blocked(&mut self, step: &Step, took: Duration, failures: &[Failure]) {
+        match step {
+            Step::Send { send, .. } => {
+                drop(self.blocked.targets.insert(send.client.clone(), send.to.clone()))
+            }
+            Step::Load { client, load } => drop(self.blocked.targets.insert(client.clone(), load.to.clone())),
+            _ => {}
+        }
         let has_failed = !failures.is_empty();
         if has_failed || matches!(step, Step::Inject(_) | Step::Heal(_) | Step::Admin { .. }) {
             self.blocked.explained.clear();
         }
-        let is_check = match step {
-            Step::Expect { .. } => true,
-            Step::Send { wait: Some(wait), .. } | Step::Await { wait, .. } => {
-                wait.error != ErrorCode::None.name()
-            }
-            Step::Consume(consume) => consume.error != ErrorCode::None.name(),
-            _ => false,
-        };
-        let is_due = has_failed || is_check || took >= MIN_WAIT;
+        let has_error = has_failed || expects_error(step);
+        let is_due = has_error || matches!(step, Step::Expect { .. }) || took >= MIN_WAIT;
         if !is_due || failures.iter().any(|failure| failure.explanation.is_some()) {
             return;
         }
@@ -61,19 +100,75 @@ impl<T: Backend> Runner<T> {
                 .push("There is no active controller, so no leader or ISR can change.".to_owned());
         }
         self.blocked.lacked_controller = lacks_controller;
-        let mut explained = SortedMap::new();
-        for at in self.partitions() {
-            let Some(explanation) = self.blockers(&at) else { continue };
-            let Some(status) = self.backend.partition(&at.topic, at.partition) else { continue };
-            if self.blocked.explained.get(&at) != Some(&status.partition_epoch) {
-                self.blocked.pending.push(explanation);
-            }
-            explained.insert(at, status.partition_epoch);
-            if explained.len() == MAX_EXPLAINED {
-                break;
+        let before = std::mem::take(&mut self.blocked.explained);
+        self.explain_partitions(&before);
+        let own = self.symptoms_of_step(step, failures);
+        let has_client = !own.is_empty();
+        let mut symptoms = own;
+        symptoms.extend(self.background_symptoms());
+        let is_named = self.explain_symptoms(&symptoms, &before);
+        if has_error && has_client && !is_named {
+            // A request that has timed out was sent up to one request timeout before the step.
+            let window = took + self.request_timeout_of(step);
+            if let Some(explanation) =
+                self.backend.with_world(|world| world.recent_client_faults(window)).flatten()
+            {
+                self.blocked.add(&explanation);
             }
         }
-        self.blocked.explained = explained;
+    }
+
+    fn explain_partitions(&mut self, before: &SortedMap<String, Explained>) {
+        for at in self.partitions() {
+            let Some(explanation) = self.backend.with_world(|world| world.blockers(&at)).flatten() else {
+                continue;
+            };
+            let partition_epoch =
+                self.backend.partition(&at.topic, at.partition).map(|status| status.partition_epoch);
+            let explained = Explained { partition_epoch, causes: causes_of(&explanation) };
+            if before.get(&at.to_string()) != Some(&explained) {
+                self.blocked.add(&explanation);
+            }
+            self.blocked.explained.insert(at.to_string(), explained);
+            if self.blocked.explained.len() == MAX_EXPLAINED {
+                return;
+            }
+        }
+    }
+
+    /// Explains the symptoms that the partitions' explanations do not account for. Returns `true` if
+    /// any symptom has a block or a cause.
+    fn explain_symptoms(&mut self, symptoms: &[Symptom], before: &SortedMap<String, Explained>) -> bool {
+        let mut is_named = false;
+        let mut remaining = MAX_EXPLAINED;
+        for symptom in symptoms {
+            let subject = symptom.subject();
+            if remaining == 0 || self.blocked.explained.contains_key(&subject) {
+                continue;
+            }
+            let explanation = self.backend.with_world(|world: &World| symptom.explain(world)).flatten();
+            let Some(explanation) = explanation.filter(|it| it.facts().any(Fact::is_trouble)) else {
+                continue;
+            };
+            is_named = true;
+            let explained = Explained { partition_epoch: None, causes: causes_of(&explanation) };
+            let of_partition = symptom.partition().and_then(|at| self.blocked.explained.get(&at.to_string()));
+            if of_partition
+                .is_some_and(|known| explained.causes.iter().all(|cause| known.causes.contains(cause)))
+            {
+                continue;
+            }
+            // Partitions with the same causes need no further explanation.
+            let is_repeated = !explained.causes.is_empty()
+                && symptom.partition().is_some()
+                && self.blocked.explained.values().any(|known| known.causes == explained.causes);
+            if !is_repeated && before.get(&subject) != Some(&explained) {
+                self.blocked.add(&explanation);
+            }
+            self.blocked.explained.insert(subject, explained);
+            remaining -= 1;
+        }
+        is_named
     }
 
     /// Explains what blocks a partition, if anything does.

@@ -2,7 +2,9 @@
 
 use std::rc::Rc;
 
-use super::{Options, Runner, SimulatedBackend, line_of};
+use klamm_world::World;
+
+use super::{Options, Runner, Session, SimulatedBackend, line_of};
 use crate::backend::Backend as _;
 use crate::plan::Run;
 
@@ -100,30 +102,46 @@ impl Checkpoint {
     }
 }
 
-impl PausedRun {
+impl Runner<SimulatedBackend> {
     /// Returns an independent copy, or `None` if the world's disks are files.
     fn fork(&self) -> Option<Self> {
-        let source = &self.runner;
-        let runner = Runner {
-            backend: source.backend.clone_onto(source.backend.fork()?),
-            started_at: source.started_at,
-            trace_before: source.trace_before,
-            traced: source.traced,
-            producers: source.producers.clone(),
-            consumers: source.consumers.clone(),
-            next_client: source.next_client,
-            client_results: source.client_results.clone(),
-            acknowledged: source.acknowledged.clone(),
-            blocked: source.blocked.clone(),
-            faults: source.faults.clone(),
-            line: source.line,
-            skipped: source.skipped,
-            members: source.members.clone(),
-            share: source.share.clone(),
-            is_live: source.is_live,
-            max_records: source.max_records,
-        };
-        Some(Self { runner, steps: self.steps })
+        Some(Self {
+            backend: self.backend.clone_onto(self.backend.fork()?),
+            started_at: self.started_at,
+            trace_before: self.trace_before,
+            traced: self.traced,
+            producers: self.producers.clone(),
+            consumers: self.consumers.clone(),
+            next_client: self.next_client,
+            client_results: self.client_results.clone(),
+            acknowledged: self.acknowledged.clone(),
+            blocked: self.blocked.clone(),
+            faults: self.faults.clone(),
+            line: self.line,
+            skipped: self.skipped,
+            members: self.members.clone(),
+            share: self.share.clone(),
+            is_live: self.is_live,
+            max_records: self.max_records,
+        })
+    }
+}
+
+impl Session<SimulatedBackend> {
+    /// Returns an independent copy with the same clients, or `None` if the world's disks are files.
+    pub fn fork(&self) -> Option<Self> {
+        Some(Self { runner: self.runner.fork()?, names: self.names.clone() })
+    }
+
+    /// Returns the session's world.
+    pub fn world(&self) -> &World {
+        self.runner.backend.world()
+    }
+}
+
+impl PausedRun {
+    fn fork(&self) -> Option<Self> {
+        Some(Self { runner: self.runner.fork()?, steps: self.steps })
     }
 
     fn size(&self) -> u64 {

@@ -61,6 +61,10 @@ impl<T: Backend> Runner<T> {
         Some(id)
     }
 
+    pub(super) fn member_spec(&self, name: &str) -> Option<&ConsumerSpec> {
+        self.members.specs.get(name)
+    }
+
     /// Returns a consumer's simulated client and its declaration.
     pub(super) fn member_and_spec(&self, name: &str) -> Option<(ClientId, &ConsumerSpec)> {
         Some((self.member_id(name)?, self.members.specs.get(name)?))
@@ -114,6 +118,13 @@ impl<T: Backend> Runner<T> {
                     && entry.op == Some(id)
                 {
                     let line = format!("{name}: position in {partition} moved from {from} to {to} ({cause})");
+                    self.client_results.push(line.into());
+                }
+                if let HistoryEvent::Positioned { partition, from: None, to: to @ 1.., cause: HistoryEvent::RESET_TO_LATEST } = &entry.event
+                    && entry.client == client
+                    && entry.op == Some(id)
+                {
+                    let line = format!("{name}: has no committed offset for {partition}, and skips to offset {to} (auto.offset.reset is latest)");
                     self.client_results.push(line.into());
                 }
             }

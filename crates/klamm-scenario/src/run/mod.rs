@@ -33,6 +33,7 @@ mod result_lines;
 mod session;
 mod share;
 mod simulated;
+mod symptoms;
 mod txn;
 mod users;
 mod voters;
@@ -423,6 +424,7 @@ impl<T: Backend> Runner<T> {
             record_results,
             changes: explained.unwrap_or_default(),
             blocked: self.blocked.take(),
+            blocked_facts: self.blocked.take_facts(),
             failures,
             trace,
             state: self.snapshot(),

@@ -277,6 +277,17 @@ impl Producer {
         pending.flat_map(|batch| batch.records.clone()).collect()
     }
 
+    /// Returns the partitions of the records that have no result yet, including the load's.
+    pub(super) fn pending_partitions(&self) -> SortedSet<TopicPartition> {
+        let pending = self.batches.iter().filter(|batch| !matches!(batch.state, State::Done(_)));
+        pending.map(|batch| batch.to.clone()).collect()
+    }
+
+    /// Returns `true` if the producer is idempotent, and has not received its id yet.
+    pub(super) const fn needs_producer_id(&self) -> bool {
+        self.spec.idempotent && self.id_and_epoch.is_none()
+    }
+
     /// Returns the number of times that a broker closed a connection instead of responding.
     pub(crate) const fn disconnects(&self) -> u64 {
         self.disconnects

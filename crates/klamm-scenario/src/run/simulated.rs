@@ -116,6 +116,10 @@ impl SimulatedBackend {
         })
     }
 
+    pub(super) const fn world(&self) -> &World {
+        &self.world
+    }
+
     /// Starts capturing network messages.
     pub fn capture_messages(&mut self) {
         self.world.watch_network();

@@ -310,8 +310,8 @@ fn running_broker_without_heartbeats_leaves_the_isr_when_predicted() {
         let mut play = Play::new("");
         play.run(steps);
         let isr = play.why(&Question::Isr(t0(), None));
-        let (_, rest) = isr.split_once("will fence broker 3 and remove it from every ISR in ").unwrap();
-        let left = Duration::from_secs_f64(rest.split(' ').next().unwrap().parse().unwrap());
+        let (_, rest) = isr.split_once("will fence broker 3 and remove it from every ISR ").unwrap();
+        let left = Duration::from_secs_f64(rest.split(' ').nth(1).unwrap().parse().unwrap());
         play.run(&format!("advance {}ms", left.as_millis() - 50));
         assert_eq!(play.partition().unwrap().isr.len(), 3, "{isr}");
         play.run("advance 60ms");

@@ -10,7 +10,7 @@ const HEAD: &str = "topic t replicas=\"1,2,3\"\nproducer p";
 const LAST_REPLICA: &str = "topic t replicas=\"1,2\"\nproducer p\nstop 2\nproduce p a";
 
 #[track_caller]
-fn assert_shows(lines: &str, expected: &[&str]) -> String {
+pub(crate) fn assert_shows(lines: &str, expected: &[&str]) -> String {
     let text = render(&reports(lines)[0], Style::default());
     for part in expected {
         assert!(text.contains(part), "missing: {part}\n{text}");

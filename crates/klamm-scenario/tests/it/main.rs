@@ -4,6 +4,7 @@
 mod course;
 mod diagnostics;
 mod docs;
+mod explanations;
 mod fates;
 mod files;
 mod free_play;
@@ -14,6 +15,7 @@ mod recipes;
 mod record_changes;
 mod reports;
 mod steps;
+mod symptoms;
 mod users;
 
 /// Writes a file atomically, so that a concurrent test reads either the old or the new version.

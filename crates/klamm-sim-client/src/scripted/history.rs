@@ -135,6 +135,12 @@ pub enum HistoryEvent {
     },
 }
 
+impl HistoryEvent {
+    /// The cause of a position that `auto.offset.reset=latest` has chosen.
+    #[doc(hidden)]
+    pub const RESET_TO_LATEST: &'static str = "reset to latest";
+}
+
 /// A bounded buffer of the latest entries, with a count of all entries ever recorded.
 #[derive(Debug, Clone)]
 pub struct History {

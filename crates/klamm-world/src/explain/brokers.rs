@@ -1,18 +1,11 @@
-//! Explains why a broker is unavailable, or cannot reach another node.
+//! Explains why a node is unavailable.
 
-use std::time::Duration;
-
-use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
 
-use super::Explainer;
-use super::routes::Route;
-use crate::fault::{Fault, FaultId, FaultSpec, MessageFilter, NetworkFault};
+use super::{Explainer, Fact};
+use crate::fault::{DiskFault, Fault, FaultId, FaultSpec};
 use crate::status::NodeState;
-
-/// The round-trip time from which a link is mentioned as slow.
-const SLOW_ROUND_TRIP: Duration = Duration::from_millis(100);
 
 impl<'a> Explainer<'a> {
     fn state(&self, broker: NodeId) -> NodeState {
@@ -35,89 +28,66 @@ impl<'a> Explainer<'a> {
         self.world.broker(id).is_some_and(|broker| Some(broker.epoch()) == epoch)
     }
 
-    /// Returns `true` if a cut link keeps a broker's requests from the active controller.
-    fn is_cut_from_controller(&self, broker: NodeId) -> bool {
-        let Some(active) = self.world.active_controller() else { return false };
-        self.world.faults.registry.infos().any(|fault| match fault.spec.as_basic() {
-            Some(Fault::Network(NetworkFault::Cut { link, messages, .. })) => {
-                fault.armed && link.carries(broker, active) && *messages != MessageFilter::Responses
-            }
-            _ => false,
-        })
-    }
-
-    /// Explains why a broker is unavailable. Adds nothing if it is healthy.
+    /// Explains why a broker is unavailable, and what keeps it from coming back. Adds nothing if it
+    /// is healthy.
     pub(super) fn explain_broker(&mut self, broker: NodeId) {
         match self.state(broker) {
-            NodeState::Down => self.explain_outage(broker),
+            NodeState::Down => self.explain_process(broker),
             NodeState::Paused => {
-                self.add(format!("Broker {broker} is paused."));
-                let slot = self.world.slot(broker);
-                if let Some(fault) = slot.and_then(|slot| self.world.slots[slot].inbox.paused) {
-                    self.add_event(self.fault(fault));
+                self.explain_process(broker);
+                if !self.is_fenced(broker) {
+                    return;
                 }
             }
             NodeState::Waiting => {
-                self.add(format!(
-                    "Broker {broker} has started and is waiting for the controller to register and \
-                     unfence it."
-                ));
+                self.add(format!("Broker {broker} has started and is waiting for the controller to register and unfence it."));
                 if !self.world.is_registered(broker) {
                     self.add_event(self.last_since_start(EventKind::RegistrationRefused, broker));
                 }
-                for api in [ApiKey::BrokerRegistration, ApiKey::BrokerHeartbeat, ApiKey::Fetch] {
-                    self.explain_controller_route(broker, api, None);
-                }
+            }
+            NodeState::NotReady if self.is_stopping(broker) => {
+                self.add_fact(Fact::NodeDown(broker), format!("Broker {broker} is in controlled shutdown."));
+                self.explain_controller_route(broker, ApiKey::BrokerRegistration, None);
             }
             _ if self.is_fenced(broker) => {
                 self.add(format!("Broker {broker} is running, but the controller has fenced it."));
                 let fenced = |event: &TraceEvent| matches!(event.kind, TraceKind::BrokerFenced { broker: of, .. } if of == broker);
                 self.add_event(self.last(EventKind::BrokerFenced, fenced));
-                self.explain_controller_route(broker, ApiKey::BrokerHeartbeat, None);
             }
-            NodeState::NotReady => self.add(format!("Broker {broker} is in controlled shutdown.")),
-            NodeState::Up => {}
+            NodeState::NotReady | NodeState::Up => return,
         }
+        self.explain_controller_link(broker);
+    }
+
+    /// Explains why the process of a broker or a controller is not running. Adds nothing if it is.
+    pub(super) fn explain_process(&mut self, node: NodeId) {
+        if !self.world.is_up(node) {
+            return self.explain_outage(node);
+        }
+        if let Some(fault) = self.world.slot(node).and_then(|slot| self.world.slots[slot].inbox.paused) {
+            self.add(format!("{} {node} is paused.", self.role(node)));
+            self.name_fault(fault);
+        }
+    }
+
+    fn role(&self, node: NodeId) -> &'static str {
+        if self.world.settings().controllers.contains(&node) { "Controller" } else { "Broker" }
+    }
+
+    /// Returns `true` if a broker has begun a graceful shutdown.
+    pub(super) fn is_stopping(&self, broker: NodeId) -> bool {
+        self.world.broker(broker).is_some_and(klamm_broker::Broker::is_shutting_down)
+    }
+
+    /// Returns `true` if a broker serves clients, and fetches as a follower.
+    pub(super) fn is_serving(&self, broker: NodeId) -> bool {
+        self.is_alive(broker) && self.is_registered(broker) && self.state(broker) != NodeState::Waiting
     }
 
     /// Returns `true` if the controller has fenced a broker or has no registration for it.
-    fn is_fenced(&self, broker: NodeId) -> bool {
+    pub(super) fn is_fenced(&self, broker: NodeId) -> bool {
         let registered = self.world.last_known_metadata().map(|image| image.cluster.broker(broker));
         registered.is_some_and(|registered| registered.is_none_or(|registered| registered.fenced))
-    }
-
-    /// Explains when the controller will fence a broker whose heartbeats it misses. Returns the
-    /// time remaining, or `None` if it will not be fenced.
-    pub(super) fn explain_fencing(&mut self, broker: NodeId) -> Option<Duration> {
-        let sends_heartbeats = self.is_alive(broker) && self.is_registered(broker);
-        if self.is_fenced(broker) || (sends_heartbeats && !self.is_cut_from_controller(broker)) {
-            return None;
-        }
-        if sends_heartbeats {
-            self.add(format!(
-                "Broker {broker} is cut off from the controller, so its heartbeats do not arrive."
-            ));
-        }
-        let Some(active) = self.world.active_controller().filter(|active| self.is_alive(*active)) else {
-            self.add("There is no active controller to fence the broker.");
-            return None;
-        };
-        let controller = self.world.controller(active)?;
-        let left = self.until(active, controller.fences_at(broker)?);
-        let timeout = seconds(controller.session_timeout());
-        let condition = if sends_heartbeats {
-            "unless a heartbeat arrives first"
-        } else if self.is_alive(broker) {
-            "when the session from before its restart expires"
-        } else {
-            "unless it sends a heartbeat first"
-        };
-        self.add(format!(
-            "The controller will fence broker {broker} and remove it from every ISR in {}, {condition} \
-             (broker.session.timeout.ms is {timeout}).",
-            seconds(left)
-        ));
-        Some(left)
     }
 
     /// Explains why a broker is not running.
@@ -126,14 +96,27 @@ impl<'a> Explainer<'a> {
         // The trace also records a halt as a shutdown.
         let halted = self.last_since_start(EventKind::NodeHalted, broker);
         match halted.or_else(|| self.last_since_start(EventKind::NodeStopped, broker)) {
-            None => self.add(format!("Broker {broker} is not running.")),
+            None => self.add(format!("{} {broker} is not running.", self.role(broker))),
             stopped => self.add_event(stopped),
         }
+        self.state_fact(Fact::NodeDown(broker));
         if let Some(event) = self.last_since_start(EventKind::FaultFired, broker)
             && let TraceKind::FaultFired { fault, .. } = event.kind
             && matches!(self.world.faults.registry.spec(FaultId(fault)), Some(FaultSpec::ReplaceDisk { .. }))
         {
             self.add_event(Some(event));
+        }
+        for (id, spec) in self.world.faults.registry.armed_specs() {
+            let stops_it = match spec.as_basic() {
+                Some(Fault::Disk {
+                    node,
+                    fault: DiskFault::Full { .. } | DiskFault::Error { .. } | DiskFault::LostDirectory { .. },
+                }) => *node == broker && self.has_fired(id),
+                _ => *spec == FaultSpec::BrokersDown && !self.world.settings().controllers.contains(&broker),
+            };
+            if stops_it {
+                self.name_fault(id);
+            }
         }
     }
 
@@ -164,49 +147,10 @@ impl<'a> Explainer<'a> {
     pub(super) fn explain_replica(&mut self, at: &TopicPartition, broker: NodeId) {
         self.explain_broker(broker);
         if self.world.is_replica_offline(broker, at) {
-            self.add(format!(
-                "The replica of {at} on broker {broker} is offline, because a log directory failed."
+            self.add_fact(Fact::Permanent, format!(
+                "The replica of {at} on broker {broker} is offline until the broker restarts, because a log directory failed."
             ));
             self.add_event(self.last_since_start(EventKind::LogDirectoryOffline, broker));
         }
-    }
-
-    /// Names what keeps a broker's requests from the active controller.
-    pub(super) fn explain_controller_route(
-        &mut self,
-        from: NodeId,
-        api: ApiKey,
-        partition: Option<&TopicPartition>,
-    ) {
-        match self.world.active_controller() {
-            Some(to) => self.explain_route(Route { api, from, to, partition }),
-            None => self.add("There is no active controller."),
-        }
-    }
-
-    /// Names the armed faults and the latency that affect a route.
-    pub(super) fn explain_route(&mut self, route: Route<'_>) {
-        for fault in self.world.faults.registry.infos() {
-            if fault.armed && fault.fired > 0 && route.is_affected_by(&fault.spec) {
-                match self.fault(fault.id) {
-                    None => self.add(format!("Fault {} is armed: {}.", fault.id, fault.spec)),
-                    injection => self.add_event(injection),
-                }
-            }
-        }
-        let Route { from, to, .. } = route;
-        if let Some(time) = self.world.network.round_trip(from, to).filter(|time| *time >= SLOW_ROUND_TRIP) {
-            self.add(format!(
-                "The link between nodes {from} and {to} has a round-trip time of {}.",
-                seconds(time)
-            ));
-        }
-    }
-
-    /// Returns the trace event that recorded a fault's injection.
-    fn fault(&self, id: FaultId) -> Option<&'a TraceEvent> {
-        let is_injection =
-            |event: &TraceEvent| matches!(event.kind, TraceKind::FaultArmed { fault, .. } if fault == id.0);
-        self.last(EventKind::FaultArmed, is_injection)
     }
 }

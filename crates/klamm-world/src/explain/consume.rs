@@ -1,12 +1,15 @@
 //! Explains why a consumer does not see a record.
 
-use std::time::Duration;
-
 use klamm_broker::LeaderReasons;
-use klamm_common::trace::phrases::seconds;
-use klamm_common::{EventKind, TopicPartition, TraceKind, TransactionEvent, WallTime};
+use klamm_common::{EventKind, NodeId, TopicPartition};
+use klamm_wire::ApiKey;
 
-use super::{Explainer, ago};
+use super::clients::ClientRequests;
+use super::recovery::{Needs, Replicas};
+use super::{Explainer, Fact};
+
+/// The requests that a consumer sends to a partition's leader.
+const CONSUME_APIS: [ApiKey; 2] = [ApiKey::Fetch, ApiKey::ListOffsets];
 
 impl Explainer<'_> {
     pub(super) fn consume(
@@ -15,10 +18,42 @@ impl Explainer<'_> {
         offset: Option<i64>,
         read_committed: bool,
     ) -> Option<()> {
-        let Some((leader, facts)) = self.leader_state(at, &format!("Consumers cannot read {at}"))? else {
-            return Some(());
-        };
-        let LeaderReasons { log_start, log_end, high_watermark, last_stable_offset, .. } = facts;
+        let requests = ClientRequests::for_partition(&CONSUME_APIS, at);
+        let prefix = format!("Consumers cannot read {at}");
+        let mut replicas = Replicas::None;
+        if let Some((leader, facts)) = self.leader_state(at, &prefix)? {
+            self.explain_client_route(leader, "its leader", requests, &prefix);
+            if !self.states(&Fact::Blocked) {
+                self.explain_visibility(at, offset, read_committed, (leader, &facts))?;
+                replicas =
+                    if self.states(&Fact::Blocked) { Replicas::MinIsrIfStalled } else { Replicas::None };
+            }
+            self.explain_client_delays(leader, "its leader", requests);
+        }
+        self.explain_recovery(at, Needs { replicas, clients: Some(requests) });
+        self.explain_detours(at)
+    }
+
+    /// Explains why consumers cannot fetch from a partition at all. Adds nothing if they can.
+    pub(super) fn explain_fetch_block(&mut self, at: &TopicPartition, prefix: &str) -> Option<()> {
+        let requests = ClientRequests::for_partition(&CONSUME_APIS, at);
+        if let Some((leader, _)) = self.leader_state(at, prefix)? {
+            self.explain_client_route(leader, "its leader", requests, prefix);
+            self.explain_client_delays(leader, &format!("the leader of {at}"), requests);
+        }
+        self.explain_recovery(at, Needs { replicas: Replicas::None, clients: Some(requests) });
+        Some(())
+    }
+
+    /// Explains how far a leader lets consumers read.
+    fn explain_visibility(
+        &mut self,
+        at: &TopicPartition,
+        offset: Option<i64>,
+        read_committed: bool,
+        (leader, facts): (NodeId, &LeaderReasons),
+    ) -> Option<()> {
+        let LeaderReasons { log_start, log_end, high_watermark, last_stable_offset, .. } = *facts;
         let is_beyond = |end: i64| offset.is_none_or(|offset| offset >= end);
         let predicate = match offset {
             Some(offset) => format!("does not see offset {offset} of {at} yet, because it reads only"),
@@ -49,7 +84,8 @@ impl Explainer<'_> {
                     ),
                     self.last_of(EventKind::LastStableOffsetMoved, at),
                 );
-                self.open_transaction(&facts);
+                self.state_fact(Fact::Blocked);
+                self.open_transaction(at, facts);
             }
             _ if is_beyond(high_watermark) => {
                 self.add_with_event(
@@ -65,48 +101,5 @@ impl Explainer<'_> {
             }
         }
         Some(())
-    }
-
-    /// Explains which transaction holds back the last stable offset.
-    fn open_transaction(&mut self, facts: &LeaderReasons) {
-        let first = facts.last_stable_offset;
-        let Some(producer) = facts.open_transaction else {
-            return self.add(format!(
-                "The transaction that started at offset {first} has ended, but its marker is not \
-                 below the high watermark yet."
-            ));
-        };
-        let coordinated = self.world.brokers().find_map(|(node, broker)| {
-            let mut ids = broker.transactions().into_iter();
-            let (id, view) = ids.find(|(_, view)| view.producer_id == producer)?;
-            Some((node, id, view))
-        });
-        let Some((node, id, view)) = coordinated else {
-            return self.add(format!(
-                "Producer {producer} started a transaction at offset {first} that no running \
-                 coordinator knows about. Unless its coordinator is unavailable, it is a hanging transaction."
-            ));
-        };
-        let now = self.world.wall_clock(node).map_or(0, WallTime::millis);
-        let open = Duration::from_millis((now - view.start_ms).max(0).unsigned_abs());
-        let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
-        self.add_with_event(
-            format!(
-                "The last stable offset is held back by transaction {id}, which started {} and is in \
-                 state {}.",
-                ago(open),
-                view.state
-            ),
-            self.last(EventKind::TransactionState, |event| {
-                matches!(&event.kind, TraceKind::Transaction(TransactionEvent::TransactionState { transactional_id, .. }) if *transactional_id == id)
-            }),
-        );
-        if view.state == "Ongoing" {
-            self.add(format!(
-                "Unless the producer commits or aborts it, the coordinator (broker {node}) will abort \
-                 it once it has been open for longer than transaction.timeout.ms ({}).",
-                seconds(limit)
-            ));
-        }
     }
 }

@@ -2,13 +2,62 @@
 
 use std::time::Duration;
 
-use klamm_common::NodeId;
+use klamm_common::{NodeId, TopicPartition};
+use klamm_wire::StrBytes;
 
-/// A cause or a prediction. Its durations start at the time of the question.
+use crate::fault::FaultId;
+
+/// A conclusion, a cause or a prediction. Its durations start at the time of the question. A
+/// prediction assumes that no fault is injected or healed, and that no node is started or stopped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fact {
+    /// What the question is about cannot happen now.
+    Blocked,
+    /// The block would remain if every fault were healed and every node started.
+    Permanent,
+    /// An armed fault contributes to the block, or to a delay.
+    Fault(FaultId),
+    /// A node that is needed is not running, or is shutting down.
+    NodeDown(NodeId),
+    /// A replica has lost its place in the ELR, because its broker did not shut down cleanly.
+    UncleanShutdown(NodeId),
     /// A follower was last caught up this long ago.
     Lagging { replica: NodeId, behind_for: Duration },
     /// A follower leaves the ISR for lagging, unless it catches up.
     LeavesIsr { replica: NodeId, after: Duration },
+    /// A follower joins the ISR with its next fetch.
+    JoinsIsr { replica: NodeId },
+    /// The controller fences a broker, unless a heartbeat arrives. The registration of a restarted
+    /// broker can bring that forward.
+    Fenced { broker: NodeId, after: Duration },
+    /// The controller elects a leader that may be missing records.
+    UncleanElection { after: Duration },
+    /// The controller returns these partitions to their preferred leaders, unless they change.
+    PreferredElection { partitions: Vec<TopicPartition>, after: Duration },
+    /// The oldest waiting Produce request times out, unless the high watermark passes it.
+    ProduceTimesOut { after: Duration },
+    /// The coordinator removes a member, unless it sends a heartbeat.
+    MemberRemoved { member: StrBytes, after: Duration },
+    /// The current phase of a rebalance ends at the latest after this time.
+    RebalanceProceeds { within: Duration },
+    /// The coordinator aborts a transaction at its first check after this time, unless it ends.
+    TransactionTimesOut { after: Duration },
+    /// The first record that is written after this time starts a new segment.
+    SegmentRolls { after: Duration },
+    /// Retention deletes the records below an offset, unless their segment gets another record.
+    SegmentDeleted { end: i64, after: Duration },
+    /// The cleaner compacts the records below an offset.
+    Compacted { end: i64, after: Duration },
+}
+
+impl Fact {
+    /// Returns `true` if the fact says what must be removed or changed to end a block.
+    pub const fn is_cause(&self) -> bool {
+        matches!(self, Self::Permanent | Self::Fault(_) | Self::NodeDown(_))
+    }
+
+    /// Returns `true` if the fact is a block or a cause.
+    pub const fn is_trouble(&self) -> bool {
+        self.is_cause() || matches!(self, Self::Blocked)
+    }
 }

@@ -4,16 +4,35 @@ use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent};
 use klamm_wire::ApiKey;
 
 use super::Explainer;
+use super::obstacles::Impact;
 use super::routes::Route;
 
+pub(super) const fn replica_fetch(at: &TopicPartition, follower: NodeId, leader: NodeId) -> Route<'_> {
+    Route { api: ApiKey::Fetch, from: follower, to: leader, partition: Some(at) }
+}
+
 impl<'a> Explainer<'a> {
+    /// Returns `true` if none of a follower's fetches will complete.
+    pub(super) fn cannot_fetch(&self, at: &TopicPartition, follower: NodeId, leader: NodeId) -> bool {
+        !self.is_alive(follower)
+            || !self.is_registered(follower)
+            || self.world.is_replica_offline(follower, at)
+            || self.impact(replica_fetch(at, follower, leader)).is_some_and(Impact::is_total)
+    }
+
+    /// Names what would affect a follower's fetches from a current or future leader.
+    pub(super) fn explain_fetch_obstacles(&mut self, at: &TopicPartition, follower: NodeId, leader: NodeId) {
+        self.explain_replica(at, follower);
+        self.explain_route(replica_fetch(at, follower, leader));
+    }
+
     /// Names what affects a follower's fetches now. Adds nothing if the follower is healthy.
     pub(super) fn explain_fetch_failure(&mut self, at: &TopicPartition, follower: NodeId, leader: NodeId) {
         self.explain_replica(at, follower);
         if !self.is_alive(follower) || self.world.is_replica_offline(follower, at) {
             return;
         }
-        self.explain_route(Route { api: ApiKey::Fetch, from: follower, to: leader, partition: Some(at) });
+        self.explain_route(replica_fetch(at, follower, leader));
         let Some(status) = self.world.last_known_partition(at) else { return };
         for broker in [follower, leader] {
             if status.logs.get(&broker).is_none_or(|log| log.leader_epoch < status.leader_epoch) {

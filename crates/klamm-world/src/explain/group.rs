@@ -1,68 +1,174 @@
 //! Explains why a group is rebalancing or stalled.
 
-use klamm_broker::{GroupMemberInspection, GroupReasons};
+use std::time::Duration;
+
+use klamm_broker::{GROUP_METADATA_TOPIC, GroupLookup, GroupMemberInspection, GroupReasons};
 use klamm_common::trace::phrases::{List, seconds};
-use klamm_common::{EventKind, GroupEvent, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
-use klamm_wire::StrBytes;
+use klamm_common::{EventKind, GroupEvent, NodeId, TopicPartition, TraceEvent, TraceKind};
+use klamm_wire::{ApiKey, StrBytes};
 
-use super::Explainer;
+use super::clients::ClientRequests;
+use super::coordinator::{Coordinated, Coordinator};
+use super::{Explainer, Explanation, Fact};
+use crate::world::World;
 
-const OFFSETS: &str = "__consumer_offsets";
+const CLASSIC_APIS: [ApiKey; 5] =
+    [ApiKey::JoinGroup, ApiKey::SyncGroup, ApiKey::Heartbeat, ApiKey::OffsetFetch, ApiKey::OffsetCommit];
+const CONSUMER_APIS: [ApiKey; 3] =
+    [ApiKey::ConsumerGroupHeartbeat, ApiKey::OffsetFetch, ApiKey::OffsetCommit];
+const STREAMS_APIS: [ApiKey; 3] = [ApiKey::StreamsGroupHeartbeat, ApiKey::OffsetFetch, ApiKey::OffsetCommit];
+/// The requests of a group whose protocol is unknown.
+const ANY_APIS: [ApiKey; 6] = [
+    ApiKey::JoinGroup,
+    ApiKey::SyncGroup,
+    ApiKey::Heartbeat,
+    ApiKey::ConsumerGroupHeartbeat,
+    ApiKey::OffsetFetch,
+    ApiKey::OffsetCommit,
+];
+/// The number of unreadable partitions that are explained.
+const MAX_PARTITIONS: usize = 2;
+
+impl World {
+    /// Explains which consumers a classic group rejects with `INCONSISTENT_GROUP_PROTOCOL`.
+    #[doc(hidden)]
+    pub fn protocol_requirement(&self, id: &StrBytes) -> Option<Explanation> {
+        let GroupLookup::Found(details) = self.look_up_group(id) else { return None };
+        let assignor = details.view.protocol.filter(|_| details.view.kind == "classic")?;
+        let mut explainer = Explainer::new(self);
+        explainer.add_fact(Fact::Permanent, format!(
+            "Group {id} uses the assignor {assignor}, and admits only a consumer that lists an assignor that all of its members support."
+        ));
+        explainer.add("To change the assignor, first give every member both of them, or stop all members.");
+        Some(explainer.finish())
+    }
+}
 
 impl<'a> Explainer<'a> {
     pub(super) fn group(&mut self, id: &StrBytes) -> Option<()> {
-        let partitions = *self.world.topics().get(OFFSETS.as_bytes())?;
-        let offsets_partition =
-            TopicPartition::new(OFFSETS, klamm_broker::partition_for_group(id, partitions));
-        let status = self.world.groups().remove(id);
-        let leader = self.world.partition(OFFSETS, offsets_partition.partition)?.leader;
-        let coordinator = leader.filter(|leader| self.is_alive(*leader));
-        let Some(coordinator) = coordinator else {
-            status?;
-            self.leader_state(&offsets_partition, &format!("Group {id} is stalled without a coordinator"))?;
-            return Some(());
+        let subject = format!("Group {id}");
+        let lookup = self.world.look_up_group(id);
+        let requests = ClientRequests {
+            apis: self.group_apis(id, &lookup),
+            discovery: &[ApiKey::FindCoordinator, ApiKey::Metadata],
+            partition: None,
+            group: Some(id),
+            transactional_id: None,
         };
-        let reasons = self.world.broker(coordinator);
-        let reasons = reasons.and_then(|broker| broker.group_reasons(offsets_partition.partition, id));
-        let Some(reasons) = reasons else {
-            self.add(format!(
-                "Group {id} is stalled because its coordinator (broker {coordinator}) is still \
-                 loading {offsets_partition}."
-            ));
-            return Some(());
+        let writes = "commit offsets or complete a rebalance";
+        let of = Coordinated {
+            topic: GROUP_METADATA_TOPIC,
+            id,
+            subject: &subject,
+            writes,
+            clients: Some(requests),
         };
-        status?;
-        self.state_of_group(id, coordinator, &reasons);
-        Some(())
+        if let Some(coordinator) = self.explain_coordinator(of) {
+            let Coordinator { broker, partition } = &coordinator;
+            let reasons = self.world.broker(*broker)?.group_reasons(partition.partition, id);
+            match (reasons, lookup) {
+                (None, _) => self.add_block(format!("{subject} is stalled because its coordinator (broker {broker}) is still loading {partition}."), None),
+                (Some(reasons), GroupLookup::Found(details)) => {
+                    let has_working_coordinator = !self.states(&Fact::Blocked);
+                    self.state_of_group(id, &coordinator, &reasons);
+                    if has_working_coordinator {
+                        self.explain_subscription(&subject, details.subscribed_topics.iter());
+                    }
+                }
+                (Some(_), _) => {}
+            }
+            self.explain_client_delays(*broker, "its coordinator", requests);
+        }
+        (!self.reasons.is_empty()).then_some(())
     }
 
-    fn state_of_group(&mut self, id: &StrBytes, coordinator: NodeId, reasons: &GroupReasons) {
+    /// Returns the requests that a group's members send to its coordinator.
+    fn group_apis(&self, id: &StrBytes, lookup: &GroupLookup) -> &'static [ApiKey] {
+        match lookup {
+            GroupLookup::Found(details) if !details.view.members.is_empty() => match details.view.kind {
+                "classic" => &CLASSIC_APIS,
+                "share" => &[ApiKey::ShareGroupHeartbeat],
+                "streams" => &STREAMS_APIS,
+                _ => &CONSUMER_APIS,
+            },
+            GroupLookup::NoCoordinator => {
+                match (self.last_bump(id), self.last_state(id, "PreparingRebalance")) {
+                    (Some(_), None) => &CONSUMER_APIS,
+                    (None, Some(_)) => &CLASSIC_APIS,
+                    _ => &ANY_APIS,
+                }
+            }
+            _ => &ANY_APIS,
+        }
+    }
+
+    /// Explains the first subscribed partitions that the members cannot fetch from.
+    fn explain_subscription<'b>(&mut self, subject: &str, topics: impl Iterator<Item = &'b StrBytes>) {
+        let Some(image) = self.world.last_known_metadata() else { return };
+        let mut explained = 0;
+        for name in topics {
+            let Some(topic) = image.topics.by_name(name) else {
+                self.add(format!("{subject} subscribes to topic {name}, which does not exist."));
+                continue;
+            };
+            for (index, _) in topic.iter() {
+                let at = TopicPartition::new(name.clone(), index);
+                let reasons = self.draft(|draft| {
+                    draft.explain_fetch_block(&at, &format!("{subject} cannot read {at}"));
+                });
+                if !reasons.is_empty() {
+                    self.reasons.extend(reasons);
+                    explained += 1;
+                }
+                if explained == MAX_PARTITIONS {
+                    return;
+                }
+            }
+        }
+    }
+
+    fn state_of_group(&mut self, id: &StrBytes, coordinator: &Coordinator, reasons: &GroupReasons) {
         let members = &reasons.group.members;
+        // The group's timers end with the coordinator's role.
+        let horizon = self.leads_for(&coordinator.partition, coordinator.broker);
+        let coordinator = coordinator.broker;
         match reasons.group.state {
             "PreparingRebalance" => {
-                self.add(format!("Group {id} is rebalancing and waiting for its members to join."));
-                self.add_event(self.last_state(id, "PreparingRebalance"));
                 let silent = missing_members(members, "JoinGroup");
-                if silent.is_empty() {
-                    self.add(
-                        "All known members have joined, but a new group waits for more to arrive \
-                         (group.initial.rebalance.delay.ms).",
-                    );
+                self.add(format!("Group {id} is rebalancing and waiting for its members to join."));
+                if !silent.is_empty() {
+                    self.state_fact(Fact::Blocked);
                 }
-                self.wait_for(coordinator, &silent, "JoinGroup", reasons.join_deadline);
+                self.add_event(self.last_state(id, "PreparingRebalance"));
+                if silent.is_empty() {
+                    return self.add("All known members have joined, but a new group waits for more to arrive (group.initial.rebalance.delay.ms).");
+                }
+                let left = reasons.join_deadline.map(|deadline| self.until(coordinator, deadline));
+                self.wait_for(&silent, "JoinGroup", left.filter(|left| *left < horizon));
+                self.add("A consumer joins only when it polls, and the group waits for the longest max.poll.interval.ms of its members.");
                 for id in silent {
                     let Some(ends) = reasons.session_deadlines.get(id) else { continue };
-                    let left = seconds(self.until(coordinator, *ends));
-                    self.add(format!("Member {id} will be removed in {left} unless it sends a heartbeat."));
+                    let after = self.until(coordinator, *ends);
+                    if after < horizon && left.is_none_or(|left| after < left) {
+                        self.add_fact(
+                            Fact::MemberRemoved { member: id.clone(), after },
+                            format!(
+                                "Member {id} will be removed in {} unless it sends a heartbeat.",
+                                seconds(after)
+                            ),
+                        );
+                    }
                 }
             }
             "CompletingRebalance" => {
-                self.add(format!(
-                    "Group {id} is rebalancing: its members have joined, and it is waiting for the \
-                     assignment."
-                ));
+                self.add(format!("Group {id} is rebalancing: its members have joined, and it is waiting for the assignment."));
                 let silent = missing_members(members, "SyncGroup");
-                self.wait_for(coordinator, &silent, "SyncGroup", reasons.sync_deadline);
+                let left = reasons.sync_deadline.map(|deadline| self.until(coordinator, deadline));
+                self.wait_for(
+                    &silent,
+                    "SyncGroup",
+                    left.filter(|left| *left < horizon && !silent.is_empty()),
+                );
             }
             "Assigning" | "Reconciling" => {
                 self.add(format!(
@@ -86,21 +192,17 @@ impl<'a> Explainer<'a> {
 
     /// Lists the members that have not sent the request that the group is waiting for, and the
     /// remaining wait time.
-    fn wait_for(
-        &mut self,
-        coordinator: NodeId,
-        missing_members: &[&StrBytes],
-        api: &str,
-        until: Option<Timestamp>,
-    ) {
+    fn wait_for(&mut self, missing_members: &[&StrBytes], api: &str, left: Option<Duration>) {
         if !missing_members.is_empty() {
             let (noun, verb) =
                 if missing_members.len() == 1 { ("Member", "has") } else { ("Members", "have") };
             self.add(format!("{noun} {} {verb} not sent {api} yet.", List(missing_members)));
         }
-        if let Some(until) = until {
-            let left = seconds(self.until(coordinator, until));
-            self.add(format!("The group will wait at most another {left}."));
+        if let Some(within) = left {
+            self.add_fact(
+                Fact::RebalanceProceeds { within },
+                format!("The group will wait at most another {}.", seconds(within)),
+            );
         }
     }
 

@@ -1,11 +1,17 @@
 //! Explains what holds back a high watermark, since when, and what will release it.
 
+use std::time::Duration;
+
 use klamm_broker::{FollowerReasons, LeaderReasons};
 use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
+use super::fencing::Session;
 use super::{Explainer, Fact, ago, replicas_are};
+
+/// The lag from which a follower counts as blocking the high watermark.
+pub(super) const MIN_BLOCKING_LAG: Duration = Duration::from_secs(1);
 
 impl Explainer<'_> {
     pub(super) fn high_watermark(&mut self, at: &TopicPartition) -> Option<()> {
@@ -31,6 +37,7 @@ impl Explainer<'_> {
                 ),
                 self.last_of(EventKind::IsrChanged, at),
             );
+            self.state_fact(Fact::Blocked);
             self.explain_missing_replicas(at, leader, &facts);
         } else {
             self.explain_slowest_followers(at, leader, &facts);
@@ -81,6 +88,12 @@ impl Explainer<'_> {
             ),
             appended,
         );
+        let is_blocking = |follower: &&FollowerReasons| {
+            follower.behind_for >= Some(MIN_BLOCKING_LAG) || self.cannot_fetch(at, follower.id, leader)
+        };
+        if slowest.iter().any(is_blocking) {
+            self.state_fact(Fact::Blocked);
+        }
         for follower in slowest {
             self.explain_lagging_follower(at, leader, facts, follower);
         }
@@ -110,17 +123,26 @@ impl Explainer<'_> {
             );
         }
         self.explain_fetch_failure(at, id, leader);
-        let fenced_in = self.explain_fencing(id);
+        self.explain_fencing(id);
         if let Some(proposed) = &facts.proposed {
             return self.explain_proposal(at, leader, proposed);
         }
         let Some(leaves_at) = follower.leaves_at else { return };
         let left = self.until(leader, leaves_at);
         if left.is_zero() {
-            self.add(format!(
+            return self.add(format!(
                 "The leader (broker {leader}) has not run its check for lagging followers, which is due."
             ));
-        } else if fenced_in.is_none_or(|fenced_in| left < fenced_in) {
+        }
+        if !self.can_change_isr(at, leader, facts, left) {
+            self.add(format!(
+                "The leader (broker {leader}) needs the controller to remove a follower from the ISR."
+            ));
+            self.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
+            self.explain_controller_route(leader, ApiKey::Fetch, None);
+        } else if self.leads_for(at, leader) <= left {
+            self.add(format!("Broker {leader} can lose the leadership before replica {id} has lagged for replica.lag.time.max.ms."));
+        } else if self.session(id).lasts_for() > left && !self.is_stopping(id) {
             self.add_fact(
                 Fact::LeavesIsr { replica: id, after: left },
                 format!(
@@ -130,7 +152,32 @@ impl Explainer<'_> {
                     seconds(facts.max_lag)
                 ),
             );
-            self.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
         }
+        self.explain_fencing(leader);
+    }
+
+    /// Returns `true` if the controller would promptly accept an ISR that a leader proposes after
+    /// `delay`.
+    pub(super) fn can_change_isr(
+        &self,
+        at: &TopicPartition,
+        leader: NodeId,
+        facts: &LeaderReasons,
+        delay: Duration,
+    ) -> bool {
+        if !self.reaches_controller(leader, ApiKey::AlterPartition, Some(at)) {
+            return false;
+        }
+        if self.reaches_controller(leader, ApiKey::Fetch, None) {
+            return true;
+        }
+        // Without new metadata, the leader's partition epoch must stay the current one.
+        let is_current = self.world.last_known_partition(at).is_some_and(|status| {
+            status.isr == facts.isr
+                && status.logs.get(&leader).is_some_and(|log| log.leader_epoch == status.leader_epoch)
+        });
+        let is_fenced_first =
+            |id: &NodeId| self.session(*id) != Session::Unchanged && self.session(*id).lasts_for() <= delay;
+        is_current && !facts.isr.iter().any(is_fenced_first)
     }
 }

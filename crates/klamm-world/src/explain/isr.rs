@@ -1,12 +1,16 @@
 //! Explains why a replica is still in the ISR, or why it is not and what it needs to rejoin.
 
+use std::time::Duration;
+
 use klamm_broker::LeaderReasons;
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::trace::phrases::{replicas, seconds};
+use klamm_common::trace::phrases::{count, replicas, seconds};
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
 
 use super::Explainer;
+use super::Fact;
+use super::high_watermark::MIN_BLOCKING_LAG;
 
 impl<'a> Explainer<'a> {
     pub(super) fn isr(&mut self, at: &TopicPartition, replica: Option<NodeId>) -> Option<()> {
@@ -32,6 +36,7 @@ impl<'a> Explainer<'a> {
         }
         for id in &missing {
             self.add(format!("Replica {id} is not in the ISR of {at}."));
+            self.state_fact(Fact::Blocked);
             self.add_event(self.removal_event(at, *id));
         }
         if let Some((leader, facts)) = self.leader_state(at, "No replica can join the ISR")? {
@@ -50,10 +55,15 @@ impl<'a> Explainer<'a> {
         let Some(leader) = status.leader else { return };
         let is_requested =
             |id: NodeId| status.isr.contains(&id) && replica.is_none_or(|replica| replica == id);
-        let Some(facts) = self.leader_reasons(at, leader).filter(|_| self.is_alive(leader)) else {
+        let Some(facts) = self.leader_reasons(at, leader).filter(|_| self.is_serving(leader)) else {
             let prefix = "No follower can be removed from the ISR for lagging";
             if status.isr.len() > 1 {
-                self.leader_state(at, prefix);
+                // This is no block of the replicas that the question is about.
+                let mut reasons = self.draft(|draft| drop(draft.leader_state(at, prefix)));
+                for reason in &mut reasons {
+                    reason.fact.take_if(|fact| *fact == Fact::Blocked);
+                }
+                self.reasons.extend(reasons);
             }
             for id in status.isr.iter().filter(|id| **id == leader || is_requested(**id)) {
                 self.explain_replica(at, *id);
@@ -108,6 +118,12 @@ impl<'a> Explainer<'a> {
         leader: NodeId,
         facts: &LeaderReasons,
     ) {
+        if facts.min_isr > facts.followers.len() + 1 {
+            return self.add_fact(Fact::Permanent, format!(
+                "{at} has only {}, so its ISR can never be large enough. Lower min.insync.replicas, or add replicas.",
+                count(facts.followers.len() + 1, "replica")
+            ));
+        }
         let missing = facts.followers.iter().filter(|follower| !facts.isr.contains(&follower.id));
         for follower in missing {
             self.add_event(self.removal_event(at, follower.id));
@@ -170,8 +186,19 @@ impl<'a> Explainer<'a> {
                 "Replica {id} has caught up, but the leader (broker {leader}) does not know yet that \
                  broker {id} is back."
             ));
+            self.explain_controller_route(leader, ApiKey::Fetch, None);
+        } else if !is_explained
+            && (!self.can_change_isr(at, leader, facts, Duration::ZERO)
+                || self.leads_for(at, leader) < MIN_BLOCKING_LAG)
+        {
+            self.add(format!(
+                "Replica {id} has caught up, but the leader needs the controller to add it to the ISR."
+            ));
+            self.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
+            self.explain_controller_route(leader, ApiKey::Fetch, None);
         } else if !is_explained {
             self.add(format!("Replica {id} has caught up and will join the ISR with its next fetch."));
+            self.state_fact(Fact::JoinsIsr { replica: id });
         }
     }
 }

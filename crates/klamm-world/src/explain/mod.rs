@@ -3,23 +3,33 @@
 //!
 //! This module implements none of Kafka's rules. Brokers and controllers expose the state that
 //! their decisions are based on (`leader_reasons`, `candidates`), the trace provides the history,
-//! and this module puts both into words.
+//! and this module puts both into words. Each cause and prediction is also a [`Fact`], which the
+//! tests in `klamm-scenario/tests/it/explanations` check on forks of the cluster.
 
+mod balance;
 mod brokers;
 mod changes;
+mod clients;
 mod consume;
+mod coordinator;
 mod fact;
+mod fencing;
 mod fetch;
 mod group;
 mod high_watermark;
 mod history;
-mod injected;
 mod isr;
 mod leader;
+mod no_leader;
+mod obstacles;
 mod partition_change;
 mod produce;
 mod progress;
+mod quorum;
+mod recovery;
+mod retention;
 mod routes;
+mod transaction;
 
 use std::fmt;
 use std::time::Duration;
@@ -31,6 +41,8 @@ use klamm_wire::StrBytes;
 
 pub use self::changes::ExplainedChange;
 pub use self::fact::Fact;
+use self::obstacles::Impact;
+use self::recovery::{Needs, Replicas};
 use crate::world::World;
 
 /// A question about the cluster's current state.
@@ -54,6 +66,18 @@ pub enum Question {
     },
     /// Why is a group rebalancing or stalled?
     Group(StrBytes),
+    /// Why can the producer with this `transactional.id` not start or end a transaction?
+    Transaction(StrBytes),
+    /// Why have retention and compaction not removed a record?
+    Retention {
+        partition: TopicPartition,
+        /// The record's offset, or `None` for the oldest record.
+        offset: Option<i64>,
+        /// The replica, or `None` for the leader.
+        replica: Option<NodeId>,
+    },
+    /// Why do some brokers lead more partitions than others, and when will that change?
+    Balance,
 }
 
 /// One sentence of an explanation.
@@ -73,6 +97,13 @@ pub struct Explanation {
     pub reasons: Vec<Reason>,
 }
 
+impl Explanation {
+    /// Iterates over the facts that the sentences state.
+    pub fn facts(&self) -> impl Iterator<Item = &Fact> {
+        self.reasons.iter().filter_map(|reason| reason.fact.as_ref())
+    }
+}
+
 /// Prints one sentence per line.
 impl fmt::Display for Explanation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -84,26 +115,39 @@ impl fmt::Display for Explanation {
 }
 
 impl World {
-    /// Explains an aspect of the current state. Returns `None` if the partition or group does not
-    /// exist.
+    /// Explains an aspect of the current state. Returns `None` if the partition, the group or the
+    /// transactional id does not exist.
     pub fn why(&self, question: &Question) -> Option<Explanation> {
-        let mut explainer = Explainer { world: self, reasons: Vec::new() };
+        self.why_for(question, None)
+    }
+
+    /// Like [`World::why`], for the client with this `client.id`. Faults that select other clients
+    /// are left out.
+    #[doc(hidden)]
+    pub fn why_for(&self, question: &Question, client_id: Option<&str>) -> Option<Explanation> {
+        let mut explainer = Explainer { client_id, ..Explainer::new(self) };
         match question {
-            Question::HighWatermark(at) => explainer.high_watermark(at)?,
-            Question::Leader(at) => explainer.leader(at)?,
-            Question::Isr(at, replica) => explainer.isr(at, *replica)?,
-            Question::Produce(at) => {
-                explainer.produce(at)?;
-                explainer.explain_stale_leaders(at, &self.last_known_partition(at)?);
+            Question::HighWatermark(at) => {
+                explainer.high_watermark(at)?;
+                let is_leaderless = explainer.serving_leader(at).is_none();
+                let replicas = if is_leaderless { Replicas::MinIsr } else { Replicas::MinIsrIfStalled };
+                explainer.explain_recovery(at, Needs { replicas, clients: None });
             }
+            Question::Leader(at) => explainer.leader(at)?,
+            Question::Isr(at, replica) => {
+                explainer.isr(at, *replica)?;
+                explainer.explain_recovery(at, Needs { replicas: Replicas::Listed(*replica), clients: None });
+            }
+            Question::Produce(at) => explainer.produce(at)?,
             Question::Consume { partition, offset, read_committed } => {
-                explainer.injected_errors(klamm_wire::ApiKey::Fetch, partition);
                 explainer.consume(partition, *offset, *read_committed)?;
             }
-            Question::Group(group) => {
-                explainer.injected_group_errors(group);
-                explainer.group(group)?;
+            Question::Group(group) => explainer.group(group)?,
+            Question::Transaction(id) => explainer.transaction(id)?,
+            Question::Retention { partition, offset, replica } => {
+                explainer.retention(partition, *offset, *replica)?
             }
+            Question::Balance => explainer.balance()?,
         }
         Some(explainer.finish())
     }
@@ -112,15 +156,49 @@ impl World {
 /// A builder for an explanation.
 struct Explainer<'a> {
     world: &'a World,
+    /// The `client.id` that the question is about, if it is about one client.
+    client_id: Option<&'a str>,
+    /// The mildest impact for which a fault is named.
+    threshold: Impact,
     reasons: Vec<Reason>,
 }
 
 impl<'a> Explainer<'a> {
+    const fn new(world: &'a World) -> Self {
+        Self { world, client_id: None, threshold: Impact::Slight, reasons: Vec::new() }
+    }
+
+    /// Returns the sentences that `explain` would add.
+    fn draft(&self, explain: impl FnOnce(&mut Self)) -> Vec<Reason> {
+        let mut draft = Self { reasons: Vec::new(), ..*self };
+        explain(&mut draft);
+        draft.reasons
+    }
+
+    fn states(&self, fact: &Fact) -> bool {
+        self.reasons.iter().any(|reason| reason.fact.as_ref() == Some(fact))
+    }
+
+    /// Returns `true` if these sentences name a cause that has not been named yet.
+    fn adds_cause(&self, reasons: &[Reason]) -> bool {
+        let mut facts = reasons.iter().filter_map(|reason| reason.fact.as_ref());
+        facts.any(|fact| fact.is_cause() && !self.states(fact))
+    }
+
+    /// Returns `true` if a block or a cause has been stated.
+    fn has_trouble(&self) -> bool {
+        self.reasons.iter().filter_map(|reason| reason.fact.as_ref()).any(Fact::is_trouble)
+    }
+
     fn finish(self) -> Explanation {
         // Remove duplicates, which occur when the same sentence applies to two replicas.
         let mut reasons: Vec<Reason> = Vec::new();
         for reason in self.reasons {
-            if !reasons.iter().any(|existing| existing.sentence == reason.sentence) {
+            let names_fault = matches!(reason.fact, Some(Fact::Fault(_)));
+            let repeats = |existing: &Reason| {
+                existing.sentence == reason.sentence || (names_fault && existing.fact == reason.fact)
+            };
+            if !reasons.iter().any(repeats) {
                 reasons.push(reason);
             }
         }
@@ -129,6 +207,19 @@ impl<'a> Explainer<'a> {
 
     fn add(&mut self, sentence: impl Into<String>) {
         self.add_with_event(sentence, None);
+    }
+
+    /// Attaches a fact to the latest sentence.
+    fn state_fact(&mut self, fact: Fact) {
+        if let Some(reason) = self.reasons.last_mut() {
+            reason.fact = Some(fact);
+        }
+    }
+
+    /// Adds a sentence that states a block, and is supported by `event`.
+    fn add_block(&mut self, sentence: impl Into<String>, event: Option<&TraceEvent>) {
+        self.add_with_event(sentence, event);
+        self.state_fact(Fact::Blocked);
     }
 
     /// Adds a sentence that is supported by `event`, if the trace still has it.
@@ -146,10 +237,7 @@ impl<'a> Explainer<'a> {
     fn add_event(&mut self, event: Option<&TraceEvent>) {
         let Some(event) = event else { return };
         let sentence = clause(self.world, event);
-        let mut ago = ago(self.world.now().since(event.at));
-        if let Some(first) = ago.get_mut(..1) {
-            first.make_ascii_uppercase();
-        }
+        let ago = capitalize(&ago(self.world.now().since(event.at)));
         self.add_with_event(format!("{ago}, {sentence}"), Some(event));
     }
 
@@ -199,4 +287,12 @@ fn ago(time: Duration) -> String {
 /// Formats ids as `replica 1 is` or `replicas 1 and 2 are`.
 fn replicas_are(ids: &[NodeId]) -> String {
     format!("{} {}", replicas(ids), if ids.len() == 1 { "is" } else { "are" })
+}
+
+fn capitalize(text: &str) -> String {
+    let mut text = text.to_owned();
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text
 }

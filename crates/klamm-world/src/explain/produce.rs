@@ -1,17 +1,52 @@
-//! Explains why a Produce request with `acks=all` is waiting or being rejected.
+//! Explains why a write that needs the whole ISR is waiting or being rejected.
 
+use klamm_broker::LeaderReasons;
 use klamm_common::trace::phrases::{replicas, seconds};
-use klamm_common::{EventKind, TopicPartition};
+use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode};
 
-use super::{Explainer, replicas_are};
+use super::clients::ClientRequests;
+use super::fetch::replica_fetch;
+use super::recovery::{Needs, Replicas};
+use super::{Explainer, Fact, replicas_are};
 
 impl Explainer<'_> {
     pub(super) fn produce(&mut self, at: &TopicPartition) -> Option<()> {
-        let has_injected_error = self.injected_errors(ApiKey::Produce, at);
-        let Some((leader, facts)) = self.leader_state(at, &format!("Producers cannot write to {at}"))? else {
-            return Some(());
-        };
+        let requests = ClientRequests::for_partition(&[ApiKey::Produce], at);
+        let prefix = format!("Producers cannot write to {at}");
+        if let Some((leader, facts)) = self.leader_state(at, &prefix)? {
+            self.explain_client_route(leader, "its leader", requests, &prefix);
+            self.explain_write(at, leader, &facts)?;
+            if !self.has_trouble() && facts.high_watermark == facts.log_end {
+                let have = if facts.isr.len() == 1 { "has" } else { "have" };
+                self.add(format!(
+                    "A Produce request to {at} with acks=all is acknowledged once the whole ISR has its \
+                     records, that is, as soon as {} {have} them.",
+                    replicas(&facts.isr)
+                ));
+            }
+            self.explain_client_delays(leader, "its leader", requests);
+        }
+        self.explain_recovery(at, Needs { replicas: Replicas::MinIsr, clients: Some(requests) });
+        self.explain_detours(at)
+    }
+
+    /// Explains why clients may not find a partition's working leader.
+    pub(super) fn explain_detours(&mut self, at: &TopicPartition) -> Option<()> {
+        self.explain_stale_leaders(at, &self.world.last_known_partition(at)?);
+        if let Some(leader) = self.serving_leader(at).filter(|_| !self.states(&Fact::Blocked)) {
+            self.explain_stale_metadata(at, leader);
+        }
+        Some(())
+    }
+
+    /// Explains why a leader rejects or delays a Produce request. Adds nothing if it does neither.
+    pub(super) fn explain_write(
+        &mut self,
+        at: &TopicPartition,
+        leader: NodeId,
+        facts: &LeaderReasons,
+    ) -> Option<()> {
         if let Some(error) = facts.produce_error {
             let cause = match error {
                 ErrorCode::NotEnoughReplicas => format!(
@@ -21,12 +56,14 @@ impl Explainer<'_> {
                 ),
                 _ => format!("broker {leader} is not the leader"),
             };
-            let sentence = format!(
-                "Produce requests to {at} with acks=all are rejected with {}, because {cause}.",
-                error.name()
+            self.add_block(
+                format!(
+                    "Produce requests to {at} with acks=all are rejected with {}, because {cause}.",
+                    error.name()
+                ),
+                self.last_of(EventKind::IsrChanged, at),
             );
-            self.add_with_event(sentence, self.last_of(EventKind::IsrChanged, at));
-            self.explain_missing_replicas(at, leader, &facts);
+            self.explain_missing_replicas(at, leader, facts);
         }
         if let Some((count, first)) = facts.waiting {
             let (produces, each) = if count == 1 {
@@ -34,25 +71,62 @@ impl Explainer<'_> {
             } else {
                 ("Produce requests are waiting", "the first")
             };
-            let left = seconds(self.until(leader, first));
-            self.add(format!(
-                "{count} {produces} for the high watermark of {at} to pass the written records. If it \
-                 does not, {each} will fail with REQUEST_TIMED_OUT in {left}."
-            ));
+            let waiting =
+                format!("{count} {produces} for the high watermark of {at} to pass the written records.");
+            let after = self.until(leader, first);
+            if after < self.leads_for(at, leader) {
+                self.add_fact(
+                    Fact::ProduceTimesOut { after },
+                    format!(
+                        "{waiting} If it does not, {each} will fail with REQUEST_TIMED_OUT in {}.",
+                        seconds(after)
+                    ),
+                );
+            } else {
+                self.add(waiting);
+            }
         }
-        if facts.produce_error.is_none() && facts.high_watermark < facts.log_end {
-            return self.high_watermark(at);
+        if facts.produce_error.is_some() {
+            return Some(());
         }
-        if facts.produce_error.is_none() && !has_injected_error {
-            self.add(format!(
-                "A Produce request to {at} with acks=all is acknowledged once the whole ISR has its \
-                 records, that is, as soon as {} them.",
-                match &facts.isr[..] {
-                    [_] => format!("{} has", replicas(&facts.isr)),
-                    isr => format!("{} have", replicas(isr)),
-                }
-            ));
+        if facts.high_watermark < facts.log_end {
+            self.high_watermark(at)?;
+        }
+        if !self.states(&Fact::Blocked) {
+            self.explain_next_write(at, leader, facts, &format!("A new write to {at} with acks=all"));
         }
         Some(())
+    }
+
+    /// Names the members of the ISR that would delay a write, which is called `write`.
+    pub(super) fn explain_next_write(
+        &mut self,
+        at: &TopicPartition,
+        leader: NodeId,
+        facts: &LeaderReasons,
+        write: &str,
+    ) {
+        let leader_epoch = self.world.last_known_partition(at).map(|status| status.leader_epoch);
+        for follower in facts.followers.iter().filter(|follower| facts.isr.contains(&follower.id)) {
+            let id = follower.id;
+            let known_epoch = self
+                .world
+                .broker(id)
+                .and_then(|broker| broker.partition(&at.topic, at.partition))
+                .map(|view| view.leader_epoch);
+            let misses_metadata =
+                known_epoch < leader_epoch && !self.reaches_controller(id, ApiKey::Fetch, None);
+            if self.cannot_fetch(at, id, leader) || misses_metadata {
+                self.add_block(format!("{write} must wait, because replica {id}, which is in the ISR, cannot fetch from broker {leader}."), None);
+            } else if self.impact(replica_fetch(at, id, leader)).is_some() {
+                self.add(format!(
+                    "{write} waits for the fetches of replica {id}, which can be delayed or fail."
+                ));
+            } else {
+                continue;
+            }
+            self.explain_fetch_failure(at, id, leader);
+            self.explain_fencing(id);
+        }
     }
 }

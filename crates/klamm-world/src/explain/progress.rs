@@ -1,41 +1,76 @@
 //! Explains what keeps a partition from serving clients, replicating or completing a reassignment.
 
-use std::time::Duration;
-
 use klamm_broker::FollowerReasons;
 use klamm_common::trace::phrases::{offsets, replicas};
 use klamm_common::{EventKind, LegacyBehavior, NodeId, TopicPartition};
 use klamm_controller::required_in_sync;
 use klamm_wire::ApiKey;
 
-use super::{Explainer, Explanation, without};
+use super::clients::ClientRequests;
+use super::high_watermark::MIN_BLOCKING_LAG;
+use super::obstacles::{Impact, worst};
+use super::recovery::{Needs, Replicas};
+use super::{Explainer, Explanation, Fact, without};
 use crate::status::PartitionStatus;
 use crate::world::World;
-
-/// The lag from which a follower counts as blocking the high watermark.
-const MIN_BLOCKING_LAG: Duration = Duration::from_secs(1);
 
 impl World {
     /// Explains what blocks a partition now, or returns `None` if nothing does. A replica that is
     /// down counts only if a write or a reassignment needs it.
     #[doc(hidden)]
     pub fn blockers(&self, at: &TopicPartition) -> Option<Explanation> {
-        let mut explainer = Explainer { world: self, reasons: Vec::new() };
+        let mut explainer = Explainer::new(self);
         explainer.progress(at)?;
+        (!explainer.reasons.is_empty()).then(|| explainer.finish())
+    }
+
+    /// Explains what keeps brokers from giving a new idempotent producer an id, or returns `None` if
+    /// nothing does.
+    #[doc(hidden)]
+    pub fn producer_id_blockers(&self) -> Option<Explanation> {
+        let mut explainer = Explainer::new(self);
+        let requests = ClientRequests {
+            apis: &[ApiKey::InitProducerId],
+            discovery: &[],
+            partition: None,
+            group: None,
+            transactional_id: None,
+        };
+        for (broker, _) in self.brokers() {
+            let obstacles = explainer.draft(|draft| {
+                draft.explain_producer_ids(broker);
+                draft.name_client_faults(broker, requests);
+            });
+            if explainer.adds_cause(&obstacles) {
+                explainer
+                    .add("An idempotent producer needs an InitProducerId response before its first write.");
+                explainer.reasons.extend(obstacles);
+            }
+        }
         (!explainer.reasons.is_empty()).then(|| explainer.finish())
     }
 }
 
 impl Explainer<'_> {
     fn progress(&mut self, at: &TopicPartition) -> Option<()> {
-        let status = self.world.partition(&at.topic, at.partition)?;
+        let status = self.world.last_known_partition(at)?;
         for id in &status.replicas {
             self.explain_corruption(at, *id, 0);
         }
         let awaited = self.explain_reassignment(at, &status);
-        if let Some((_, facts)) = self.leader_state(at, &format!("{at} is unavailable"))? {
+        if let Some((leader, facts)) = self.leader_state(at, &format!("{at} is unavailable"))? {
+            let link = self.client_link(leader, None);
+            if worst(&link).is_some_and(Impact::is_total) {
+                self.add_block(
+                    format!(
+                        "{at} is unavailable, because clients cannot reach its leader (broker {leader})."
+                    ),
+                    None,
+                );
+                self.name_obstacles(link);
+            }
             if facts.produce_error.is_some() {
-                self.produce(at)?;
+                self.explain_write(at, leader, &facts)?;
             }
             let is_blocking = |follower: &FollowerReasons| {
                 follower.limits_high_watermark && follower.behind_for >= Some(MIN_BLOCKING_LAG)
@@ -51,6 +86,7 @@ impl Explainer<'_> {
             }
         }
         self.explain_stale_leaders(at, &status);
+        self.explain_recovery(at, Needs { replicas: Replicas::MinIsr, clients: None });
         Some(())
     }
 
@@ -71,7 +107,7 @@ impl Explainer<'_> {
         let started = self.last_of(EventKind::ReplicasChanged, at);
         let contradictory = without(&required, &target);
         if !contradictory.is_empty() {
-            self.add(format!(
+            self.add_fact(Fact::Permanent, format!(
                 "{subject} cannot complete, because it removes {}, which the reassignment that it replaced \
                  still adds.",
                 replicas(&contradictory)
@@ -119,7 +155,7 @@ impl Explainer<'_> {
     pub(super) fn explain_corruption(&mut self, at: &TopicPartition, broker: NodeId, from: i64) {
         if let Some(batch) = self.world.corrupt_batches(broker, at).into_iter().find(|batch| batch.end > from)
         {
-            self.add(format!(
+            self.add_fact(Fact::Permanent, format!(
                 "The batch with {} of {at} is corrupt on the disk of broker {broker}. A consumer or follower that \
                  fetches it from there rejects it.",
                 offsets(batch.start, batch.end)

@@ -1,4 +1,4 @@
-//! Finds the faults that affect the requests from one node to another.
+//! The requests from one node to another, and the faults that have affected them in the past.
 
 use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
@@ -52,7 +52,7 @@ impl Route<'_> {
         }
     }
 
-    fn crosses(self, fault: &NetworkFault) -> bool {
+    pub(super) fn crosses(self, fault: &NetworkFault) -> bool {
         let Self { from, to, .. } = self;
         match fault {
             NetworkFault::Cut { link, messages, .. } => {

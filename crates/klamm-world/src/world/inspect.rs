@@ -5,7 +5,7 @@ use std::ops::Range;
 use klamm_broker::{Broker, GROUP_METADATA_TOPIC, GroupLookup, partition_for_group};
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
-use klamm_log::LogConfig;
+use klamm_log::{LogConfig, SegmentInfo};
 use klamm_wire::StrBytes;
 
 use super::World;
@@ -47,6 +47,12 @@ impl World {
     pub fn corrupt_batches(&self, node: NodeId, partition: &TopicPartition) -> Vec<Range<i64>> {
         let broker = self.broker(node).filter(|_| self.faults.may_be_corrupt);
         broker.map(|broker| broker.corrupt_batches(partition)).unwrap_or_default()
+    }
+
+    /// Returns the segments of a running replica, oldest first.
+    #[doc(hidden)]
+    pub fn segments(&self, node: NodeId, partition: &TopicPartition) -> Option<Vec<SegmentInfo>> {
+        self.broker(node)?.segments(partition)
     }
 
     /// Returns the configuration of a partition's log on the first broker that hosts it.

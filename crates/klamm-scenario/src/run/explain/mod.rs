@@ -1,18 +1,18 @@
 //! Adds explanations to failed steps and expectations about partitions.
 
-use klamm_common::TopicPartition;
+use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ErrorCode;
 use klamm_world::Question;
 
 use super::Runner;
 use crate::backend::Backend;
-use crate::expect::{Expectation, PartitionFact, ReplicaFact};
+use crate::expect::{Expectation, PartitionFact, RecordPattern, ReplicaFact};
 use crate::report::Failure;
 use crate::step::Step;
 
 impl<T: Backend> Runner<T> {
     /// Returns the failures of an expectation, with an explanation for those about a leader, an
-    /// ISR, a high watermark or an assignment.
+    /// ISR, a high watermark, an assignment, a group or records that are still in a log.
     pub(super) fn check_and_explain(&self, expectation: &Expectation) -> Vec<Failure> {
         let explained = |(part, question): (Expectation, Option<Question>)| {
             let mut failures = self.check_one(&part);
@@ -81,17 +81,66 @@ impl<T: Backend> Runner<T> {
             }
             Expectation::Replica { partition, broker, facts } => {
                 let status = self.backend.partition(&partition.topic, partition.partition);
+                let log_start = status.as_ref().and_then(|status| Some(status.logs.get(broker)?.log_start));
                 let is_leader = status.is_some_and(|status| status.leader == Some(*broker));
                 let part = |fact: &ReplicaFact| {
                     let (partition, broker, facts) = (partition.clone(), *broker, vec![fact.clone()]);
-                    let is_explainable = is_leader && matches!(fact, ReplicaFact::HighWatermark(_));
-                    let question = is_explainable.then(|| Question::HighWatermark(partition.clone()));
+                    let question = match fact {
+                        ReplicaFact::HighWatermark(_) if is_leader => {
+                            Some(Question::HighWatermark(partition.clone()))
+                        }
+                        ReplicaFact::LogStart(expected)
+                            if log_start.is_some_and(|start| start < *expected) =>
+                        {
+                            Some(Question::Retention {
+                                partition: partition.clone(),
+                                offset: Some(expected - 1),
+                                replica: Some(broker),
+                            })
+                        }
+                        _ => None,
+                    };
                     (Expectation::Replica { partition, broker, facts }, question)
                 };
                 facts.iter().map(part).collect()
             }
+            Expectation::Log { partition, broker, from, records } => {
+                let offset = self.first_unexpected_offset(partition, *broker, *from, records);
+                let question = offset.map(|offset| Question::Retention {
+                    partition: partition.clone(),
+                    offset: Some(offset),
+                    replica: Some(*broker),
+                });
+                vec![(expectation.clone(), question)]
+            }
+            Expectation::Group { group, .. } => {
+                vec![(expectation.clone(), Some(Question::Group(group.clone().into())))]
+            }
             _ => vec![(expectation.clone(), None)],
         }
+    }
+
+    /// Returns the first record that a log should no longer have, if the log would match without
+    /// some of its records, and not only the last ones.
+    fn first_unexpected_offset(
+        &self,
+        at: &TopicPartition,
+        broker: NodeId,
+        from: Option<i64>,
+        expected: &[RecordPattern],
+    ) -> Option<i64> {
+        let mut remaining = expected.iter().peekable();
+        let mut unexpected = None;
+        for (offset, _, value) in self.records(broker, at) {
+            let is_before_the_end = remaining.peek().is_some() || expected.is_empty();
+            if from.is_none_or(|from| offset >= from)
+                && remaining.next_if(|record| record.value == value).is_none()
+                && is_before_the_end
+            {
+                unexpected.get_or_insert(offset);
+            }
+        }
+        unexpected.filter(|_| remaining.peek().is_none())
     }
 }
 

@@ -128,7 +128,7 @@ The controller will fence broker 1 and remove it from every ISR in 8.035 s, unle
 The controller trusts only replica 1 to have all committed records.
 20 s ago, broker 1 crashed.
 Replica 2 is up but may be missing records, and unclean.leader.election.enable is false.
-Broker 2 restarted after an unclean shutdown, which excludes it from the ELR.
+Replica 2 is not in the ELR, because the ISR had min.insync.replicas members without it, and so could commit records that it lacks.
 The partition can have a leader again as soon as broker 1 is back.";
     assert_eq!(
         explanation_of(&mut session, &Question::Leader(t0())),
@@ -199,7 +199,10 @@ Group g is rebalancing and waiting for its members to join.
 4 s ago, group g started a rebalance and is waiting for its members to rejoin (PreparingRebalance): new member.
 Member {silent} has not sent JoinGroup yet.
 The group will wait at most another 296 s.
-Member {silent} will be removed in 6 s unless it sends a heartbeat."
+A consumer joins only when it polls, and the group waits for the longest max.poll.interval.ms of its members.
+Member {silent} will be removed in 6 s unless it sends a heartbeat.
+Requests to its coordinator (broker 2) can be delayed or fail.
+4 s ago, fault #0 was injected: drop every Heartbeat request from client \"a\"."
         )
     );
 }
@@ -278,6 +281,20 @@ fn failed_expectation_includes_explanation() {
         ),
         "{shown}"
     );
+}
+
+#[test]
+fn leaders_return_at_the_next_check_unless_the_assignment_is_uneven() {
+    let mut session = session_after("create-topic t partitions=6 replicas=\"1,2,3\"\nrestart 1\nadvance 30s");
+    assert_eq!(
+        explanation_of(&mut session, &Question::Balance),
+        "\
+Of 6 partitions, broker 1 leads 0, broker 2 leads 6 and broker 3 leads 0.
+Broker 1 is the preferred leader of 6 partitions that it does not lead.
+The controller's next check for preferred leaders is in 269.9 s (leader.imbalance.check.interval.seconds). It will move 6 partitions back, unless an ISR changes first.
+The assignment itself is uneven: broker 1 is the first replica of 6 partitions, and broker 2 of 0. No election changes that; it takes a reassignment that reorders the replicas."
+    );
+    run_steps(&mut session, "advance 271s\nexpect { partition t-5 leader=1; }");
 }
 
 /// Returns the member id that the coordinator assigned to the client with this `client.id`.

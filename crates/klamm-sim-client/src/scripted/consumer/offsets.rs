@@ -94,7 +94,11 @@ impl Consumer {
                 partition: name.clone(),
                 from,
                 to: found.offset,
-                cause: if timestamp == super::EARLIEST { "reset to earliest" } else { "reset to latest" },
+                cause: if timestamp == super::EARLIEST {
+                    "reset to earliest"
+                } else {
+                    HistoryEvent::RESET_TO_LATEST
+                },
             },
         );
     }

@@ -72,6 +72,10 @@ impl Registry {
         self.spec(id)?.as_basic()
     }
 
+    pub(crate) fn has_fired(&self, id: FaultId) -> bool {
+        self.all.get(&id).is_some_and(|entry| entry.fired > 0)
+    }
+
     pub(crate) fn is_armed(&self, id: FaultId) -> bool {
         self.all.get(&id).is_some_and(|entry| entry.armed)
     }

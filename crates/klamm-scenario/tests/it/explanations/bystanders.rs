@@ -1,0 +1,107 @@
+//! Checks that an explanation names no fault that has no effect on its question. A fault has none
+//! if the run without it is the same: now, later, and after the effective fault has been removed.
+
+use std::time::Duration;
+
+use klamm_common::{Rng, TopicPartition};
+use klamm_world::Fact;
+
+use super::Verdicts;
+use super::generate::{self, pick};
+use super::play::{Play, t0};
+use super::symptom::{SYMPTOMS, Symptom};
+
+/// Describes the state that a symptom depends on, and how long progress takes from there.
+fn behavior(play: &Play, symptom: Symptom) -> String {
+    let at = match symptom {
+        Symptom::Group => TopicPartition::new("__consumer_offsets", 0),
+        Symptom::Transaction | Symptom::LastStableOffset => TopicPartition::new("__transaction_state", 0),
+        _ => t0(),
+    };
+    // A group's members also read, and a transaction ends with a write.
+    let symptoms = match symptom {
+        Symptom::Group => vec![symptom, Symptom::Consume],
+        Symptom::LastStableOffset => vec![symptom, Symptom::Consume, Symptom::Produce],
+        Symptom::Transaction => vec![symptom, Symptom::Produce],
+        _ => vec![symptom],
+    };
+    let mut fork = play.fork();
+    let mut text = String::new();
+    for wait in [Duration::from_millis(1), Duration::from_secs(50)] {
+        fork.advance(wait);
+        for at in [&at, &t0()] {
+            let status = fork.partition(at);
+            text +=
+                &format!("{:?} ", status.map(|status| (status.leader, status.high_watermark(), status.isr)));
+        }
+        for symptom in &symptoms {
+            let mut probed = fork.fork();
+            let has_succeeded = symptom.attempt(&mut probed, 20);
+            text += &format!("{has_succeeded} {:?}\n", probed.now().since(fork.now()));
+        }
+    }
+    text
+}
+
+/// Returns the run after `faults`, and its behavior with and without the `effective` causes.
+fn outcome(
+    start: &Play,
+    faults: &str,
+    later: &str,
+    effective: &[Fact],
+    symptom: Symptom,
+) -> Option<(Play, String)> {
+    let mut play = start.fork();
+    play.try_run(&format!("{faults}{later}")).ok()?;
+    let mut repaired = play.fork();
+    repaired.remove(effective);
+    let text = behavior(&play, symptom) + &behavior(&repaired, symptom);
+    Some((play, text))
+}
+
+pub(super) fn check(rng: &mut Rng, verdicts: &mut Verdicts) {
+    let healthy = generate::cluster(rng);
+    let later = format!("advance 600ms\nsend safe late to=t-0\nadvance {}s", pick(rng, &[2, 5, 20, 60]));
+    for _ in 0..6 {
+        let mut start = healthy.fork();
+        let _ = start.try_run(&generate::fault(&healthy, rng));
+        let mut alone = start.fork();
+        let _ = alone.try_run(&later);
+        let is_blocked =
+            |symptom: &Symptom| alone.why(&symptom.question()).facts().any(|fact| *fact == Fact::Blocked);
+        let blocked = Vec::from_iter(SYMPTOMS.into_iter().filter(is_blocked));
+        if !blocked.is_empty() {
+            let symptom = pick(rng, &blocked);
+            return add_bystanders(&start, &later, &alone.everything(), symptom, rng, verdicts);
+        }
+    }
+}
+
+fn add_bystanders(
+    start: &Play,
+    later: &str,
+    effective: &[Fact],
+    symptom: Symptom,
+    rng: &mut Rng,
+    verdicts: &mut Verdicts,
+) {
+    let Some((_, expected)) = outcome(start, "", later, effective, symptom) else { return };
+    let mut bystanders = String::new();
+    for _ in 0..4 {
+        let faults = format!("{bystanders}{}\n", generate::fault(start, rng));
+        let Some((crowded, actual)) = outcome(start, &faults, later, effective, symptom) else { continue };
+        if actual != expected {
+            continue;
+        }
+        bystanders = faults;
+        let explanation = crowded.why(&symptom.question());
+        let mut named = explanation.facts().filter(|fact| matches!(fact, Fact::Fault(_) | Fact::NodeDown(_)));
+        let names_only_effective = named.all(|cause| effective.contains(cause));
+        verdicts.check("bystanders", names_only_effective, || {
+            format!("{symptom:?}\n{}\n{explanation}", crowded.script)
+        });
+        if !names_only_effective {
+            return;
+        }
+    }
+}

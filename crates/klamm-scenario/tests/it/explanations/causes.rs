@@ -1,0 +1,99 @@
+//! Checks that a block has a named cause, and that removing the named causes ends it.
+
+use std::time::Duration;
+
+use klamm_world::Fact;
+
+use super::Verdicts;
+use super::play::{Play, t0};
+use super::symptom::{SYMPTOMS, Symptom};
+
+/// The time that a client tries before it gives up, in seconds. It is longer than the timeouts after
+/// which a cluster recovers by itself, except for those of a rebalance.
+const CLIENT_TIMEOUT: u64 = 100;
+/// The time that a cluster gets to recover, in seconds. It includes a periodic election.
+const RECOVERY_TIME: u64 = 420;
+
+pub(super) fn check(play: &Play, verdicts: &mut Verdicts) {
+    for symptom in SYMPTOMS {
+        let explanation = play.why(&symptom.question());
+        let facts = Vec::from_iter(explanation.facts().cloned());
+        let context = || format!("{symptom:?}\n{}\n{explanation}", play.script);
+        for fact in &facts {
+            if let Fact::UncleanShutdown(broker) = fact {
+                let is_about_t0 =
+                    !matches!(symptom, Symptom::Group | Symptom::Transaction | Symptom::LastStableOffset);
+                verdicts.check(
+                    "lost its place in the ELR",
+                    !is_about_t0 || play.started_as_eligible.contains(broker),
+                    context,
+                );
+            }
+        }
+        if facts.contains(&Fact::Permanent) {
+            let mut healed = play.fork();
+            healed.remove(&play.everything());
+            verdicts.check("permanent", !symptom.attempt(&mut healed, 20), context);
+        } else if facts.contains(&Fact::Blocked) {
+            check_remedy("remedy", play, symptom, &facts, verdicts, &context);
+        }
+        if symptom.has_client() {
+            check_client(play, symptom, verdicts);
+        }
+    }
+}
+
+fn check_remedy(
+    name: &'static str,
+    play: &Play,
+    symptom: Symptom,
+    causes: &[Fact],
+    verdicts: &mut Verdicts,
+    context: &dyn Fn() -> String,
+) {
+    let mut repaired = play.fork();
+    repaired.remove(causes);
+    let mut is_cleared = false;
+    for seconds in [30, RECOVERY_TIME] {
+        is_cleared = is_cleared || symptom.attempt(&mut repaired, seconds);
+        repaired.advance(Duration::from_millis(1));
+        repaired.start(causes);
+    }
+    verdicts.check(name, is_cleared, || {
+        format!("{}\n--- afterwards:\n{}", context(), repaired.why(&symptom.question()))
+    });
+}
+
+/// Checks the explanations after a new client has made no progress for its timeout.
+fn check_client(play: &Play, symptom: Symptom, verdicts: &mut Verdicts) {
+    let mut stuck = play.fork();
+    if symptom.attempt(&mut stuck, CLIENT_TIMEOUT) || stuck.partition(&t0()).is_none() {
+        return;
+    }
+    let explanation = stuck.why(&symptom.question());
+    let is_named = |fact: &Fact| {
+        fact.is_cause() || matches!(fact, Fact::UncleanElection { .. } | Fact::RebalanceProceeds { .. })
+    };
+    // The block may have ended just now.
+    if !explanation.facts().any(is_named) && symptom.attempt(&mut stuck.fork(), 30) {
+        return;
+    }
+    verdicts.check("names a cause", explanation.facts().any(is_named), || {
+        format!("{symptom:?}\n{}\n{explanation}", stuck.script)
+    });
+    // A line is not repeated while its causes stay the same.
+    let current = stuck.everything();
+    let mut facts = stuck.blocked_facts.clone();
+    facts.retain(|fact| !matches!(fact, Fact::Fault(_) | Fact::NodeDown(_)) || current.contains(fact));
+    let context = || {
+        format!(
+            "{symptom:?}\n{}\n{}",
+            stuck.script,
+            stuck.blocked[stuck.blocked.len().saturating_sub(4)..].join("\n--\n")
+        )
+    };
+    verdicts.check("blocked lines name a cause", facts.iter().any(is_named), context);
+    if facts.iter().any(is_named) && !facts.contains(&Fact::Permanent) {
+        check_remedy("remedy of blocked lines", &stuck, symptom, &facts, verdicts, &context);
+    }
+}

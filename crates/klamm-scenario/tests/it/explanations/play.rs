@@ -1,0 +1,116 @@
+//! A cluster with its clients, and the steps that have run on it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_scenario::backend::Backend as _;
+use klamm_scenario::{IncrementalRunner, OpenOptions, ScenarioErrors, Session, SimulatedBackend};
+use klamm_world::{Command, Explanation, Fact, PartitionStatus, Question, World};
+
+pub(super) fn t0() -> TopicPartition {
+    TopicPartition::new("t", 0)
+}
+
+pub(super) struct Play {
+    session: Session<SimulatedBackend>,
+    pub(super) script: String,
+    /// The `blocked` lines so far, and their facts.
+    pub(super) blocked: Vec<String>,
+    pub(super) blocked_facts: Vec<Fact>,
+    /// The brokers that were in the ISR or the ELR of t-0 when they last started.
+    pub(super) started_as_eligible: BTreeSet<NodeId>,
+}
+
+impl Play {
+    pub(super) fn new(header: &str) -> Self {
+        let opened = IncrementalRunner::default().open("play", header, OpenOptions::default());
+        let (session, _) = opened.unwrap_or_else(|error| panic!("{error}\n{header}"));
+        Self {
+            session,
+            script: header.to_owned(),
+            blocked: Vec::new(),
+            blocked_facts: Vec::new(),
+            started_as_eligible: BTreeSet::new(),
+        }
+    }
+
+    pub(super) fn fork(&self) -> Self {
+        Self {
+            session: self.session.fork().unwrap(),
+            script: self.script.clone(),
+            blocked: self.blocked.clone(),
+            blocked_facts: self.blocked_facts.clone(),
+            started_as_eligible: self.started_as_eligible.clone(),
+        }
+    }
+
+    /// Runs steps, and returns `true` if all of them pass.
+    pub(super) fn try_run(&mut self, steps: &str) -> Result<bool, ScenarioErrors> {
+        let entries = self.session.run_steps("play", steps)?;
+        self.script.extend([steps, "\n"]);
+        let has_passed = entries.iter().all(|entry| entry.failures.is_empty());
+        for entry in entries {
+            self.blocked.extend(entry.blocked);
+            self.blocked_facts.extend(entry.blocked_facts);
+        }
+        Ok(has_passed)
+    }
+
+    /// Like [`Play::try_run`], for steps that are valid in the current state.
+    pub(super) fn run(&mut self, steps: &str) -> bool {
+        self.try_run(steps).unwrap_or_else(|errors| panic!("{}\n{}", errors.render(false), self.script))
+    }
+
+    pub(super) fn advance(&mut self, time: Duration) {
+        let length = self.script.len();
+        self.run(&format!("advance {}ms", time.as_millis()));
+        self.script.truncate(length);
+    }
+
+    pub(super) fn inspect<T>(&self, read: impl FnOnce(&World) -> T) -> T {
+        read(self.session.world())
+    }
+
+    pub(super) fn now(&self) -> Timestamp {
+        self.inspect(World::now)
+    }
+
+    pub(super) fn why(&self, question: &Question) -> Explanation {
+        self.inspect(|world| world.why(question)).unwrap_or(Explanation { reasons: Vec::new() })
+    }
+
+    pub(super) fn partition(&self, at: &TopicPartition) -> Option<PartitionStatus> {
+        self.inspect(|world| world.last_known_partition(at))
+    }
+
+    /// Heals the faults and starts the nodes that these facts name.
+    pub(super) fn remove(&mut self, causes: &[Fact]) {
+        for cause in causes {
+            if let Fact::Fault(id) = cause
+                && self.inspect(|world| world.fault_info(*id).unwrap().armed)
+            {
+                self.session.backend().command(Command::Heal(*id));
+            }
+        }
+        self.start(causes);
+    }
+
+    /// Starts the nodes that these facts name. One that is shutting down can start only later.
+    pub(super) fn start(&mut self, causes: &[Fact]) {
+        for cause in causes {
+            if let Fact::NodeDown(node) = cause
+                && !self.inspect(|world| world.is_up(*node))
+            {
+                self.session.backend().command(Command::Start(*node));
+            }
+        }
+    }
+
+    /// Returns the armed faults, and the nodes that are not ready.
+    pub(super) fn everything(&self) -> Vec<Fact> {
+        let faults = self.inspect(World::fault_infos).into_iter().filter(|fault| fault.armed);
+        let nodes = self.inspect(World::nodes).into_iter().filter(|node| !node.ready);
+        faults.map(|fault| Fact::Fault(fault.id)).chain(nodes.map(|node| Fact::NodeDown(node.node))).collect()
+    }
+}

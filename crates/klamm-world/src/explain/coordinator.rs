@@ -1,0 +1,118 @@
+//! Explains why a group or a transactional id has no working coordinator.
+
+use klamm_common::trace::phrases::count;
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
+use klamm_wire::ApiKey;
+
+use super::clients::ClientRequests;
+use super::recovery::{Needs, Replicas};
+use super::{Explainer, Fact, replicas_are};
+
+/// A group or a transactional id, and what it needs of its coordinator.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Coordinated<'a> {
+    /// The internal topic that stores it.
+    pub(super) topic: &'static str,
+    pub(super) id: &'a str,
+    /// Its name at the start of a sentence, such as `Group billing`.
+    pub(super) subject: &'a str,
+    /// What it cannot do without writing to that topic.
+    pub(super) writes: &'static str,
+    /// The requests of its clients, or `None` if the coordinator acts by itself.
+    pub(super) clients: Option<ClientRequests<'a>>,
+}
+
+/// A coordinator that is running and knows its role.
+#[derive(Debug, Clone)]
+pub(super) struct Coordinator {
+    pub(super) broker: NodeId,
+    pub(super) partition: TopicPartition,
+}
+
+impl Explainer<'_> {
+    /// Explains what stops a coordinator or its clients. Adds nothing if nothing does.
+    pub(super) fn explain_coordinator(&mut self, of: Coordinated<'_>) -> Option<Coordinator> {
+        let Coordinated { subject, writes, clients, .. } = of;
+        let Some(topic) = self.world.last_known_metadata()?.topics.by_name(of.topic) else {
+            self.explain_missing_topic(of);
+            return None;
+        };
+        let index = klamm_broker::partition_for_group(of.id, i32::try_from(topic.iter().len()).ok()?);
+        let at = TopicPartition::new(of.topic, index);
+        let leader = self.leader_state(&at, &format!("{subject} has no coordinator"))?;
+        if let Some((broker, facts)) = &leader {
+            if let Some(requests) = clients {
+                self.explain_client_route(
+                    *broker,
+                    "its coordinator",
+                    requests,
+                    &format!("{subject} is stalled"),
+                );
+            }
+            if facts.produce_error.is_some() {
+                self.add_block(
+                    format!(
+                        "{subject} cannot {writes}, because only {} in the ISR of {at} and min.insync.replicas is {}.",
+                        replicas_are(&facts.isr),
+                        facts.min_isr
+                    ),
+                    self.last_of(EventKind::IsrChanged, &at),
+                );
+                self.explain_missing_replicas(&at, *broker, facts);
+            } else {
+                let delays =
+                    self.draft(|draft| draft.explain_next_write(&at, *broker, facts, "Each such write"));
+                if !delays.is_empty() {
+                    self.add(format!("{subject} cannot {writes} without a write to {at}."));
+                    self.reasons.extend(delays);
+                }
+            }
+        }
+        self.explain_recovery(&at, Needs { replicas: Replicas::MinIsr, clients });
+        if clients.is_some() {
+            self.explain_detours(&at);
+        }
+        leader.map(|(broker, _)| Coordinator { broker, partition: at })
+    }
+
+    /// Explains why an internal topic cannot be created. Adds nothing if it can.
+    fn explain_missing_topic(&mut self, of: Coordinated<'_>) -> Option<()> {
+        let Coordinated { subject, topic, .. } = of;
+        let (key, factor) =
+            self.world.brokers().find_map(|(_, broker)| broker.internal_replication_factor(topic))?;
+        let brokers = &self.world.settings().brokers;
+        let conclusion =
+            format!("{subject} has no coordinator, because {topic} does not exist and cannot be created.");
+        if usize::try_from(factor).is_ok_and(|factor| factor > brokers.len()) {
+            let rejection = self.last(EventKind::TopicNotCreated, |event| matches!(&event.kind, TraceKind::TopicNotCreated { topic: name, .. } if **name == *topic));
+            self.add_block(conclusion, rejection);
+            self.add_fact(
+                Fact::Permanent,
+                format!("{key} is {factor}, but the cluster has only {}.", count(brokers.len(), "broker")),
+            );
+            return Some(());
+        }
+        let is_stuck =
+            |id: NodeId| !self.is_serving(id) || !self.reaches_controller(id, ApiKey::CreateTopics, None);
+        if brokers.iter().all(|broker| is_stuck(broker.node)) {
+            self.add_block(conclusion, None);
+            for broker in brokers {
+                self.explain_broker(broker.node);
+                self.explain_controller_route(broker.node, ApiKey::CreateTopics, None);
+            }
+        } else if let Some(requests) = of.clients {
+            for broker in brokers.iter().map(|broker| broker.node) {
+                if self.is_serving(broker)
+                    && self.draft(|draft| draft.name_client_faults(broker, requests)).is_empty()
+                {
+                    return Some(());
+                }
+            }
+            self.add_block(format!("{subject} has no coordinator, because {topic} is created at the first FindCoordinator request."), None);
+            for broker in brokers {
+                self.name_client_faults(broker.node, requests);
+            }
+        }
+        Some(())
+    }
+}

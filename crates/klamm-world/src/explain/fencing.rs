@@ -1,0 +1,137 @@
+//! Predicts when a broker is fenced, and for how long it keeps the leadership of a partition.
+
+use std::time::Duration;
+
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{LegacyBehavior, NodeId, TopicPartition};
+use klamm_wire::ApiKey;
+
+use super::obstacles::Impact;
+use super::routes::Route;
+use super::{Explainer, Fact};
+use crate::fault::{DiskFault, Fault};
+
+/// What happens to a broker's session if nothing changes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Session {
+    /// It gets heartbeats, or has already ended.
+    Unchanged,
+    ExpiresIn(Duration),
+    /// Its heartbeats are unreliable, or the controllers are.
+    Uncertain,
+}
+
+impl Session {
+    /// Returns the time for which the broker is certain not to be fenced.
+    pub(super) const fn lasts_for(self) -> Duration {
+        match self {
+            Self::Unchanged => Duration::MAX,
+            Self::ExpiresIn(time) => time,
+            Self::Uncertain => Duration::ZERO,
+        }
+    }
+}
+
+impl Explainer<'_> {
+    fn sends_heartbeats(&self, broker: NodeId) -> bool {
+        self.is_alive(broker) && self.is_registered(broker)
+    }
+
+    pub(super) fn session(&self, broker: NodeId) -> Session {
+        if self.is_fenced(broker) {
+            return Session::Unchanged;
+        }
+        let controllers = &self.world.settings().controllers;
+        let heartbeats =
+            |to: NodeId| Route { api: ApiKey::BrokerHeartbeat, from: broker, to, partition: None };
+        let Some(active) = self.working_controller() else {
+            let can_be_elected =
+                2 * controllers.iter().filter(|id| self.is_alive(**id)).count() > controllers.len();
+            let reaches_all =
+                controllers.iter().all(|id| !self.is_alive(*id) || self.is_clear(heartbeats(*id)));
+            let is_safe = !can_be_elected || (self.sends_heartbeats(broker) && reaches_all);
+            return if is_safe { Session::Unchanged } else { Session::Uncertain };
+        };
+        // A delayed heartbeat can still be on its way.
+        if self.obstacles(heartbeats(active)).iter().any(|obstacle| obstacle.impact == Impact::Disturbs) {
+            return Session::Uncertain;
+        }
+        if self.sends_heartbeats(broker) {
+            match self.impact(heartbeats(active)) {
+                // A broker repeats a heartbeat that gets no response before its session expires.
+                None | Some(Impact::Slight | Impact::LosesResponses) => return Session::Unchanged,
+                Some(Impact::Disturbs) => return Session::Uncertain,
+                Some(Impact::Stops) => {}
+            }
+        }
+        let expiry = self.world.controller(active).and_then(|controller| controller.fences_at(broker));
+        expiry.map_or(Session::Uncertain, |expiry| Session::ExpiresIn(self.until(active, expiry)))
+    }
+
+    /// Explains when the controller will fence a broker whose heartbeats it misses.
+    pub(super) fn explain_fencing(&mut self, broker: NodeId) {
+        let sends_heartbeats = self.sends_heartbeats(broker);
+        let session = self.session(broker);
+        if self.is_fenced(broker) || (sends_heartbeats && session == Session::Unchanged) {
+            return;
+        }
+        let controller = self.working_controller().and_then(|active| self.world.controller(active));
+        let (Session::ExpiresIn(left), Some(controller)) = (session, controller) else {
+            if sends_heartbeats {
+                self.add(format!("Broker {broker} may be fenced, because its heartbeats are unreliable."));
+            } else if controller.is_none() {
+                self.add(format!("There is no active controller to fence broker {broker}."));
+            }
+            return self.explain_controller_link(broker);
+        };
+        if sends_heartbeats {
+            self.add(format!(
+                "Broker {broker} is cut off from the controller, so its heartbeats do not arrive."
+            ));
+            self.explain_controller_link(broker);
+        }
+        let time = seconds(left);
+        let when = if sends_heartbeats {
+            format!("in {time}, unless a heartbeat arrives first")
+        } else if self.is_alive(broker) {
+            format!("within {time}, when the session from before its restart expires")
+        } else {
+            format!("in {time}, unless it sends a heartbeat first")
+        };
+        // Without the ELR, the last member of an ISR stays in it.
+        let has_elr = self.world.settings().eras.on(LegacyBehavior::Elr);
+        let isrs = if has_elr { "every ISR" } else { "every ISR that has another member" };
+        self.add_fact(
+            Fact::Fenced { broker, after: left },
+            format!(
+                "The controller will fence broker {broker} and remove it from {isrs} {when} (broker.session.timeout.ms is {}).",
+                seconds(controller.session_timeout())
+            ),
+        );
+    }
+
+    /// Returns the time for which a partition's leader is certain to keep its role. Its own timers
+    /// predict nothing beyond that.
+    pub(super) fn leads_for(&self, at: &TopicPartition, leader: NodeId) -> Duration {
+        let Some(status) = self.world.last_known_partition(at) else { return Duration::ZERO };
+        let can_halt = self.world.faults.registry.armed().any(|(_, fault)| {
+            matches!(fault, Fault::Disk { node, fault: DiskFault::Full { .. } | DiskFault::Error { .. } | DiskFault::LostDirectory { .. } } if *node == leader)
+        });
+        if self.is_stopping(leader) || can_halt || status.removing_replicas.contains(&leader) {
+            return Duration::ZERO;
+        }
+        let session = self.session(leader).lasts_for();
+        let can_take_over = |preferred: &&NodeId| {
+            **preferred != leader
+                && (status.isr.contains(preferred) || !self.cannot_fetch(at, **preferred, leader))
+        };
+        let rebalance = status.replicas.first().filter(can_take_over).and_then(|preferred| {
+            let active = self.working_controller()?;
+            let time = self.until(active, self.world.controller(active)?.next_leader_rebalance()?);
+            let is_fenced_before =
+                matches!(self.session(*preferred), Session::ExpiresIn(left) if left < time);
+            (!is_fenced_before || self.is_alive(*preferred)).then_some(time)
+        });
+        session.min(rebalance.unwrap_or(Duration::MAX))
+    }
+}

@@ -1,0 +1,87 @@
+//! Explains why the controllers cannot change the metadata, or a broker cannot reach them.
+
+use klamm_common::{NodeId, TopicPartition};
+use klamm_wire::ApiKey;
+
+use super::Explainer;
+use super::routes::Route;
+
+const fn quorum_fetch(voter: NodeId, leader: NodeId) -> Route<'static> {
+    Route { api: ApiKey::Fetch, from: voter, to: leader, partition: None }
+}
+
+impl Explainer<'_> {
+    /// Returns the active controller if it can commit a change promptly.
+    pub(super) fn working_controller(&self) -> Option<NodeId> {
+        let active = self.world.active_controller().filter(|active| self.is_alive(*active))?;
+        let voters = self.world.controller(active)?.voters();
+        let replicates = |voter: &&NodeId| {
+            **voter == active || (self.is_alive(**voter) && self.is_clear(quorum_fetch(**voter, active)))
+        };
+        (2 * voters.iter().filter(replicates).count() > voters.len()).then_some(active)
+    }
+
+    /// Explains why no controller can commit a change. Adds nothing if one can.
+    pub(super) fn explain_quorum(&mut self) {
+        if self.working_controller().is_some() {
+            return;
+        }
+        match self.world.active_controller() {
+            None => self.add("There is no active controller."),
+            Some(active) if self.is_alive(active) => {
+                self.add(format!(
+                    "The active controller ({active}) lacks a working link to a majority of the voters."
+                ));
+            }
+            Some(active) => self.add(format!("The active controller ({active}) is not responding.")),
+        }
+        let controllers = &self.world.settings().controllers;
+        for controller in controllers {
+            self.explain_process(*controller);
+            for other in controllers.iter().filter(|other| *other != controller) {
+                self.explain_route(quorum_fetch(*controller, *other));
+                self.explain_route(Route { api: ApiKey::Vote, ..quorum_fetch(*controller, *other) });
+            }
+        }
+    }
+
+    /// Returns `true` if the controller handles a broker's requests promptly.
+    pub(super) fn reaches_controller(
+        &self,
+        from: NodeId,
+        api: ApiKey,
+        partition: Option<&TopicPartition>,
+    ) -> bool {
+        self.working_controller().is_some_and(|to| self.is_clear(Route { api, from, to, partition }))
+    }
+
+    /// Names what keeps a broker's requests from being handled by the controller.
+    pub(super) fn explain_controller_route(
+        &mut self,
+        from: NodeId,
+        api: ApiKey,
+        partition: Option<&TopicPartition>,
+    ) {
+        self.explain_quorum();
+        let working = self.working_controller();
+        // Without a working controller, any of them can be the next one.
+        for to in self
+            .world
+            .settings()
+            .controllers
+            .iter()
+            .filter(|id| working.is_none_or(|working| working == **id))
+        {
+            self.explain_route(Route { api, from, to: *to, partition });
+        }
+    }
+
+    /// Names what keeps a broker from being registered, unfenced and up to date.
+    pub(super) fn explain_controller_link(&mut self, broker: NodeId) {
+        if !self.is_registered(broker) {
+            self.explain_controller_route(broker, ApiKey::BrokerRegistration, None);
+        }
+        self.explain_controller_route(broker, ApiKey::BrokerHeartbeat, None);
+        self.explain_controller_route(broker, ApiKey::Fetch, None);
+    }
+}

@@ -1,0 +1,190 @@
+//! Explains why a transaction cannot start or end, and so holds back the last stable offset.
+
+use std::time::Duration;
+
+use klamm_broker::{LeaderReasons, TRANSACTION_STATE_TOPIC, TransactionView};
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind, TransactionEvent, WallTime};
+use klamm_wire::{ApiKey, StrBytes};
+
+use super::clients::ClientRequests;
+use super::coordinator::{Coordinated, Coordinator};
+use super::recovery::{Needs, Replicas};
+use super::routes::Route;
+use super::{Explainer, Fact, ago};
+
+/// The requests that every transactional producer sends to its coordinator.
+const PRODUCER_APIS: [ApiKey; 2] = [ApiKey::InitProducerId, ApiKey::EndTxn];
+/// The interval at which Kafka's coordinators look for expired transactions by default.
+const EXPIRY_CHECK_INTERVAL: Duration = Duration::from_secs(10);
+
+impl Explainer<'_> {
+    pub(super) fn transaction(&mut self, id: &StrBytes) -> Option<()> {
+        let requests = ClientRequests {
+            apis: &PRODUCER_APIS,
+            discovery: &[ApiKey::FindCoordinator],
+            partition: None,
+            group: None,
+            transactional_id: Some(id),
+        };
+        if let Some(coordinator) = self.explain_transaction_coordinator(id, Some(requests)) {
+            match self.transaction_view(coordinator.broker, id) {
+                Some(view) => {
+                    self.add(format!(
+                        "Transaction {id} is in state {} at its coordinator (broker {}).",
+                        view.state, coordinator.broker
+                    ));
+                    self.explain_end(&coordinator, &view);
+                }
+                None => self.explain_producer_ids(coordinator.broker),
+            }
+            self.explain_client_delays(coordinator.broker, "its coordinator", requests);
+        }
+        (!self.reasons.is_empty()).then_some(())
+    }
+
+    fn transaction_view(&self, coordinator: NodeId, id: &StrBytes) -> Option<TransactionView> {
+        self.world.broker(coordinator)?.transactions().remove(id)
+    }
+
+    fn explain_transaction_coordinator(
+        &mut self,
+        id: &str,
+        clients: Option<ClientRequests<'_>>,
+    ) -> Option<Coordinator> {
+        let subject = format!("Transactional id {id}");
+        self.explain_coordinator(Coordinated {
+            topic: TRANSACTION_STATE_TOPIC,
+            id,
+            subject: &subject,
+            writes: "start or end a transaction",
+            clients,
+        })
+    }
+
+    /// Explains why a broker cannot give a new producer an id. Adds nothing if it can.
+    pub(super) fn explain_producer_ids(&mut self, id: NodeId) {
+        let lacks_ids = self.world.broker(id).is_some_and(klamm_broker::Broker::lacks_producer_ids);
+        if lacks_ids && !self.reaches_controller(id, ApiKey::AllocateProducerIds, None) {
+            self.add(format!(
+                "Broker {id} needs the controller to give a new idempotent or transactional producer an id."
+            ));
+            self.explain_controller_route(id, ApiKey::AllocateProducerIds, None);
+        }
+    }
+
+    /// Explains which transaction holds back the last stable offset.
+    pub(super) fn open_transaction(&mut self, at: &TopicPartition, facts: &LeaderReasons) {
+        let first = facts.last_stable_offset;
+        let Some(producer) = facts.open_transaction else {
+            self.add(format!("The transaction that started at offset {first} has ended, but its marker is not below the high watermark yet."));
+            self.high_watermark(at);
+            return;
+        };
+        let mut transactions = self.world.brokers().flat_map(|(node, broker)| {
+            broker.transactions().into_iter().map(move |(id, view)| (node, id, view))
+        });
+        let Some((node, id, view)) = transactions.find(|(.., view)| view.producer_id == producer) else {
+            return self.explain_unknown_transaction(producer, first);
+        };
+        let latest_change = self.last(EventKind::TransactionState, |event| {
+            matches!(&event.kind, TraceKind::Transaction(TransactionEvent::TransactionState { transactional_id, .. }) if *transactional_id == id)
+        });
+        self.add_with_event(
+            format!("The last stable offset is held back by transaction {id}, which started {} and is in state {}.", ago(self.age(node, &view)), view.state),
+            latest_change,
+        );
+        // The block of the consumer is no reason to look for hidden causes at the coordinator.
+        let mut coordinator = None;
+        let obstacles = self.draft(|draft| coordinator = draft.explain_transaction_coordinator(&id, None));
+        self.reasons.extend(obstacles);
+        if let Some(coordinator) = coordinator {
+            let view = self.transaction_view(coordinator.broker, &id).unwrap_or(view);
+            self.explain_end(&coordinator, &view);
+        }
+    }
+
+    fn explain_unknown_transaction(&mut self, producer: i64, first: i64) {
+        let topic =
+            self.world.last_known_metadata().and_then(|image| image.topics.by_name(TRANSACTION_STATE_TOPIC));
+        let mut partitions = topic
+            .into_iter()
+            .flat_map(|topic| topic.iter())
+            .map(|(index, _)| TopicPartition::new(TRANSACTION_STATE_TOPIC, index));
+        let subject = format!(
+            "Producer {producer} started a transaction at offset {first} that no running coordinator knows about."
+        );
+        let Some(unavailable) = partitions.find(|at| self.serving_leader(at).is_none()) else {
+            return self.add(format!(
+                "{subject} Unless its coordinator is still loading it, it is a hanging transaction."
+            ));
+        };
+        self.add(subject);
+        self.leader_state(&unavailable, "Its coordinator may be unavailable");
+        self.explain_recovery(&unavailable, Needs { replicas: Replicas::MinIsr, clients: None });
+    }
+
+    fn age(&self, coordinator: NodeId, view: &TransactionView) -> Duration {
+        let now = self.world.wall_clock(coordinator).map_or(0, WallTime::millis);
+        Duration::from_millis((now - view.start_ms).max(0).unsigned_abs())
+    }
+
+    /// Explains when an open transaction times out, and what keeps its markers from being written.
+    fn explain_end(&mut self, Coordinator { broker, partition }: &Coordinator, view: &TransactionView) {
+        if view.state == "Ongoing" {
+            let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
+            let after = limit.saturating_sub(self.age(*broker, view));
+            let can_write = self.leader_reasons(partition, *broker).is_some_and(|facts| {
+                let is_in_sync = |id: &NodeId| {
+                    self.session(*id).lasts_for() == Duration::MAX
+                        && (id == broker
+                            || self.is_clear(super::fetch::replica_fetch(partition, *id, *broker))
+                                && !self.cannot_fetch(partition, *id, *broker))
+                };
+                facts.produce_error.is_none() && facts.isr.iter().all(is_in_sync)
+            });
+            let timeout = seconds(limit);
+            if can_write
+                && self.leads_for(partition, *broker) > after + EXPIRY_CHECK_INTERVAL
+                && view.pending.is_none()
+            {
+                self.add_fact(Fact::TransactionTimesOut { after }, format!(
+                    "Unless the producer commits or aborts it, the coordinator (broker {broker}) will abort \
+                     it once it has been open for longer than transaction.timeout.ms ({timeout})."
+                ));
+            } else {
+                self.add(format!(
+                    "Its transaction.timeout.ms is {timeout}, but aborting it takes a write to {partition}."
+                ));
+            }
+        }
+        for at in &view.partitions {
+            let obstacles = self.draft(|draft| draft.explain_marker(*broker, at));
+            if obstacles.iter().any(|reason| reason.fact.as_ref().is_some_and(Fact::is_trouble)) {
+                self.reasons.extend(obstacles);
+                return;
+            }
+        }
+    }
+
+    /// Explains what keeps a coordinator from writing a transaction marker to a partition.
+    fn explain_marker(&mut self, coordinator: NodeId, at: &TopicPartition) {
+        if let Some(Some((leader, facts))) =
+            self.leader_state(at, &format!("The transaction's marker cannot be written to {at}"))
+        {
+            let route =
+                Route { api: ApiKey::WriteTxnMarkers, from: coordinator, to: leader, partition: Some(at) };
+            if !self.is_clear(route) {
+                self.add(format!("The coordinator's WriteTxnMarkers requests to broker {leader}, which leads {at}, are delayed or fail."));
+                self.explain_route(route);
+            }
+            if facts.produce_error.is_some() {
+                self.add_block(format!("The transaction's marker cannot be written to {at}, because its ISR is smaller than min.insync.replicas ({}).", facts.min_isr), None);
+                self.explain_missing_replicas(at, leader, &facts);
+            } else {
+                self.explain_next_write(at, leader, &facts, &format!("The transaction's marker in {at}"));
+            }
+        }
+        self.explain_recovery(at, Needs { replicas: Replicas::MinIsr, clients: None });
+    }
+}

@@ -47,6 +47,8 @@ mod world;
 mod probe;
 
 pub use capture::{CapturedMessage, MessageSummary};
+#[doc(hidden)]
+pub use explain::{ChangeOfPartition, ChangeReader};
 pub use explain::{ExplainedChange, Explanation, Fact, Question, Reason};
 pub use fault::release::FormerRelease;
 pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};

@@ -4,77 +4,75 @@ use std::time::Duration;
 
 use klamm_common::trace::cause::StopCause;
 use klamm_common::trace::phrases::seconds;
-use klamm_common::{EventId, NodeId, TraceEvent, TraceKind};
-use klamm_sorted::SortedMap;
+use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::routes::Route;
 use crate::fault::{FaultId, FaultSpec};
 use crate::world::World;
 
 /// The outages and faults up to some event of the trace.
-pub(super) struct History<'a> {
-    pub(super) world: &'a World,
-    outages: SortedMap<NodeId, Outage<'a>>,
+#[derive(Debug, Clone, Default)]
+pub(super) struct History {
+    outages: SortedMap<NodeId, Outage>,
     /// The latest replacement of each broker's disk.
     disk_replacements: SortedMap<NodeId, EventId>,
-    /// The faults that have fired, each with the event that healed it.
-    fired: SortedMap<FaultId, Option<&'a TraceEvent>>,
+    /// The faults that have fired, each with the time at which it was healed.
+    fired: SortedMap<FaultId, Option<Timestamp>>,
     /// The faults that the trace shows as healed at any time.
-    healed: Vec<FaultId>,
+    healed: SortedSet<FaultId>,
 }
 
 /// The latest outage of a node.
-#[derive(Clone, Copy)]
-pub(super) struct Outage<'a> {
-    pub(super) event: &'a TraceEvent,
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Outage {
+    pub(super) event: EventId,
+    at: Timestamp,
     /// What happened to the node, such as `crashed`.
     predicate: &'static str,
+    /// Whether the event is a `NodeHalted`.
+    is_halt: bool,
     /// Whether the controller has unfenced the broker since.
     pub(super) is_over: bool,
 }
 
-impl Outage<'_> {
+impl Outage {
+    const fn new(event: &TraceEvent, predicate: &'static str) -> Self {
+        let is_halt: bool = matches!(event.kind, TraceKind::NodeHalted { .. });
+        Self { event: event.id, at: event.at, predicate, is_halt, is_over: false }
+    }
+
     /// Returns what happened and when, such as `crashed 9 s earlier`.
     fn describe(self, now: &TraceEvent) -> String {
-        let elapsed = now.at.since(self.event.at);
+        let elapsed = now.at.since(self.at);
         let when =
             if elapsed.as_millis() == 0 { String::new() } else { format!(" {} earlier", seconds(elapsed)) };
         format!("{}{when}", self.predicate)
     }
 }
 
-impl<'a> History<'a> {
-    pub(super) fn new(world: &'a World) -> Self {
-        let mut healed = Vec::new();
-        for event in world.trace().events() {
-            if let TraceKind::FaultHealed { fault } = event.kind {
-                healed.push(FaultId(fault));
-            }
-        }
-        Self {
-            world,
-            outages: SortedMap::new(),
-            disk_replacements: SortedMap::new(),
-            fired: SortedMap::new(),
-            healed,
+impl History {
+    /// Notes the fault that an event heals, before [`History::on_event`] reaches that event.
+    pub(super) fn look_ahead(&mut self, event: &TraceEvent) {
+        if let TraceKind::FaultHealed { fault } = event.kind {
+            self.healed.insert(FaultId(fault));
         }
     }
 
-    pub(super) fn on_event(&mut self, event: &'a TraceEvent) {
+    pub(super) fn on_event(&mut self, world: &World, event: &TraceEvent) {
         match (&event.kind, event.node) {
             (TraceKind::NodeHalted { .. }, Some(node)) => {
-                self.outages.insert(node, Outage { event, predicate: "halted", is_over: false });
+                self.outages.insert(node, Outage::new(event, "halted"));
             }
             (TraceKind::NodeStopped { cause }, Some(node)) => {
                 // The trace also records a halt as a shutdown.
-                let latest = self.outage(node).map(|outage| &outage.event.kind);
                 let predicate = match StopCause::from_text(cause) {
-                    _ if matches!(latest, Some(TraceKind::NodeHalted { .. })) => "halted",
+                    _ if self.outage(node).is_some_and(|outage| outage.is_halt) => "halted",
                     Some(StopCause::Shutdown) => "shut down",
                     Some(StopCause::PowerLoss) => "lost power",
                     Some(StopCause::Crash) | None => "crashed",
                 };
-                self.outages.insert(node, Outage { event, predicate, is_over: false });
+                self.outages.insert(node, Outage::new(event, predicate));
             }
             (TraceKind::BrokerUnfenced { broker }, _) => {
                 if let Some(outage) = self.outages.get_mut(broker) {
@@ -90,20 +88,20 @@ impl<'a> History<'a> {
             (TraceKind::FaultFired { fault, .. }, _) => {
                 let id = FaultId(*fault);
                 self.fired.entry(id).or_default();
-                if let Some(FaultSpec::ReplaceDisk { broker }) = self.world.faults.registry.spec(id) {
+                if let Some(FaultSpec::ReplaceDisk { broker }) = world.faults.registry.spec(id) {
                     self.disk_replacements.insert(*broker, event.id);
                 }
             }
             (TraceKind::FaultHealed { fault }, _) => {
                 if let Some(healing) = self.fired.get_mut(&FaultId(*fault)) {
-                    *healing = Some(event);
+                    *healing = Some(event.at);
                 }
             }
             _ => {}
         }
     }
 
-    pub(super) fn outage(&self, node: NodeId) -> Option<Outage<'a>> {
+    pub(super) fn outage(&self, node: NodeId) -> Option<Outage> {
         self.outages.get(&node).copied()
     }
 
@@ -114,7 +112,7 @@ impl<'a> History<'a> {
     /// Returns what happened to a broker and its disk in its latest outage, without a subject.
     pub(super) fn outage_predicate(&self, broker: NodeId, now: &TraceEvent) -> Option<String> {
         let outage = self.outage(broker)?;
-        let has_new_disk = self.is_disk_replaced_since(broker, outage.event.id);
+        let has_new_disk = self.is_disk_replaced_since(broker, outage.event);
         Some(outage.describe(now) + if has_new_disk { " and got an empty disk" } else { "" })
     }
 
@@ -131,15 +129,21 @@ impl<'a> History<'a> {
 
     /// Describes what has affected a route in the `window` before an event: the sender's outage, or
     /// else the faults.
-    pub(super) fn obstacles(&self, route: Route<'_>, now: &TraceEvent, window: Duration) -> Vec<String> {
+    pub(super) fn obstacles(
+        &self,
+        world: &World,
+        route: Route<'_>,
+        now: &TraceEvent,
+        window: Duration,
+    ) -> Vec<String> {
         if let Some(outage) = self.outage(route.from).filter(|outage| !outage.is_over) {
             return vec![format!("broker {} {}", route.from, outage.describe(now))];
         }
-        let registry = &self.world.faults.registry;
+        let registry = &world.faults.registry;
         let mut obstacles = Vec::new();
         for (id, healing) in &self.fired {
             let was_armed = match healing {
-                Some(healing) => now.at.since(healing.at) <= window,
+                Some(healing) => now.at.since(*healing) <= window,
                 None => registry.is_armed(*id) || self.healed.contains(id),
             };
             if let Some(spec) = registry.spec(*id).filter(|spec| was_armed && route.is_affected_by(spec)) {

@@ -39,7 +39,7 @@ use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventId, EventKind, NodeId, Timestamp, TopicPartition, TraceEvent, TracePattern};
 use klamm_wire::StrBytes;
 
-pub use self::changes::ExplainedChange;
+pub use self::changes::{ChangeOfPartition, ChangeReader, ExplainedChange};
 pub use self::fact::Fact;
 use self::obstacles::Impact;
 use self::recovery::{Needs, Replicas};

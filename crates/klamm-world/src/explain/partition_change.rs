@@ -6,23 +6,58 @@ use klamm_common::trace::cause::MetadataCause;
 use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::trace::{ElectionBasis, EventDetail};
 use klamm_common::{NodeId, TopicPartition, TraceEvent, TraceKind};
+use klamm_sorted::DynSort as _;
 use klamm_wire::ApiKey;
 
 use super::history::History;
 use super::routes::Route;
 use super::without;
+use crate::world::World;
 
 /// The trace events of one `PartitionChangeRecord`.
 pub(super) struct PartitionChange<'a> {
     first: &'a TraceEvent,
     pub(super) partition: &'a TopicPartition,
     cause: MetadataCause,
-    /// What has changed, such as `ISR 1,2 -> 2`.
-    effects: Vec<String>,
+    effects: Vec<Effect>,
     left: Vec<NodeId>,
     joined: Vec<NodeId>,
     has_new_replicas: bool,
     election: Option<Election>,
+}
+
+/// Something that has changed.
+enum Effect {
+    Isr {
+        from: Vec<NodeId>,
+        to: Vec<NodeId>,
+    },
+    /// A description, such as `leader 1 -> 2`.
+    Other(String),
+}
+
+/// The order in which a description lists the members of an ISR.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum IsrOrder {
+    Stored,
+    ById,
+}
+
+impl Effect {
+    fn describe(&self, order: IsrOrder) -> String {
+        match self {
+            Self::Isr { from, to } => {
+                let [from, to] = [from.clone(), to.clone()].map(|mut isr| {
+                    if order == IsrOrder::ById {
+                        isr.dyn_sort();
+                    }
+                    ids(&isr)
+                });
+                format!("ISR {from} -> {to}")
+            }
+            Self::Other(description) => description.clone(),
+        }
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -64,14 +99,14 @@ impl<'a> PartitionChange<'a> {
             (TraceKind::IsrChanged { from, to, .. }, _) if self.effects.is_empty() => {
                 self.left = without(from, to);
                 self.joined = without(to, from);
-                self.effects.push(format!("ISR {} -> {}", ids(from), ids(to)));
+                self.effects.push(Effect::Isr { from: from.clone(), to: to.clone() });
             }
             (TraceKind::ReplicasChanged { replicas, adding, removing, .. }, _) if !self.has_new_replicas => {
                 self.has_new_replicas = true;
-                self.effects.push(match adding.is_empty() && removing.is_empty() {
+                self.effects.push(Effect::Other(match adding.is_empty() && removing.is_empty() {
                     true => format!("replicas now {}", ids(replicas)),
                     false => format!("reassignment to {} started", ids(&without(replicas, removing))),
-                });
+                }));
             }
             (
                 &TraceKind::LeaderElected { leader, epoch, .. },
@@ -79,10 +114,12 @@ impl<'a> PartitionChange<'a> {
             ) => {
                 self.election = Some(Election { former, leader, basis });
                 if former == leader {
-                    self.effects.push(format!("leader epoch now {epoch}"));
+                    self.effects.push(Effect::Other(format!("leader epoch now {epoch}")));
                 } else {
-                    self.effects
-                        .insert(0, format!("leader {} -> {}", id_or_none(former), id_or_none(leader)));
+                    self.effects.insert(
+                        0,
+                        Effect::Other(format!("leader {} -> {}", id_or_none(former), id_or_none(leader))),
+                    );
                 }
             }
             _ => return false,
@@ -96,10 +133,18 @@ impl<'a> PartitionChange<'a> {
         matches!(basis, Some(ElectionBasis::Unclean | ElectionBasis::LastKnownLeader))
     }
 
-    /// Describes the change. `shrink` is the leader's latest proposal to shrink the ISR.
-    pub(super) fn describe(&self, history: &History<'_>, shrink: Option<&TraceEvent>) -> String {
+    /// Describes the change without naming its partition. `shrink` is the leader's latest proposal
+    /// to shrink the ISR.
+    pub(super) fn describe(
+        &self,
+        world: &World,
+        history: &History,
+        shrink: Option<&TraceEvent>,
+        order: IsrOrder,
+    ) -> String {
+        let effects: Vec<String> = self.effects.iter().map(|effect| effect.describe(order)).collect();
         let mut clauses =
-            vec![format!("{}, because {}", self.effects.join(", "), self.reason(history, shrink))];
+            vec![format!("{}, because {}", effects.join(", "), self.reason(world, history, shrink))];
         if self.has_new_replicas && self.cause != MetadataCause::Reassignment {
             clauses.push("this completed the reassignment".to_owned());
         }
@@ -111,10 +156,10 @@ impl<'a> PartitionChange<'a> {
             }
             clauses.extend(describe_basis(leader, basis, self.cause));
         }
-        format!("{}: {}", self.partition, clauses.join("; "))
+        clauses.join("; ")
     }
 
-    fn reason(&self, history: &History<'_>, shrink: Option<&TraceEvent>) -> String {
+    fn reason(&self, world: &World, history: &History, shrink: Option<&TraceEvent>) -> String {
         let now = self.first;
         let former = self.election.map(|election| election.former).filter(|former| former.0 >= 0);
         let elected = self.election.map(|election| election.leader).filter(|leader| leader.0 >= 0);
@@ -125,7 +170,9 @@ impl<'a> PartitionChange<'a> {
             _ => None,
         };
         match (self.cause, departed, elected) {
-            (MetadataCause::ProposedByLeader, ..) if self.joined.is_empty() => self.lag(history, shrink),
+            (MetadataCause::ProposedByLeader, ..) if self.joined.is_empty() => {
+                self.lag(world, history, shrink)
+            }
             (MetadataCause::ProposedByLeader, ..) => {
                 // A proposal can predate the follower's restart (KIP-903).
                 let outages = self.joined.iter().filter_map(|id| history.describe_current_outage(*id, now));
@@ -142,7 +189,7 @@ impl<'a> PartitionChange<'a> {
                     format!(
                         "the controller received no heartbeat from broker {from} within broker.session.timeout.ms"
                     ),
-                    history.obstacles(route, now, Duration::ZERO),
+                    history.obstacles(world, route, now, Duration::ZERO),
                 )
             }
             (MetadataCause::SessionExpiredByFault, Some(broker), _) => with_facts(
@@ -214,8 +261,8 @@ impl<'a> PartitionChange<'a> {
     }
 
     /// Returns the reason for a shrink that the leader proposed.
-    fn lag(&self, history: &History<'_>, shrink: Option<&TraceEvent>) -> String {
-        let detail = shrink.and_then(|proposal| history.world.trace().detail(proposal.id));
+    fn lag(&self, world: &World, history: &History, shrink: Option<&TraceEvent>) -> String {
+        let detail = shrink.and_then(|proposal| world.trace().detail(proposal.id));
         let (Some(proposal @ &TraceEvent { node: Some(leader), .. }), Some(EventDetail::MaxLag(max_lag))) =
             (shrink, detail)
         else {
@@ -226,7 +273,7 @@ impl<'a> PartitionChange<'a> {
         for follower in &self.left {
             let route =
                 Route { api: ApiKey::Fetch, from: *follower, to: leader, partition: Some(self.partition) };
-            facts.extend(history.obstacles(route, self.first, window));
+            facts.extend(history.obstacles(world, route, self.first, window));
         }
         let reason = format!(
             "leader {leader} saw {} lag for longer than the {} of replica.lag.time.max.ms",

@@ -4,7 +4,7 @@ mod from;
 mod html_report;
 
 use std::fs;
-use std::io::{Read as _, Write as _};
+use std::io::{BufWriter, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -12,7 +12,7 @@ use clap::Subcommand;
 use klamm_common::trace::phrases::count;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
-use klamm_scenario::{Options, ScenarioErrors};
+use klamm_scenario::{Options, ScenarioErrors, StateDetail};
 use klamm_server::RemoteControlClient;
 use klamm_sorted::DynSort as _;
 
@@ -25,6 +25,8 @@ use crate::output;
 
 /// Exit code for an invalid file, in which case nothing was run.
 pub(crate) const EXIT_INVALID: u8 = 2;
+/// The limit on the cluster states of one run in a JSON or HTML report.
+const MAX_REPORT_MIB: usize = 256;
 
 #[derive(clap::Args)]
 #[command(about = "Run, check and create scenario files, which script a cluster and its expected behavior")]
@@ -68,13 +70,13 @@ enum Command {
 
 /// The headings of `run --help`.
 const RUN_OPTION_GROUPS: &[Group] = &[
-    Group { heading: "Output", members: &["trace", "json", "html"] },
+    Group { heading: "Output", members: &["quiet", "trace", "json", "html"] },
     Group { heading: "Cluster", members: &["live", "bootstrap", "command_config", "control"] },
 ];
 
 #[derive(clap::Args)]
 #[command(option_groups = RUN_OPTION_GROUPS)]
-#[command(main_options = &["seed", "repeat", "trace", "json", "html"])]
+#[command(main_options = &["seed", "repeat", "quiet", "trace", "json", "html"])]
 #[command(examples = &[
     "klamm scenario run failover.kdl",
     "klamm scenario run scenarios --repeat 20  # every file of a directory, with 20 seeds",
@@ -104,10 +106,13 @@ struct Run {
     /// All steps are then available, and each file resets the cluster
     #[arg(long = "scenario-server", alias = "control", value_name = "HOST:PORT", requires = "bootstrap")]
     control: Option<String>,
+    /// Print only the failures and the summary of losses, stalls and leaders
+    #[arg(long, conflicts_with_all = ["trace", "json"])]
+    quiet: bool,
     /// Show the trace events of each step, and abbreviate no list
     #[arg(long)]
     trace: bool,
-    /// Print all steps, expectations, trace events and errors as JSON
+    /// Print all steps, expectations, trace events and errors as JSON, up to about 256 MiB per run
     #[arg(long)]
     json: bool,
     /// Write an interactive HTML report to this file
@@ -282,14 +287,19 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
     let mut failed = 0_usize;
     let mut runs = 0_usize;
     let mut all_reports = Vec::new();
-    let collects_reports = run.json || run.html.is_some();
+    let states: StateDetail = match run.json || run.html.is_some() {
+        true => StateDetail::FullUpTo { mib: MAX_REPORT_MIB },
+        false => StateDetail::Abbreviated,
+    };
+    let render = if run.quiet { text::render_quiet } else { text::render };
+    let mut stream = run.json.then(|| json::Stream::start(BufWriter::new(std::io::stdout()))).transpose()?;
     for (name, text) in &files {
         for round in 0..run.repeat {
             let seed = match run.seed {
                 Some(seed) => Some(seed.wrapping_add(round)),
                 None => (round > 0).then_some(round),
             };
-            let options = Options { seed, vary: seed.is_some() };
+            let options = Options { seed, vary: seed.is_some(), states };
             let reports = match (&run.bootstrap, &run.control) {
                 (Some(_), Some(scenario_server)) => klamm_scenario::run_in(name, text, options, |setting| {
                     LockstepBackend::connect(scenario_server, setting)
@@ -305,18 +315,20 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             let reports = match reports {
                 Ok(reports) => reports,
                 Err(diagnostics) => {
-                    report_diagnostics(run.json, &[diagnostics])?;
+                    match stream {
+                        Some(stream) => stream.finish(Some(&diagnostics))?,
+                        None => print_diagnostics(&diagnostics),
+                    }
                     return Ok(ExitCode::from(EXIT_INVALID));
                 }
             };
             for report in &reports {
                 runs += 1;
                 failed += usize::from(!report.passed());
-                if run.json {
-                    continue;
-                }
-                if is_single_run || !report.passed() {
-                    print_line(&text::render(report, style))?;
+                if let Some(stream) = &mut stream {
+                    stream.write_run(report)?;
+                } else if is_single_run || !report.passed() || (run.quiet && round == 0) {
+                    print_line(&render(report, style))?;
                     if round > 0 {
                         print_line(&format!(
                             "to reproduce seed {}, run with --seed {} --repeat 1",
@@ -327,19 +339,20 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                     print_line(&text::summary(report, style))?;
                 }
             }
-            if collects_reports {
+            if run.html.is_some() {
                 all_reports.extend(reports);
             }
         }
+    }
+    if let Some(stream) = stream {
+        stream.finish(None)?;
     }
     if let Some(path) = &run.html {
         fs::write(path, html_report::render(run, &files, &all_reports)?).map_err(|error| {
             UsageError(format!("cannot write the HTML report to {}: {error}", path.display()))
         })?;
     }
-    if run.json {
-        print_line(&json::render(&all_reports).to_string())?;
-    } else if !is_single_run {
+    if !run.json && !is_single_run {
         print_line(&format!("{}: {} passed, {failed} failed", count(runs, "run"), runs - failed))?;
     }
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })

@@ -60,6 +60,11 @@ pub(crate) enum Expectation {
         broker: NodeId,
         facts: Vec<BrokerFact>,
     },
+    /// The number of non-internal partitions that a broker leads.
+    Leads {
+        broker: NodeId,
+        count: i64,
+    },
     Controller {
         controller: NodeId,
         facts: Vec<ControllerFact>,

@@ -23,7 +23,7 @@ pub use report::Report;
 pub use run::analyzed::{AnalyzedRun, FailedStep, run_analyzed};
 pub use run::{
     IncrementalRunner, OpenError, OpenOptions, Options, PartialReports, Requirement, RunSetup, Session,
-    SimulatedBackend,
+    SimulatedBackend, StateDetail,
 };
 pub use syntax::parse;
 pub use timeline::{Timeline, records_per_log};
@@ -54,7 +54,8 @@ pub fn check_portable(name: &str, text: &str) -> Result<(), ScenarioErrors> {
 ///
 /// # Errors
 ///
-/// Returns all errors in the scenario. In that case nothing was run.
+/// Returns all errors in the scenario. In that case nothing was run. Also returns an error if a
+/// run exceeds [`StateDetail::FullUpTo`].
 pub fn run_in<T: backend::Backend>(
     name: &str,
     text: &str,
@@ -63,16 +64,17 @@ pub fn run_in<T: backend::Backend>(
 ) -> Result<Vec<Report>, ScenarioErrors> {
     let scenario = parse(name, text)?;
     let plan = plan::plan(name, text, &scenario)?;
-    Ok(run::run_in(name, text, &plan, options, open))
+    run::run_in(name, text, &plan, options, open)
 }
 
 /// Runs a scenario once for each Kafka version and variant that it lists.
 ///
 /// # Errors
 ///
-/// Returns all errors in the scenario. In that case nothing was run.
+/// Returns all errors in the scenario. In that case nothing was run. Also returns an error if a
+/// run exceeds [`StateDetail::FullUpTo`].
 pub fn run(name: &str, text: &str, options: Options) -> Result<Vec<Report>, ScenarioErrors> {
     let scenario = parse(name, text)?;
     let plan = plan::plan(name, text, &scenario)?;
-    Ok(run::run(name, text, &plan, options))
+    run::run(name, text, &plan, options)
 }

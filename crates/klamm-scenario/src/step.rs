@@ -161,6 +161,8 @@ pub(crate) struct ProducerSpec {
     pub(crate) acks: i16,
     pub(crate) idempotent: bool,
     pub(crate) retries: u32,
+    /// The number of times that a transaction step is retried after a request timeout.
+    pub(crate) transaction_retries: u32,
     /// Whether the producer backs off, caches leaders and limits its requests as Java's does.
     pub(crate) java_defaults: bool,
     pub(crate) retry_backoff: Duration,

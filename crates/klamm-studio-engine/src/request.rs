@@ -1,6 +1,6 @@
 //! The requests of the engine.
 
-use klamm_scenario::{OpenOptions, Options};
+use klamm_scenario::{OpenOptions, Options, StateDetail};
 use klamm_views::About;
 use serde::Deserialize;
 
@@ -96,7 +96,7 @@ fn ends() -> String {
 
 /// Returns the options that `klamm scenario run` uses for `--seed`.
 pub(crate) const fn options(seed: Option<u64>) -> Options {
-    Options { seed, vary: seed.is_some() }
+    Options { seed, vary: seed.is_some(), states: StateDetail::Full }
 }
 
 impl Open {

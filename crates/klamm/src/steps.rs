@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_scenario::report::text;
-use klamm_scenario::{Options, ScenarioErrors, Session};
+use klamm_scenario::{Options, ScenarioErrors, Session, StateDetail};
 use klamm_scenario_live::{AttachedBackend, StepQueue};
 use klamm_server::{Server, block_on};
 use klamm_world::{FaultId, World};
@@ -85,9 +85,8 @@ pub fn run_scenario(file: impl AsRef<Path>) -> Result<(), Error> {
     let name = file.as_ref().display().to_string();
     let source = std::fs::read_to_string(&file)
         .map_err(|error| Error::Trace(format!("cannot read the scenario {name}: {error}")))?;
-    for report in
-        klamm_scenario::run(&name, &source, Options::default()).map_err(|errors| invalid(&errors))?
-    {
+    let options = Options { states: StateDetail::Abbreviated, ..Options::default() };
+    for report in klamm_scenario::run(&name, &source, options).map_err(|errors| invalid(&errors))? {
         let output = text::render(&report, text::Style::default());
         if !report.passed() {
             return Err(Error::Trace(output.trim_end().to_owned()));

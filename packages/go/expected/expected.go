@@ -301,8 +301,8 @@ func (l *ReplicaExpectation) Hosted(value bool) *ReplicaExpectation {
 }
 
 // Log: Checks the complete log of a replica on each of the given brokers. Write each record as its value, optionally followed by
-// @ and the leader epoch of its batch. r0..r9@0 is a range of ten records, and (marker) is a transaction marker. A record without
-// @ matches any epoch.
+// @ and the leader epoch of its batch. r0..r9@0 is a range of ten records, and (marker) is a transaction marker. (commit) and
+// (abort) match only a marker of that type. A record without @ matches any epoch.
 //
 //   - broker: a node id
 //   - record: a string
@@ -576,6 +576,12 @@ func (l *BrokerExpectation) Registered(value bool) *BrokerExpectation {
 // ShuttingDown: whether the broker is in controlled shutdown.
 func (l *BrokerExpectation) ShuttingDown(value bool) *BrokerExpectation {
 	l.line.Props["shutting-down"] = value
+	return l
+}
+
+// Leads: the number of partitions that the broker leads, without those of internal topics.
+func (l *BrokerExpectation) Leads(value int) *BrokerExpectation {
+	l.line.Props["leads"] = value
 	return l
 }
 

@@ -58,7 +58,8 @@ func (l *ProducerStep) Idempotence(value bool) *ProducerStep {
 	return l
 }
 
-// Retries: the number of retries after a retriable error (default: 0).
+// Retries: the number of retries after a retriable error (default: 0); if it is set, it also limits the retries of a transaction
+// step after request timeouts.
 func (l *ProducerStep) Retries(value int) *ProducerStep {
 	l.line.Props["retries"] = value
 	return l
@@ -1019,6 +1020,33 @@ func (l *AtStep) Step() *line.Line {
 }
 
 func (l *AtStep) hold(lines []Step) {
+	for _, inner := range lines {
+		l.line.Block = append(l.line.Block, inner.Step())
+	}
+}
+
+// Repeat: Runs the block this many times. The records and faults that the block names get the iteration's number, from 0: a
+// becomes a0, a1 and so on, and r1 becomes r1-0. Later lines of the block refer to them without the number. All repeat blocks
+// together can expand to 100,000 steps.
+//
+//   - times: a non-negative integer
+func Repeat(times int, block ...Step) *RepeatStep {
+	made := &RepeatStep{line.New("repeat", times)}
+	made.hold(block)
+	return made
+}
+
+// RepeatStep is the line that [Repeat] returns.
+type RepeatStep struct {
+	line *line.Line
+}
+
+// Step returns the line in the control API's format.
+func (l *RepeatStep) Step() *line.Line {
+	return l.line
+}
+
+func (l *RepeatStep) hold(lines []Step) {
 	for _, inner := range lines {
 		l.line.Block = append(l.line.Block, inner.Step())
 	}

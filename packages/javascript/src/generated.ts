@@ -10,7 +10,10 @@ export interface StepsProducer {
   acks?: Peer;
   /** `enable.idempotence` (default: true with acks=all, otherwise false). */
   idempotence?: boolean;
-  /** The number of retries after a retriable error (default: 0). */
+  /**
+   * The number of retries after a retriable error (default: 0); if it is set, it also limits the
+   * retries of a transaction step after request timeouts.
+   */
   retries?: number;
   /** `retry.backoff.ms` (default: 100ms). */
   retryBackoff?: Time;
@@ -1150,6 +1153,18 @@ export abstract class Steps<T> {
     return this.line("at", [time, block]);
   }
 
+  /**
+   * Runs the block this many times. The records and faults that the block names get the
+   * iteration's number, from 0: `a` becomes `a0`, `a1` and so on, and `r1` becomes `r1-0`. Later
+   * lines of the block refer to them without the number. All `repeat` blocks together can expand
+   * to 100,000 steps.
+   *
+   * @param times a non-negative integer
+   */
+  repeat(times: number, block?: Many<Line>): T {
+    return this.line("repeat", [times, block]);
+  }
+
   /** Creates a topic. */
   createTopic(name: string, block?: Many<Line> | StepsCreateTopic, options?: StepsCreateTopic): T {
     return this.line("create-topic", [name, block, options]);
@@ -2183,6 +2198,8 @@ export interface ExpectedBroker {
   registered?: boolean;
   /** Whether the broker is in controlled shutdown. */
   shuttingDown?: boolean;
+  /** The number of partitions that the broker leads, without those of internal topics. */
+  leads?: number;
 }
 
 /** The options of `controller`. */
@@ -2301,8 +2318,8 @@ export class Expected {
   /**
    * Checks the complete log of a replica on each of the given brokers. Write each record as its
    * value, optionally followed by `@` and the leader epoch of its batch. `r0..r9@0` is a range
-   * of ten records, and `(marker)` is a transaction marker. A record without `@` matches any
-   * epoch.
+   * of ten records, and `(marker)` is a transaction marker. `(commit)` and `(abort)` match only
+   * a marker of that type. A record without `@` matches any epoch.
    *
    * @param broker a node id
    */

@@ -94,6 +94,20 @@ fn exit_code_distinguishes_passed_failed_and_invalid() {
 }
 
 #[test]
+fn quiet_prints_only_the_summary_and_the_failures() {
+    let dir = tempfile::tempdir().unwrap();
+    let lost = "scenario A\ntopic t replicas=\"1,2\"\nproducer p acks=1\nlose-unreplicated-records t-0\nproduce p a\n";
+    let passing = file(dir.path(), "passing.kdl", lost);
+    let failed = file(dir.path(), "failed.kdl", &format!("{lost}expect {{ broker 1 leads=1; }}"));
+    let summary = "Summary\n  lost        \"a\" (offset 0) in t-0, acknowledged to p\n";
+    let (code, out, _) = scenario(&["run", "--quiet", &passing]);
+    assert_eq!((code, out), (Some(0), format!("A\n{summary}PASSED\n\n")));
+    let (code, out, _) = scenario(&["run", "--quiet", &passing, &failed]);
+    assert_eq!((code, out.matches(summary).count()), (Some(1), 2), "{out}");
+    assert!(out.contains("actual    leads 0") && !out.contains("produce p a"), "{out}");
+}
+
+#[test]
 fn simulator_file_with_transactions_is_replayed() {
     let dir = tempfile::tempdir().unwrap();
     let broken = file(dir.path(), "broken.kdl", HANGING);

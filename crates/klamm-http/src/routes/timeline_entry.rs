@@ -88,6 +88,9 @@ struct ExplainedChange {
     event: u64,
     /// The cluster time in milliseconds since the first step.
     at_ms: f64,
+    /// The partition, such as `orders-0`, of an election, an ISR change, a reassignment, a
+    /// truncation or a deletion of segments.
+    partition: Option<String>,
     /// A human-readable description of the change and its reason.
     text: String,
 }

@@ -25,14 +25,13 @@ impl Planner<'_> {
         }
         let java_defaults = line.prop_flag("java-defaults").unwrap_or(false);
         let default_retries = if java_defaults { u32::MAX } else { 0 };
+        let retries: Option<u32> = line.prop_int("retries").and_then(|retries| u32::try_from(retries).ok());
         ProducerSpec {
             name,
             acks,
             idempotent,
-            retries: line
-                .prop_int("retries")
-                .and_then(|retries| u32::try_from(retries).ok())
-                .unwrap_or(default_retries),
+            retries: retries.unwrap_or(default_retries),
+            transaction_retries: retries.unwrap_or(u32::MAX),
             java_defaults,
             retry_backoff: line.prop_time("retry-backoff").unwrap_or(Duration::from_millis(100)),
             request_timeout: line.prop_time("request-timeout").unwrap_or(Duration::from_secs(30)),

@@ -221,7 +221,7 @@ impl Planner<'_> {
                 },
                 None => (text, None),
             };
-            let values = self.expand_record_name(&values, arg.span);
+            let values = self.resolve_record_name(&values, arg.span);
             records.extend(values.into_iter().map(|value| RecordPattern { value, epoch }));
         }
         // Each broker gets a copy of the records.
@@ -282,7 +282,7 @@ impl Planner<'_> {
     fn broker_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {
         let mut facts = Vec::new();
         for (name, _) in &line.props {
-            let flag = line.prop_flag(name)?;
+            let Some(flag) = line.prop_flag(name) else { continue };
             facts.push(match name.as_str() {
                 "up" => BrokerFact::Up(flag),
                 "fenced" => BrokerFact::Fenced(flag),
@@ -291,8 +291,15 @@ impl Planner<'_> {
                 _ => continue,
             });
         }
-        let brokers = self.brokers(line);
-        Some(brokers.into_iter().map(|broker| Expectation::Broker { broker, facts: facts.clone() }).collect())
+        let leads: Option<i64> = line.prop_int("leads");
+        let mut all: Vec<Expectation> = Vec::new();
+        for broker in self.brokers(line) {
+            all.extend(leads.map(|count| Expectation::Leads { broker, count }));
+            if leads.is_none() || !facts.is_empty() {
+                all.push(Expectation::Broker { broker, facts: facts.clone() });
+            }
+        }
+        Some(all)
     }
 
     fn group(&mut self, line: &Line) -> Option<Vec<Expectation>> {

@@ -8,6 +8,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
 use super::portable::{self, ClusterAccess};
+use super::repeat::Repeats;
 use super::runs::report_unused_blocks;
 use super::{ClusterSpec, PlannedStep, Planner, Run, Symbols, limits, validate};
 use crate::error::{ScenarioError, ScenarioErrors};
@@ -141,6 +142,7 @@ fn plan_lines(
         until: None,
         budget: Some(limits::MAX_PLAN_BYTES),
         captured_symbols: Symbols::default(),
+        repeats: Repeats::default(),
     };
     let plan_line = |line| {
         planner.steps(std::slice::from_ref(line));

@@ -9,7 +9,7 @@ pub(super) const MAX_PLAN_BYTES: usize = 256 << 20;
 /// The approximate size of a list entry in a plan, without its content.
 const ENTRY_OVERHEAD: usize = 64;
 /// The approximate size of a run, per byte of source.
-const BYTES_PER_SOURCE_BYTE: usize = 32;
+pub(super) const BYTES_PER_SOURCE_BYTE: usize = 32;
 
 fn too_large(span: Span) -> ScenarioError {
     let message = format!("the scenario expands to more than {} MiB", MAX_PLAN_BYTES >> 20);

@@ -15,6 +15,7 @@ mod members;
 mod nodes;
 pub(crate) mod portable;
 mod records;
+mod repeat;
 mod runs;
 mod share;
 mod steps;
@@ -32,6 +33,7 @@ use klamm_metadata::Acl;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
+use self::repeat::Repeats;
 use self::runs::{each_or_none, list, report_unused_blocks};
 pub(crate) use self::users::SASL_LISTENER;
 use self::values::LineValues;
@@ -181,6 +183,8 @@ pub(crate) struct Symbols {
 #[derive(Debug, Clone, Default)]
 struct SentRecords {
     records: SortedSet<String>,
+    /// For each prefix of `count`, a number below which all names are taken.
+    next_numbers: SortedMap<String, usize>,
 }
 
 /// Plans every run of a scenario.
@@ -253,6 +257,7 @@ pub(crate) fn plan_until(
                 until,
                 budget: Some(budget),
                 captured_symbols: Symbols::default(),
+                repeats: Repeats::default(),
             };
             planner.set_release();
             planner.set_nodes();
@@ -292,6 +297,7 @@ struct Planner<'a> {
     captured_symbols: Symbols,
     /// The bytes that ranges and lists may still expand to, or `None` once they have exceeded it.
     budget: Option<usize>,
+    repeats: Repeats,
 }
 
 impl Planner<'_> {

@@ -27,6 +27,7 @@ const STEPS: &[&str] = &[
     "end-load",
     "advance",
     "at",
+    "repeat",
     "create-topic",
     "delete-topic",
     "alter-config",

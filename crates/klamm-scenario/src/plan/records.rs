@@ -1,6 +1,7 @@
 //! Record names: a single name, or a range such as `r0..r9`.
 
 use super::Planner;
+use super::repeat::NameKind;
 use super::values::LineValues;
 use crate::error::ScenarioError;
 use crate::line::{Line, Span};
@@ -15,10 +16,27 @@ impl Planner<'_> {
     pub(super) fn record_names_from(&mut self, line: &Line, first: usize) -> Vec<(String, Span)> {
         let mut records = Vec::new();
         for (at, arg) in line.args.iter().enumerate().skip(first) {
-            let names = self.expand_record_name(&line.text(at), arg.span);
+            let names = self.resolve_record_name(&line.text(at), arg.span);
             records.extend(names.into_iter().map(|name| (name, arg.span)));
         }
         records
+    }
+
+    /// Like [`Planner::record_names_from`], for the records that a line sends.
+    pub(super) fn new_record_names(&mut self, line: &Line) -> Vec<(String, Span)> {
+        let mut records: Vec<(String, Span)> = Vec::new();
+        for (at, arg) in line.args.iter().enumerate().skip(1) {
+            for name in self.expand_record_name(&line.text(at), arg.span) {
+                records.push((self.repeats.declare(NameKind::Record, name), arg.span));
+            }
+        }
+        records
+    }
+
+    /// Expands a name or range that refers to records.
+    pub(super) fn resolve_record_name(&mut self, text: &str, span: Span) -> Vec<String> {
+        let names: Vec<String> = self.expand_record_name(text, span);
+        names.into_iter().map(|name| self.repeats.resolve(NameKind::Record, name)).collect()
     }
 
     /// Returns the `size` of a line's records, or 0 if it has none, and reserves their memory.
@@ -33,7 +51,7 @@ impl Planner<'_> {
     }
 
     /// Expands a record name or range.
-    pub(super) fn expand_record_name(&mut self, text: &str, span: Span) -> Vec<String> {
+    fn expand_record_name(&mut self, text: &str, span: Span) -> Vec<String> {
         let Some((prefix, from, to)) = range(text) else { return vec![text.to_owned()] };
         if from > to {
             let message = format!("the range `{text}` is reversed");

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::Planner;
+use super::repeat::NameKind;
 use super::steps::error;
 use super::values::LineValues;
 use crate::error::ScenarioError;
@@ -54,7 +55,9 @@ impl Planner<'_> {
                         .push(diagnostic.suggest(&type_name, ACKNOWLEDGE_TYPES.map(|(name, _)| name)));
                     return None;
                 };
-                let records = (2..line.args.len()).map(|at| line.text(at)).collect();
+                let records = (2..line.args.len())
+                    .map(|at| self.repeats.resolve(NameKind::Record, line.text(at)))
+                    .collect();
                 ShareAction::Acknowledge { kind: *kind, records }
             }
         };
@@ -65,7 +68,8 @@ impl Planner<'_> {
     pub(super) fn acquired(&mut self, line: &Line) -> Option<Vec<Expectation>> {
         let client = self.resolve_share_consumer(line)?;
         let partition = self.partition_of(line)?;
-        let records = (1..line.args.len()).map(|at| line.text(at)).collect();
+        let records =
+            (1..line.args.len()).map(|at| self.repeats.resolve(NameKind::Record, line.text(at))).collect();
         let deliveries = line.prop_int("deliveries").and_then(|count| i16::try_from(count).ok());
         Some(vec![Expectation::Acquired { client, partition, records, deliveries }])
     }

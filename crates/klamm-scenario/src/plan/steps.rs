@@ -42,7 +42,8 @@ impl Planner<'_> {
             "at" => Vec::new(),
             _ => line.block.iter().map(Line::redacted).collect(),
         };
-        self.run.steps.push(PlannedStep { step, text: line.redacted(), block, span: line.span });
+        let text: String = line.redacted() + &self.repeats.comment();
+        self.run.steps.push(PlannedStep { step, text, block, span: line.span });
     }
 
     /// Checks that header lines come before the first step.
@@ -119,6 +120,10 @@ impl Planner<'_> {
                 self.elapsed = self.elapsed.max(time(line));
                 self.push(line, Step::AdvanceTo(time(line)));
                 self.steps(&line.block);
+                return None;
+            }
+            "repeat" => {
+                self.repeat(line);
                 return None;
             }
             "settle" => {
@@ -201,7 +206,7 @@ impl Planner<'_> {
             Some(key) if line.get("to").is_none() => self.partition_of_key(line, key)?,
             _ => self.partition_prop(line, "to")?,
         };
-        let mut records = self.record_names_from(line, 1);
+        let mut records = self.new_record_names(line);
         if let Some(count) = line.prop_int("count") {
             let span = line.get("count").map_or(line.span, |value| value.span);
             if count > MAX_RECORDS {
@@ -212,11 +217,13 @@ impl Planner<'_> {
             if !self.reserve(usize::try_from(count).ok()?, prefix.len(), span) {
                 return None;
             }
-            let already = self.names.producers.get(&client).map_or(0, |sent| {
-                (0..).take_while(|number| sent.records.contains(&format!("{prefix}{number}"))).count()
-            });
+            let sent = self.names.producers.get_mut(&client)?;
+            let already: &mut usize = sent.next_numbers.entry(prefix.clone()).or_default();
+            while sent.records.contains(&format!("{prefix}{already}")) {
+                *already += 1;
+            }
             records.extend(
-                (already..)
+                (*already..)
                     .take(usize::try_from(count).ok()?)
                     .map(|number| (format!("{prefix}{number}"), span)),
             );

@@ -1,13 +1,18 @@
 //! Renders runs as JSON, with every step, expectation and trace event.
 
+mod stream;
+mod summary;
+
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, TraceEvent, TraceKind};
 use serde_json::{Value, json};
 
+pub use self::stream::Stream;
+pub(crate) use self::stream::estimate_size;
 use super::{
-    Durability, LogState, PartitionState, RecordChange, RecordResult, Report, SendStatus, State,
-    TimelineEntry,
+    ChangedRecord, Durability, LogDifference, LogState, PartitionState, Record, RecordChange, RecordResult,
+    Report, SendStatus, State, TimelineEntry,
 };
 use crate::error::ScenarioErrors;
 
@@ -58,7 +63,12 @@ pub fn entries(entries: &[TimelineEntry]) -> Vec<Value> {
 }
 
 fn run(report: &Report) -> Value {
-    let fields = json!({
+    with_field(run_fields(report), "steps", report.entries.iter().map(entry).collect())
+}
+
+/// Renders a run without its steps.
+fn run_fields(report: &Report) -> Value {
+    json!({
         "file": report.file,
         "id": report.id,
         "title": report.title,
@@ -68,8 +78,8 @@ fn run(report: &Report) -> Value {
         "held": report.passed(),
         "passed": report.passed(),
         "unseen": report.skipped,
-    });
-    with_field(fields, "steps", report.entries.iter().map(entry).collect())
+        "summary": summary::render(&report.summary),
+    })
 }
 
 fn entry(entry: &TimelineEntry) -> Value {
@@ -84,7 +94,8 @@ fn entry(entry: &TimelineEntry) -> Value {
     );
     let changes = entry.changes.iter().map(|change| {
         let at_ms = millis(change.at.since(entry.started_at));
-        json!({ "event": change.event.0, "at_ms": at_ms, "text": change.text })
+        let partition = change.of_partition.as_ref().map(|change| change.partition.to_string());
+        json!({ "event": change.event.0, "at_ms": at_ms, "partition": partition, "text": change.text })
     });
     let fields = json!({
         "kind": kind,
@@ -107,10 +118,7 @@ fn entry(entry: &TimelineEntry) -> Value {
 }
 
 fn record_change(change: &RecordChange) -> Value {
-    let records = change
-        .records
-        .iter()
-        .map(|record| json!({ "name": record.name, "offset": record.offset, "copies": record.copies }));
+    let records = change.records.iter().map(changed_record);
     json!({
         "status": change.status.name(),
         "producer": change.producer,
@@ -119,6 +127,10 @@ fn record_change(change: &RecordChange) -> Value {
         "records": records.collect::<Vec<_>>(),
         "text": change.to_string(),
     })
+}
+
+fn changed_record(record: &ChangedRecord) -> Value {
+    json!({ "name": record.name, "offset": record.offset, "copies": record.copies })
 }
 
 fn record_result(result: &RecordResult) -> Value {
@@ -216,22 +228,35 @@ fn partition(name: &str, partition: &PartitionState, durability: Durability) -> 
         "offline": ids(&partition.offline),
         "min_insync_replicas": durability.min_insync_replicas,
         "unclean_election": durability.unclean_election,
+        "log_difference": partition.log_difference.as_ref().map(log_difference),
     });
     with_field(fields, "replicas", replicas.collect())
 }
 
 fn log(log: &LogState) -> Value {
-    let records = log
-        .records
-        .iter()
-        .map(|(offset, epoch, value)| json!({ "offset": offset, "epoch": epoch, "value": value }));
     let fields = json!({
         "start": log.start,
         "end": log.end,
         "high_watermark": log.high_watermark,
         "last_stable_offset": log.last_stable_offset,
     });
-    with_field(fields, "records", records.collect())
+    with_field(fields, "records", log.records.iter().map(record).collect())
+}
+
+fn record(record: &Record) -> Value {
+    let mut value: Value = json!({ "offset": record.offset, "epoch": record.epoch, "value": &*record.value });
+    if let Some(marker) = record.marker {
+        value["marker"] = json!(marker.name());
+    }
+    value
+}
+
+fn log_difference(difference: &LogDifference) -> Value {
+    let mut replicas: Vec<Value> = Vec::new();
+    for replica in &difference.replicas {
+        replicas.push(json!({ "broker": replica.broker.0, "record": replica.record.as_ref().map(record) }));
+    }
+    json!({ "offset": difference.offset, "replicas": replicas, "text": difference.to_string() })
 }
 
 fn ids(ids: &[NodeId]) -> Vec<i32> {

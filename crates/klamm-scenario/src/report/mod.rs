@@ -1,10 +1,13 @@
 //! The results of a scenario run, and their rendering as text or JSON.
 
+pub(crate) mod indexed_log;
 pub mod json;
+mod log;
 mod record_change;
 mod record_result;
 mod selection;
 pub(crate) mod state;
+mod summary;
 pub mod text;
 
 use std::time::Duration;
@@ -13,9 +16,11 @@ use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::ExplainedChange;
 
+pub use self::log::{LogDifference, LogState, Marker, Record, ReplicaRecord};
 pub use self::record_change::{ChangedRecord, RecordChange, RecordStatus};
 pub use self::record_result::{RecordResult, SendStatus};
 pub use self::selection::PartitionSelection;
+pub use self::summary::{AffectedRecords, BrokerLeaders, LeaderBalance, LoadSummary, Stall, Summary};
 
 /// The result of one run of a scenario.
 #[derive(Debug, Clone)]
@@ -37,6 +42,8 @@ pub struct Report {
     pub skipped: usize,
     /// The steps in order. If the run failed, the last one is the failed step.
     pub entries: Vec<TimelineEntry>,
+    /// The losses, stalls and leaders at the end.
+    pub summary: Summary,
 }
 
 /// A timeline entry: one step, or one event of a run without a scenario.
@@ -142,6 +149,8 @@ pub struct State {
     pub partitions: SortedMap<TopicPartition, PartitionState>,
     /// The durability settings of each partition.
     pub durability: SortedMap<TopicPartition, Durability>,
+    /// Whether `partitions` omits those that have not changed since the previous entry.
+    pub omits_unchanged: bool,
 }
 
 /// The topic configs that decide whether acknowledged records can be lost. A default value is
@@ -212,22 +221,9 @@ pub struct PartitionState {
     pub offline: Vec<NodeId>,
     /// The replicas, each with its log if its broker is running.
     pub replicas: Vec<(NodeId, Option<LogState>)>,
-}
-
-/// A record's offset, the leader epoch of its batch, and its value.
-pub type Record = (i64, i32, String);
-
-/// A snapshot of a replica's log.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LogState {
-    /// The log start offset.
-    pub start: i64,
-    /// The log end offset.
-    pub end: i64,
-    pub high_watermark: i64,
-    /// The last stable offset. All transactions below it are complete.
-    pub last_stable_offset: i64,
-    pub records: Vec<Record>,
+    /// The first difference between the logs of the in-sync replicas. Only the runs of scenario
+    /// files compare them.
+    pub log_difference: Option<LogDifference>,
 }
 
 impl Report {

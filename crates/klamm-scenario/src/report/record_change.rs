@@ -62,17 +62,21 @@ impl fmt::Display for ChangedRecord {
     }
 }
 
+/// Describes one or two records, or the first and the last of more.
+pub(super) fn describe_records(records: &[ChangedRecord]) -> String {
+    match records {
+        [] => String::new(),
+        [record] => record.to_string(),
+        [first, second] => format!("{first} and {second}"),
+        [first, .., last] => format!("{} records from {first} to {last}", records.len()),
+    }
+}
+
 /// Formats the change as a line of a report.
 impl fmt::Display for RecordChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { status, producer, partition, leader, records } = self;
-        write!(f, "{}: ", status.name())?;
-        match &records[..] {
-            [] => {}
-            [record] => write!(f, "{record}")?,
-            [first, second] => write!(f, "{first} and {second}")?,
-            [first, .., last] => write!(f, "{} records from {first} to {last}", records.len())?,
-        }
+        write!(f, "{}: {}", status.name(), describe_records(records))?;
         let (was, is) = if records.len() == 1 { ("was", "is") } else { ("were", "are") };
         let log = format!("the log of {partition} on leader {leader}");
         match status {

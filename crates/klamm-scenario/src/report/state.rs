@@ -1,11 +1,10 @@
 //! Takes snapshots of a world for timeline entries.
 
-use std::fmt::Write as _;
+use std::sync::Arc;
 
 use klamm_common::{NodeId, TopicPartition};
 use klamm_metadata::ConfigResource;
-use klamm_sorted::SortedMap;
-use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, StoredRecord, World};
+use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, World};
 
 use super::PartitionSelection;
 use super::{BrokerState, ControllerState, Durability, LogState, PartitionState, Record, State};
@@ -21,6 +20,20 @@ impl State {
 
     /// Like [`State::of`], with only the given partitions.
     pub(crate) fn of_partitions(world: &World, names: Vec<TopicPartition>, max_records: usize) -> Self {
+        let mut state: Self = Self::of_nodes(world);
+        for name in names {
+            let Some(status) = world.last_known_partition(&name) else { continue };
+            let mut partition = PartitionState::new(&status, |broker, log| {
+                Some(LogState::new(log, records(world, (broker, &name), log, max_records)))
+            });
+            partition.offline = offline_replicas(world, &name, &status);
+            state.add_partition(world, name, partition);
+        }
+        state
+    }
+
+    /// Takes a snapshot of the brokers and controllers, without partitions.
+    pub(crate) fn of_nodes(world: &World) -> Self {
         let (metadata, active, nodes) = (world.metadata(), world.active_controller(), world.nodes());
         let of = |role| nodes.iter().filter(move |node| node.role == role);
         let broker = |node: &NodeStatus| {
@@ -39,20 +52,27 @@ impl State {
             let paused = node.state == NodeState::Paused;
             (node.node, ControllerState { up: node.up, paused, active: active == Some(node.node) })
         };
-        let partition = |name: TopicPartition| {
-            let status = world.last_known_partition(&name)?;
-            let mut state =
-                PartitionState::new(&status, |broker, log| records(world, (broker, &name), log, max_records));
-            state.offline.extend(status.replicas.iter().filter(|id| world.is_replica_offline(**id, &name)));
-            Some((name, state))
-        };
         Self {
             brokers: of(NodeRole::Broker).map(broker).collect(),
             controllers: of(NodeRole::Controller).map(controller).collect(),
-            durability: names.iter().map(|name| (name.clone(), durability(world, name))).collect(),
-            partitions: names.into_iter().filter_map(partition).collect::<SortedMap<_, _>>(),
+            ..Self::default()
         }
     }
+
+    /// Adds a partition with its durability settings.
+    pub(crate) fn add_partition(&mut self, world: &World, name: TopicPartition, partition: PartitionState) {
+        self.durability.insert(name.clone(), durability(world, &name));
+        self.partitions.insert(name, partition);
+    }
+}
+
+/// Returns the replicas of running brokers whose log directory has failed.
+pub(crate) fn offline_replicas(
+    world: &World,
+    name: &TopicPartition,
+    status: &PartitionStatus,
+) -> Vec<NodeId> {
+    status.replicas.iter().copied().filter(|broker| world.is_replica_offline(*broker, name)).collect()
 }
 
 fn durability(world: &World, partition: &TopicPartition) -> Durability {
@@ -85,16 +105,16 @@ fn records(
         i64::try_from(max_records).map_or(i64::MIN, |max_records| log.log_end.saturating_sub(max_records));
     let mut records = records_from(world, broker, at, first);
     if max_records < usize::MAX {
-        records.iter_mut().for_each(|(_, _, value)| shorten(value));
+        records.iter_mut().for_each(|record| shorten(&mut record.value));
     }
     records
 }
 
 /// Returns a replica's records from an offset on. Those of a corrupt batch read `(corrupt)`.
-fn records_from(world: &World, broker: NodeId, at: &TopicPartition, first: i64) -> Vec<Record> {
+pub(crate) fn records_from(world: &World, broker: NodeId, at: &TopicPartition, first: i64) -> Vec<Record> {
     // A read ends at the first record that cannot be decoded.
     let read = |from| world.stored_log_from(broker, &at.topic, at.partition, from).unwrap_or_default();
-    let mut records: Vec<_> = read(first).records.into_iter().map(record).collect();
+    let mut records: Vec<Record> = read(first).records.into_iter().map(Record::from).collect();
     for batch in world.corrupt_batches(broker, at).into_iter().filter(|batch| batch.end > first) {
         let rest = read(batch.end);
         let epoch = rest
@@ -102,64 +122,32 @@ fn records_from(world: &World, broker: NodeId, at: &TopicPartition, first: i64) 
             .iter()
             .rfind(|entry| entry.start_offset <= batch.start)
             .map_or(0, |entry| entry.epoch);
-        records.retain(|(offset, ..)| *offset < batch.start);
-        records.extend(
-            (batch.start.max(first)..batch.end).map(|offset| (offset, epoch, "(corrupt)".to_owned())),
-        );
-        records.extend(rest.records.into_iter().map(record));
+        records.retain(|record| record.offset < batch.start);
+        records.extend((batch.start.max(first)..batch.end).map(|offset| Record {
+            offset,
+            epoch,
+            value: "(corrupt)".into(),
+            marker: None,
+        }));
+        records.extend(rest.records.into_iter().map(Record::from));
     }
     records
 }
 
-/// Converts a record for display.
-pub(crate) fn record(record: StoredRecord) -> Record {
-    let value = if record.control {
-        "(marker)".to_owned()
-    } else {
-        record.value.map_or_else(|| "(null)".to_owned(), |value| escape(&value))
-    };
-    (record.offset, record.leader_epoch, value)
-}
-
-/// Converts bytes to a string. Invalid UTF-8 and control characters are escaped as `\x00`.
-fn escape(bytes: &[u8]) -> String {
-    let mut text = String::new();
-    for chunk in bytes.utf8_chunks() {
-        for character in chunk.valid().chars() {
-            if character.is_control() && !matches!(character, '\t' | '\n' | '\r') {
-                let _ = write!(text, "\\x{:02x}", u32::from(character));
-            } else {
-                text.push(character);
-            }
-        }
-        for byte in chunk.invalid() {
-            let _ = write!(text, "\\x{byte:02x}");
-        }
-    }
-    text
-}
-
-fn shorten(value: &mut String) {
+fn shorten(value: &mut Arc<str>) {
     if let Some((end, _)) = value.char_indices().nth(MAX_VALUE_CHARS) {
-        value.truncate(end);
-        value.push('…');
+        *value = format!("{}…", &value[..end]).into();
     }
 }
 
 impl PartitionState {
-    /// Creates a snapshot from a partition's status. `records` returns the records of a replica.
+    /// Creates a snapshot from a partition's status. `log` returns the snapshot of a replica.
     pub(crate) fn new(
         status: &PartitionStatus,
-        records: impl Fn(NodeId, &ReplicaStatus) -> Vec<Record>,
+        log: impl Fn(NodeId, &ReplicaStatus) -> Option<LogState>,
     ) -> Self {
-        let log = |broker: NodeId, log: &ReplicaStatus| LogState {
-            start: log.log_start,
-            end: log.log_end,
-            high_watermark: log.high_watermark,
-            last_stable_offset: log.last_stable_offset,
-            records: records(broker, log),
-        };
-        let replica = |broker: &NodeId| (*broker, status.logs.get(broker).map(|found| log(*broker, found)));
+        let replica =
+            |broker: &NodeId| (*broker, status.logs.get(broker).and_then(|found| log(*broker, found)));
         Self {
             leader: status.leader,
             leader_epoch: status.leader_epoch,
@@ -170,6 +158,7 @@ impl PartitionState {
             removing: status.removing_replicas.clone(),
             offline: Vec::new(),
             replicas: status.replicas.iter().map(replica).collect(),
+            log_difference: None,
         }
     }
 }
@@ -179,10 +168,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_are_escaped_and_truncated_for_display() {
-        assert_eq!(escape("grüße\n".as_bytes()), "grüße\n");
-        assert_eq!(escape(b"\0\0\0\x07\x0eorder-1\xff"), r"\x00\x00\x00\x07\x0eorder-1\xff");
-        let mut long = "ü".repeat(MAX_VALUE_CHARS + 1);
+    fn values_are_truncated_for_display() {
+        let mut long: Arc<str> = "ü".repeat(MAX_VALUE_CHARS + 1).into();
         shorten(&mut long);
         assert_eq!(long.chars().count(), MAX_VALUE_CHARS + 1);
         assert!(long.ends_with("ü…"));

@@ -6,13 +6,13 @@
 use std::collections::BTreeMap;
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_world::fault::DiskFault;
 use klamm_world::{Fault, LogRecord, PartitionStatus, ReplicaStatus, World};
 
 use super::fates::NamedRecord;
-use crate::report::{ChangedRecord, RecordChange, RecordStatus};
+use crate::report::{AffectedRecords, ChangedRecord, RecordChange, RecordStatus};
 
 /// A record that a producer has sent.
 #[derive(Debug, Clone)]
@@ -54,8 +54,20 @@ struct TrackedPartition {
     records: Vec<TrackedRecord>,
     /// The number of records that were sent with each content.
     sends: BTreeMap<Content, u32>,
-    /// The leader's log as it was when all of `records` were last compared with it.
-    compared: Option<LogVersion>,
+    /// The index in `records` of the latest retried record with each content.
+    retried: BTreeMap<Content, usize>,
+    /// The number of records that have been checked for a missing topic id.
+    identified: usize,
+    compared: Option<Comparison>,
+}
+
+/// The latest comparison of a partition's records with its leader's log.
+#[derive(Debug, Clone, Copy)]
+struct Comparison {
+    version: LogVersion,
+    /// The number of records at that time.
+    records: usize,
+    log_end: i64,
 }
 
 #[derive(Debug, Clone)]
@@ -67,16 +79,17 @@ struct TrackedRecord {
     /// Whether the topic's id is unknown only because no controller has been active since.
     awaits_topic_id: bool,
     is_lost: bool,
-    is_duplicated: bool,
+    /// The offsets of the record's copies, if it is duplicated.
+    copies: Vec<i64>,
 }
 
-/// What identifies the records of a leader's log, apart from deletions.
+/// What identifies the records of a leader's log, apart from deletions and appends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct LogVersion {
     leader: NodeId,
     leader_epoch: i32,
     incarnation: u32,
-    log_end: i64,
+    topic_id: Option<Uuid>,
 }
 
 /// The part of a leader's log that can contain the tracked records.
@@ -112,14 +125,16 @@ impl AcknowledgedRecords {
                 let status = world.partition(&sent.partition.topic, sent.partition.partition);
                 let max_leader_epoch = status.as_ref().map(max_leader_epoch);
                 let tracked = self.partitions.entry(sent.partition.clone()).or_default();
-                tracked.compared = None;
+                if sent.attempts.len() > 1 {
+                    tracked.retried.insert(sent.content.clone(), tracked.records.len());
+                }
                 tracked.records.push(TrackedRecord {
                     awaits_topic_id: sent.topic_id.is_none() && world.active_controller().is_none(),
                     sent,
                     offset,
                     max_leader_epoch,
                     is_lost: false,
-                    is_duplicated: false,
+                    copies: Vec::new(),
                 });
             }
         }
@@ -131,7 +146,7 @@ impl AcknowledgedRecords {
         let Some(tracked) = self.partitions.get(partition) else { return named };
         let log = current_leader(world, partition).map(|(version, status)| LeaderLog {
             status,
-            records: tracked.read_log(world, partition, version.leader),
+            records: tracked.read_log(world, partition, version.leader, 0),
         });
         let topic_id = topic_id(world, partition);
         for record in tracked.records.iter().filter(|record| record.sent.topic_id == topic_id) {
@@ -139,6 +154,37 @@ impl AcknowledgedRecords {
             named.push(NamedRecord { name: record.sent.name.clone(), offset: record.offset, is_lost });
         }
         named
+    }
+
+    /// Returns the records that were lost at the latest comparison, and the duplicated ones.
+    pub(super) fn affected(&self) -> Vec<AffectedRecords> {
+        let mut all: Vec<AffectedRecords> = Vec::new();
+        for (partition, tracked) in &self.partitions {
+            let mut of_partition: Vec<AffectedRecords> = Vec::new();
+            for record in tracked.records.iter().filter(|record| record.is_lost || !record.copies.is_empty())
+            {
+                let (status, copies) = match record.is_lost {
+                    true => (RecordStatus::Lost, Vec::new()),
+                    false => (RecordStatus::Duplicated, record.copies.clone()),
+                };
+                let SentRecord { producer, name, .. } = &record.sent;
+                let changed = ChangedRecord { name: name.clone(), offset: record.offset, copies };
+                match of_partition
+                    .iter_mut()
+                    .find(|other| other.status == status && other.producer == *producer)
+                {
+                    Some(affected) => affected.records.push(changed),
+                    None => of_partition.push(AffectedRecords {
+                        status,
+                        producer: producer.clone(),
+                        partition: partition.clone(),
+                        records: vec![changed],
+                    }),
+                }
+            }
+            all.append(&mut of_partition);
+        }
+        all
     }
 
     /// Returns the changes since the last call.
@@ -155,23 +201,31 @@ impl TrackedPartition {
     fn take_changes(&mut self, world: &World, partition: &TopicPartition) -> Vec<RecordChange> {
         let mut changes = Vec::new();
         if world.active_controller().is_some() {
-            for record in self.records.iter_mut().filter(|record| record.awaits_topic_id) {
+            for record in self.records[self.identified..].iter_mut().filter(|record| record.awaits_topic_id) {
                 record.sent.topic_id = topic_id(world, partition);
-                record.awaits_topic_id = false;
             }
+            self.identified = self.records.len();
         }
         let Some((version, status)) = current_leader(world, partition) else { return changes };
-        if self.records.is_empty() || self.compared == Some(version) {
+        let first: usize = self.first_to_compare(world, partition, version, status.log_end);
+        let comparison = Comparison { version, records: self.records.len(), log_end: status.log_end };
+        if first == self.records.len() {
+            self.compared = Some(comparison);
             return changes;
         }
         let leader = version.leader;
-        let log = LeaderLog { status, records: self.read_log(world, partition, leader) };
-        self.compared = log.records.is_some().then_some(version);
-        let topic_id = topic_id(world, partition);
-        for record in self.records.iter_mut().filter(|record| record.sent.topic_id == topic_id) {
+        let log = LeaderLog { status, records: self.read_log(world, partition, leader, first) };
+        self.compared = log.records.is_some().then_some(comparison);
+        for record in
+            self.records[first..].iter_mut().filter(|record| record.sent.topic_id == version.topic_id)
+        {
             // The copies of records with the same content cannot be attributed.
             let is_unique = self.sends.get(&record.sent.content) == Some(&1);
             let Some((status, changed)) = record.update(&log, is_unique) else { continue };
+            if status == RecordStatus::Restored {
+                // The next comparison looks for the record's copies.
+                self.compared = None;
+            }
             let producer = &record.sent.producer;
             match changes.iter_mut().find(|change| change.status == status && change.producer == *producer) {
                 Some(change) => change.records.push(changed),
@@ -187,16 +241,62 @@ impl TrackedPartition {
         changes
     }
 
-    fn read_log(&self, world: &World, partition: &TopicPartition, leader: NodeId) -> Option<Vec<LogRecord>> {
+    /// Returns the index of the first record whose status can have changed since the latest
+    /// comparison. If the leader has only appended, an earlier record can only have gained a copy.
+    fn first_to_compare(
+        &self,
+        world: &World,
+        partition: &TopicPartition,
+        version: LogVersion,
+        log_end: i64,
+    ) -> usize {
+        let Some(compared) =
+            self.compared.filter(|compared| compared.version == version && compared.log_end <= log_end)
+        else {
+            return 0;
+        };
+        let mut first: usize = compared.records;
+        if self.retried.is_empty() || compared.log_end == log_end {
+            return first;
+        }
+        if has_disk_fault(world, version.leader) {
+            return 0;
+        }
+        let appended = world.records(
+            version.leader,
+            &partition.topic,
+            partition.partition,
+            compared.log_end,
+            usize::MAX,
+        );
+        for stored in appended.unwrap_or_default() {
+            let content = Content {
+                key: stored.key_str().map(str::to_owned),
+                value: stored.value_str().map(str::to_owned),
+            };
+            first = self.retried.get(&content).map_or(first, |index| first.min(*index));
+        }
+        first
+    }
+
+    /// Reads the part of a leader's log that can contain the records from index `first` on.
+    fn read_log(
+        &self,
+        world: &World,
+        partition: &TopicPartition,
+        leader: NodeId,
+        first: usize,
+    ) -> Option<Vec<LogRecord>> {
         if has_disk_fault(world, leader) {
             return None;
         }
         let TopicPartition { topic, partition } = partition;
         // The copies of a retried record can be at any offset.
-        if self.records.iter().any(TrackedRecord::was_retried) {
+        let records: &[TrackedRecord] = &self.records[first..];
+        if records.iter().any(TrackedRecord::was_retried) {
             return world.records(leader, topic, *partition, 0, usize::MAX);
         }
-        let offsets = || self.records.iter().map(|record| record.offset);
+        let offsets = || records.iter().map(|record| record.offset);
         let (first, last) = (offsets().min()?, offsets().max()?);
         world.records(leader, topic, *partition, first, usize::try_from(last - first + 1).ok()?)
     }
@@ -217,10 +317,10 @@ impl TrackedRecord {
         } else if presence == Presence::Present && self.is_lost {
             self.is_lost = false;
             RecordStatus::Restored
-        } else if is_unique && self.was_retried() && !self.is_duplicated {
-            copies = self.copies(log);
-            self.is_duplicated = copies.len() > 1;
-            self.is_duplicated.then_some(RecordStatus::Duplicated)?
+        } else if is_unique && self.was_retried() && self.copies.is_empty() {
+            copies = Some(self.find_copies(log)).filter(|copies| copies.len() > 1)?;
+            self.copies.clone_from(&copies);
+            RecordStatus::Duplicated
         } else {
             return None;
         };
@@ -263,7 +363,7 @@ impl TrackedRecord {
     }
 
     /// Returns the offsets that the record's Produce requests have written.
-    fn copies(&self, log: &LeaderLog) -> Vec<i64> {
+    fn find_copies(&self, log: &LeaderLog) -> Vec<i64> {
         let attempts = &self.sent.attempts;
         let is_from_attempt = |stored: &LogRecord| match stored.is_log_append_time {
             true => attempts.first().is_some_and(|first| stored.timestamp >= *first),
@@ -309,18 +409,32 @@ fn current_leader(world: &World, partition: &TopicPartition) -> Option<(LogVersi
     let log = *status.logs.get(&leader)?;
     let incarnation = world.nodes().into_iter().find(|node| node.node == leader)?.incarnation;
     let is_current = log.leader_epoch == status.leader_epoch && log.leader_epoch == max_leader_epoch(&status);
-    let version = LogVersion { leader, leader_epoch: log.leader_epoch, incarnation, log_end: log.log_end };
+    let version = LogVersion {
+        leader,
+        leader_epoch: log.leader_epoch,
+        incarnation,
+        topic_id: topic_id(world, partition),
+    };
     is_current.then_some((version, log))
 }
 
-/// Returns `true` if reading a broker's disk could fire a fault, or return corrupt records.
 fn has_disk_fault(world: &World, broker: NodeId) -> bool {
-    world.faults().iter().any(|status| match &status.fault {
-        Fault::Disk { node, fault } if *node == broker => match fault {
+    brokers_with_disk_faults(world).contains(&broker)
+}
+
+/// Returns the brokers on which reading the disk could fire a fault, or return corrupt records.
+pub(super) fn brokers_with_disk_faults(world: &World) -> SortedSet<NodeId> {
+    let mut brokers: SortedSet<NodeId> = SortedSet::new();
+    for status in world.faults() {
+        let Fault::Disk { node, fault } = status.fault else { continue };
+        let affects_reads: bool = match fault {
             DiskFault::BitRot { .. } => true,
             DiskFault::AtPowerLoss { .. } | DiskFault::Full { .. } => false,
             _ => status.armed,
-        },
-        _ => false,
-    })
+        };
+        if affects_reads {
+            brokers.insert(node);
+        }
+    }
+    brokers
 }

@@ -63,7 +63,7 @@ impl<T: Backend> Runner<T> {
     ) -> (String, Option<String>) {
         for broker in brokers {
             let ticket = self.backend.send(ADMIN_CLIENT, broker, key, version, request.clone());
-            if let Some(response) = self.await_response(ticket)
+            if let Some(response) = self.await_admin_response(ticket)
                 && !matches!(response, RequestOutcome::Disconnected)
             {
                 return requests::admin_result(&response);

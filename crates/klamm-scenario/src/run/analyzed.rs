@@ -6,7 +6,7 @@ use klamm_sim_client::ClientEvent;
 use klamm_sorted::SortedMap;
 use klamm_world::{ClientMessage, Input, LinkSettings, Output, World};
 
-use super::{OpenError, Runner, SimulatedBackend, line_of};
+use super::{LineIndex, OpenError, Runner, SimulatedBackend};
 use crate::report::Failure;
 
 /// The result of [`run_analyzed`].
@@ -41,8 +41,9 @@ pub fn run_analyzed(name: &str, text: &str) -> Result<AnalyzedRun, OpenError> {
     let mut runner = Runner::new(backend);
     runner.set_up(run).map_err(OpenError::SetupFailed)?;
     let mut result = AnalyzedRun::default();
+    let lines = LineIndex::new(text);
     for planned in &run.steps {
-        runner.line = line_of(text, planned);
+        runner.line = lines.line_of(planned);
         if let Some(failure) = runner.step(&planned.step).pop() {
             result.failed_steps.push(FailedStep { line: runner.line, failure });
         }

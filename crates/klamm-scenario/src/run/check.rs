@@ -35,6 +35,9 @@ impl<T: Backend> Runner<T> {
                 _ => Vec::new(),
             };
             if let Some(failure) = failures.first_mut() {
+                if matches!(expectation, Expectation::Leads { .. }) {
+                    failure.explanation = self.explain_balance();
+                }
                 let missing = missing.into_iter().filter(|event| self.find(event).next().is_none());
                 missing.for_each(|event| failure.actual.push_str(&self.near_misses(event)));
             }
@@ -96,6 +99,13 @@ impl<T: Backend> Runner<T> {
                 self.check_load(client, *at_least, *failed, *lost)
             }
             Expectation::Broker { broker, facts } => self.check_broker(*broker, facts),
+            Expectation::Leads { broker, count } => {
+                let leads =
+                    self.leader_balance().and_then(|balance| Some(balance.brokers.get(broker)?.leads));
+                let mut check = Check::new(format!("broker {broker}"));
+                check.number("leads", *count, leads.and_then(|leads| i64::try_from(leads).ok()));
+                check.failures
+            }
             Expectation::Controller { controller, facts } => self.check_controller(*controller, facts),
             Expectation::Topic { topic, exists, partitions } => {
                 let count = self.backend.topics().get(topic.as_bytes()).copied();
@@ -311,10 +321,11 @@ impl<T: Backend> Runner<T> {
         expected: &[RecordPattern],
     ) -> Vec<Failure> {
         let mut actual = self.records(broker, at);
-        actual.retain(|(offset, ..)| from.is_none_or(|from| *offset >= from));
+        actual.retain(|record| from.is_none_or(|from| record.offset >= from));
         let passes = actual.len() == expected.len()
-            && actual.iter().zip(expected).all(|((_, epoch, value), pattern)| {
-                pattern.value == *value && pattern.epoch.is_none_or(|expected| expected == *epoch)
+            && actual.iter().zip(expected).all(|(record, pattern)| {
+                (pattern.value == *record.value || pattern.value == record.label())
+                    && pattern.epoch.is_none_or(|expected| expected == record.epoch)
             });
         if passes {
             return Vec::new();
@@ -552,12 +563,13 @@ fn describe_patterns(patterns: &[RecordPattern]) -> String {
 
 /// Describes the records of a log: `a b (epoch 0, offsets 0 to 1), c (epoch 1, offset 2)`.
 fn describe_records(records: &[Record]) -> String {
-    let follows = |(offset, epoch, _): &Record, next: &Record| (offset + 1, *epoch) == (next.0, next.1);
+    let follows =
+        |record: &Record, next: &Record| (record.offset + 1, record.epoch) == (next.offset, next.epoch);
     let groups = records.chunk_by(follows).map(|group| {
-        let values: Vec<_> = group.iter().map(|(.., value)| value.as_str()).collect();
-        let (first, epoch, _) = &group[0];
+        let values: Vec<_> = group.iter().map(Record::label).collect();
+        let Record { offset: first, epoch, .. } = &group[0];
         let offsets = match group {
-            [_, .., (last, ..)] => format!("offsets {first} to {last}"),
+            [_, .., Record { offset: last, .. }] => format!("offsets {first} to {last}"),
             _ => format!("offset {first}"),
         };
         format!("{} (epoch {epoch}, {offsets})", values.join(" "))

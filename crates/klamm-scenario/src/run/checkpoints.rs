@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use klamm_world::World;
 
-use super::{Options, Runner, Session, SimulatedBackend, line_of};
+use super::{LineIndex, Options, Runner, Session, SimulatedBackend};
 use crate::backend::Backend as _;
 use crate::plan::Run;
 
@@ -25,7 +25,8 @@ pub(super) struct ScriptRun {
 
 impl ScriptRun {
     pub(super) fn new(text: &str, run: Run, options: Options) -> Self {
-        let lines = run.steps.iter().map(|step| line_of(text, step)).collect();
+        let index = LineIndex::new(text);
+        let lines = run.steps.iter().map(|step| index.line_of(step)).collect();
         Self { run, options, lines }
     }
 
@@ -123,6 +124,9 @@ impl Runner<SimulatedBackend> {
             share: self.share.clone(),
             is_live: self.is_live,
             max_records: self.max_records,
+            states: self.states,
+            tracked: self.tracked.clone(),
+            changes: self.changes.clone(),
         })
     }
 }

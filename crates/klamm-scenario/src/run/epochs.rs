@@ -7,6 +7,7 @@ use klamm_wire::internal::Schema as _;
 use klamm_wire::internal::txn::{TransactionLogKey, TransactionLogValue, TransactionRecordKey};
 use klamm_wire::{ErrorCode, StrBytes};
 
+use super::wait::Timeouts;
 use super::{Runner, requests};
 use crate::backend::{Backend, RequestOutcome};
 use crate::step::TransactionStep;
@@ -19,7 +20,7 @@ const ADMIN_CLIENT_ID: &str = "__admin_client";
 impl<T: Backend> Runner<T> {
     /// Writes the transaction log record of a transactional id directly, as an admin client may
     /// (`AdminUtils`). The coordinator sees the new epoch after it reloads its log.
-    pub(super) fn write_epoch(&mut self, step: &TransactionStep, epoch: i16) -> String {
+    pub(super) fn write_epoch(&mut self, step: &TransactionStep, epoch: i16, timeouts: Timeouts) -> String {
         let Some(producer) = self.producers.get(&step.client) else { return String::new() };
         let (Some(spec), Some(ProducerIdAndEpoch { id: producer_id, .. })) =
             (producer.spec().transactional.clone(), producer.id_and_epoch())
@@ -53,7 +54,7 @@ impl<T: Backend> Runner<T> {
         let client = self.temporary_client();
         self.backend.set_client_id(client, ADMIN_CLIENT_ID);
         let ticket = self.backend.send(client, leader, requests::PRODUCE.0, requests::PRODUCE.1, request);
-        match self.await_response(ticket) {
+        match self.await_response_within(ticket, timeouts) {
             Some(RequestOutcome::Response(response)) => {
                 errors::for_code(requests::produced(&response).0).name().to_owned()
             }

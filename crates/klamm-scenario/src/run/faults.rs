@@ -17,6 +17,8 @@ pub(super) struct InjectedFault {
     pub(super) id: FaultId,
     name: Option<String>,
     may_not_fire: bool,
+    /// For a link of a `cut` step, the id of the step's first link.
+    cut: Option<FaultId>,
     /// The line number of the step.
     pub(super) line: usize,
 }
@@ -39,6 +41,10 @@ impl<T: Backend> Runner<T> {
         if self.is_live {
             self.release_names(all);
         }
+        let first_id: Option<FaultId> = self.backend.next_fault_id();
+        let is_cut: bool = all
+            .iter()
+            .all(|inject| matches!(inject.fault.as_basic(), Some(Fault::Network(NetworkFault::Cut { .. }))));
         for inject in all {
             let Some(id) = self.backend.next_fault_id() else { break };
             let basic = inject.fault.as_basic();
@@ -70,6 +76,7 @@ impl<T: Backend> Runner<T> {
                 id,
                 name: inject.name.clone(),
                 may_not_fire: inject.may_not_fire,
+                cut: first_id.filter(|_| is_cut),
                 line: self.line,
             });
         }
@@ -219,11 +226,14 @@ impl<T: Backend> Runner<T> {
         Some(format!(", and topic `{topic}` does not exist{suggestion}"))
     }
 
-    /// Returns `true` if the fault, or another with the same name, has fired.
+    /// Returns `true` if the fault, another with the same name, or another link of the same `cut`
+    /// has fired.
     fn any_fired(&self, fault: &InjectedFault) -> bool {
-        match &fault.name {
-            Some(name) => self.fired(name) > 0,
-            None => self.status(fault.id).is_some_and(|status| status.fired > 0),
+        let has_fired = |fault: &InjectedFault| self.status(fault.id).is_some_and(|status| status.fired > 0);
+        match (&fault.name, fault.cut) {
+            (Some(name), _) => self.fired(name) > 0,
+            (None, Some(_)) => self.faults.iter().any(|link| link.cut == fault.cut && has_fired(link)),
+            (None, None) => has_fired(fault),
         }
     }
 }

@@ -60,7 +60,7 @@ impl<T: Backend> Runner<T> {
         let leader = self.backend.partition(&of.topic, of.partition).and_then(|status| status.leader);
         let leader = leader.ok_or_else(|| ErrorCode::LeaderNotAvailable.name().to_owned())?;
         let ticket = self.backend.send(ADMIN_CLIENT, leader, key, version, request);
-        match self.await_response(ticket) {
+        match self.await_admin_response(ticket) {
             Some(RequestOutcome::Response(response)) => Ok(*response),
             _ => Err("DISCONNECTED".to_owned()),
         }

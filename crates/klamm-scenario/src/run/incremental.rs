@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::checkpoints::{Checkpoints, PausedRun, ScriptRun};
-use super::{Options, Runner, SimulatedBackend, setup_failure};
+use super::{LineIndex, Options, Runner, SimulatedBackend, setup_failure};
 use crate::backend::Transport as _;
 use crate::error::ScenarioErrors;
 use crate::plan;
@@ -70,9 +70,9 @@ impl IncrementalRunner {
             partial.omitted.push(paused.steps - entries.len());
             report.entries = entries;
             if let Some(message) = setup_error {
-                report.entries.push(paused.runner.create_entry(text, None, vec![setup_failure(message)]));
+                report.entries.push(paused.runner.create_entry(None, vec![setup_failure(message)]));
             }
-            paused.runner.finish_run(text, report.passed(), &mut report);
+            paused.runner.finish_run(&mut report);
             partial.reports.push(report);
         }
         Ok(partial)
@@ -98,9 +98,13 @@ impl IncrementalRunner {
         };
         let end = wanted.end.min(script.run.steps.len());
         let mut saved_at = paused.runner.backend.now();
+        let lines = LineIndex::new(text);
         for at in paused.steps..end {
             paused.steps += 1;
-            if !paused.runner.steps(text, &script.run.steps[at..=at], &mut entries) {
+            let entry: TimelineEntry = paused.runner.run_planned(&lines, &script.run.steps[at]);
+            let has_failed: bool = !entry.failures.is_empty();
+            entries.push(entry);
+            if has_failed {
                 break;
             }
             if at < wanted.start {

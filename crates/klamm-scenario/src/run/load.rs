@@ -66,14 +66,14 @@ impl<T: Backend> Runner<T> {
                 let records = self.records(leader, partition).into_iter();
                 logs.insert(
                     partition,
-                    records.map(|(at, _, value)| (at, value)).collect::<SortedMap<_, _>>(),
+                    records.map(|record| (record.offset, record.value)).collect::<SortedMap<_, _>>(),
                 );
             }
             let log = logs.get(partition)?;
             let is_present = match offset {
                 // With `acks=0` the offset is unknown.
-                -1 => log.values().any(|stored| stored == value),
-                offset => log.get(offset) == Some(value),
+                -1 => log.values().any(|stored| **stored == **value),
+                offset => log.get(offset).is_some_and(|stored| **stored == **value),
             };
             lost += usize::from(!is_present);
         }

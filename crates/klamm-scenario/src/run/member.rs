@@ -79,6 +79,8 @@ impl<T: Backend> Runner<T> {
         timeout: Duration,
     ) -> Vec<Failure> {
         let Some(client) = self.member(name) else { return Vec::new() };
+        let history_start: u64 =
+            self.backend.with_world(|world| world.client_history().recorded()).unwrap_or(0);
         let Some(id) = self.backend.submit_client_op(client, op.clone().into()) else { return Vec::new() };
         if !wait {
             return Vec::new();
@@ -86,7 +88,7 @@ impl<T: Backend> Runner<T> {
         let is_complete = |runner: &Self| runner.op_result(client, id).is_some();
         self.wait(timeout, is_complete);
         if matches!(op, ConsumerOp::Poll { .. }) {
-            self.report_position_changes(name, client, id);
+            self.report_position_changes(name, client, id, history_start);
         }
         self.report_op(name, client, id);
         let actual = self.op_error(client, id);
@@ -110,9 +112,9 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Reports each position that a reset or a truncation has moved during a poll.
-    fn report_position_changes(&mut self, name: &str, client: ClientId, id: OpId) {
+    fn report_position_changes(&mut self, name: &str, client: ClientId, id: OpId, history_start: u64) {
         self.backend.with_world(|world| {
-            for entry in world.client_history().entries() {
+            for entry in world.client_history().since(history_start) {
                 if let HistoryEvent::Positioned { partition, from: Some(from), to, cause } = &entry.event
                     && entry.client == client
                     && entry.op == Some(id)

@@ -9,6 +9,7 @@ use klamm_world::scripted::GroupProtocol;
 
 use super::result_lines::outcome;
 use super::txn::find_coordinator;
+use super::wait::Timeouts;
 use super::{ADMIN_CLIENT, Runner};
 use crate::backend::{Backend, RequestOutcome};
 use crate::report::{ClientResult, Failure};
@@ -35,6 +36,7 @@ impl<T: Backend> Runner<T> {
             return failed(ErrorCode::UnknownMemberId);
         };
         let Some(group) = spec.member.group.clone() else { return failed(ErrorCode::InvalidGroupId) };
+        let timeouts: Timeouts = Timeouts::per_request(spec.request_timeout);
         let member = self.backend.client_member(client);
         let generation = step.generation.or_else(|| member.as_ref().map(|member| member.generation));
         let generation = generation.unwrap_or(-1);
@@ -58,15 +60,16 @@ impl<T: Backend> Runner<T> {
                     .with_topics(offsets::offset_commit_topics([(partition, *offset, -1)]));
                 // From version 9 on a generation may be a member epoch (KIP-848).
                 let max_version = if group.protocol == GroupProtocol::Consumer { 9 } else { 8 };
-                let version = match self.negotiate_version(ADMIN_CLIENT, ApiKey::OffsetCommit, max_version) {
-                    Ok(version) => version,
-                    Err(error) => return failed(error),
-                };
+                let version =
+                    match self.negotiate_version(ADMIN_CLIENT, ApiKey::OffsetCommit, max_version, timeouts) {
+                        Ok(version) => version,
+                        Err(error) => return failed(error),
+                    };
                 (ApiKey::OffsetCommit, version, Request::OffsetCommit(request))
             }
         };
         let find = find_coordinator(CoordinatorType::Group, &group.group_id);
-        let coordinator = match self.coordinator_of(ADMIN_CLIENT, find) {
+        let coordinator = match self.coordinator_of(ADMIN_CLIENT, find, timeouts) {
             Ok(coordinator) => coordinator,
             Err(error) => return failed(error),
         };
@@ -76,7 +79,7 @@ impl<T: Backend> Runner<T> {
             return None;
         }
         let ticket = self.backend.send(ADMIN_CLIENT, coordinator, key, version, request);
-        Some(match self.await_response(ticket) {
+        Some(match self.await_response_within(ticket, timeouts) {
             Some(RequestOutcome::Response(response)) => errors::first_error(&response).name().to_owned(),
             _ => "DISCONNECTED".to_owned(),
         })

@@ -15,6 +15,8 @@ mod fates;
 mod faults;
 mod groups;
 mod hanging;
+mod leaders;
+mod line_index;
 mod load;
 mod maintenance;
 mod member;
@@ -33,7 +35,9 @@ mod result_lines;
 mod session;
 mod share;
 mod simulated;
+mod summary;
 mod symptoms;
+mod tracked_state;
 mod txn;
 mod users;
 mod voters;
@@ -44,18 +48,21 @@ use std::time::Duration;
 use klamm_common::{EventId, Rng, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
-use klamm_world::{Fault, LinkSettings};
+use klamm_world::{ChangeReader, Fault, LinkSettings};
 
 use self::acknowledged::AcknowledgedRecords;
 use self::blocked::BlockedPartitions;
 use self::consumer::Consumer;
 use self::faults::InjectedFault;
+use self::line_index::LineIndex;
 use self::member::Members;
 use self::producer::Producer;
 use self::sasl::SaslBackend;
+use self::tracked_state::TrackedState;
 use crate::backend::Backend;
+use crate::error::{ScenarioError, ScenarioErrors};
 use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
-use crate::report::{ClientResult, Failure, Report, TimelineEntry};
+use crate::report::{ClientResult, Failure, Report, Summary, TimelineEntry, json};
 use crate::step::{AdminOp, Step, When};
 
 pub use self::incremental::{IncrementalRunner, PartialReports};
@@ -71,6 +78,20 @@ pub struct Options {
     /// Varies latencies and interleavings by adding a random delay, derived from the seed, to the
     /// links between nodes.
     pub vary: bool,
+    /// How much of the cluster's state each timeline entry has. [`IncrementalRunner`] ignores it.
+    pub states: StateDetail,
+}
+
+/// How much of the cluster's state each timeline entry has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum StateDetail {
+    /// Every partition and record. The size of a report then grows quadratically with its steps.
+    #[default]
+    Full,
+    /// Like `Full`, but a run ends with an error once its states exceed this many MiB of JSON.
+    FullUpTo { mib: usize },
+    /// Only what the text report shows: the partitions that have changed, without their records.
+    Abbreviated,
 }
 
 impl Options {
@@ -130,7 +151,12 @@ fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
 }
 
 /// Runs every Kafka version and variant of a plan in simulated time.
-pub(crate) fn run(file: &str, text: &str, plan: &Plan, options: Options) -> Vec<Report> {
+pub(crate) fn run(
+    file: &str,
+    text: &str,
+    plan: &Plan,
+    options: Options,
+) -> Result<Vec<Report>, ScenarioErrors> {
     run_in(file, text, plan, options, |setup| {
         Ok(SimulatedBackend::new(setup.cluster, setup.seed, setup.link_delay))
     })
@@ -143,13 +169,14 @@ pub(crate) fn run_in<T: Backend>(
     plan: &Plan,
     options: Options,
     mut open: impl FnMut(&RunSetup<'_>) -> Result<T, String>,
-) -> Vec<Report> {
+) -> Result<Vec<Report>, ScenarioErrors> {
     let mut reports = Vec::new();
+    let lines = LineIndex::new(text);
     for run in &plan.runs {
         let (seed, link_delay) = options.seed_and_link_delay(run);
         let mut report = Report::new(file, plan, run, seed);
         let requirements = run.steps.iter().flat_map(|planned| {
-            let line = line_of(text, planned);
+            let line = lines.line_of(planned);
             requirements_of(&planned.step).into_iter().map(move |requested| (line, requested))
         });
         let variant = run.variant.as_deref();
@@ -160,26 +187,58 @@ pub(crate) fn run_in<T: Backend>(
             variant,
             requirements: requirements.collect(),
         }) {
-            Ok(backend) => execute_run(text, run, Runner::new(backend), &mut report),
+            Ok(backend) => {
+                let runner = Runner { states: options.states, ..Runner::new(backend) };
+                execute_run(&lines, run, runner, &mut report)
+                    .map_err(|error| ScenarioErrors::new(file, text, vec![error]))?;
+            }
             Err(message) => report.entries.push(TimelineEntry::failed(setup_failure(message))),
         }
         reports.push(report);
     }
-    reports
+    Ok(reports)
 }
 
 fn setup_failure(message: String) -> Failure {
     Failure::new("cluster setup", "the cluster starts and its topics are created", message)
 }
 
-/// Executes one run.
-fn execute_run<T: Backend>(text: &str, run: &Run, mut runner: Runner<T>, report: &mut Report) {
+/// Executes one run. Returns an error if its report becomes too large.
+fn execute_run<T: Backend>(
+    lines: &LineIndex,
+    run: &Run,
+    mut runner: Runner<T>,
+    report: &mut Report,
+) -> Result<(), ScenarioError> {
     if let Err(message) = runner.set_up(run) {
-        report.entries.push(runner.create_entry(text, None, vec![setup_failure(message)]));
-        return;
+        report.entries.push(runner.create_entry(None, vec![setup_failure(message)]));
+        return Ok(());
     }
-    let passed = runner.steps(text, &run.steps, &mut report.entries);
-    runner.finish_run(text, passed, report);
+    let mut json_size: usize = 0;
+    for planned in &run.steps {
+        let entry: TimelineEntry = runner.run_planned(lines, planned);
+        if let StateDetail::FullUpTo { mib } = runner.states {
+            json_size += json::estimate_size(&entry.state);
+            if json_size >> 20 >= mib {
+                return Err(report_too_large(mib, report.entries.len(), planned));
+            }
+        }
+        let has_failed: bool = !entry.failures.is_empty();
+        report.entries.push(entry);
+        if has_failed {
+            break;
+        }
+    }
+    runner.finish_run(report);
+    Ok(())
+}
+
+fn report_too_large(mib: usize, earlier_steps: usize, planned: &PlannedStep) -> ScenarioError {
+    let message = format!("the report exceeds the limit of {mib} MiB at step {}", earlier_steps + 1);
+    ScenarioError::new(message, planned.span, "the run stopped here").help(
+        "JSON and HTML reports repeat every partition and record for each step; use the text output, which has no \
+         limit, or fewer steps",
+    )
 }
 
 /// Returns a random link delay of up to a few milliseconds, derived from the seed.
@@ -189,12 +248,6 @@ fn random_link_delay(seed: u64) -> LinkSettings {
         latency: Duration::from_micros(rng.below(2_000)),
         jitter: Duration::from_micros(rng.below(3_000)),
     }
-}
-
-/// Returns the 1-based line number of a step.
-fn line_of(text: &str, planned: &PlannedStep) -> usize {
-    let before = &text.as_bytes()[..planned.span.start.min(text.len())];
-    1 + before.iter().filter(|byte| **byte == b'\n').count()
 }
 
 struct Runner<T> {
@@ -221,6 +274,9 @@ struct Runner<T> {
     is_live: bool,
     /// The number of latest records of each log that timeline entries show.
     max_records: usize,
+    states: StateDetail,
+    tracked: TrackedState,
+    changes: ChangeReader,
 }
 
 impl Report {
@@ -235,6 +291,7 @@ impl Report {
             seed,
             skipped: 0,
             entries: Vec::new(),
+            summary: Summary::default(),
         }
     }
 }
@@ -271,6 +328,9 @@ impl<T: Backend> Runner<T> {
             share: SortedMap::new(),
             is_live: false,
             max_records: usize::MAX,
+            states: StateDetail::Full,
+            tracked: TrackedState::default(),
+            changes: ChangeReader::default(),
         }
     }
 
@@ -301,19 +361,11 @@ impl<T: Backend> Runner<T> {
         Ok(())
     }
 
-    /// Runs steps until one fails, adding a timeline entry for each. Returns `false` if a step
-    /// failed.
-    fn steps(&mut self, text: &str, steps: &[PlannedStep], entries: &mut Vec<TimelineEntry>) -> bool {
-        for planned in steps {
-            self.line = line_of(text, planned);
-            let failures = self.run_step(&planned.step);
-            let failed = !failures.is_empty();
-            entries.push(self.create_entry(text, Some(planned), failures));
-            if failed {
-                return false;
-            }
-        }
-        true
+    /// Runs a step and returns its timeline entry.
+    fn run_planned(&mut self, lines: &LineIndex, planned: &PlannedStep) -> TimelineEntry {
+        self.line = lines.line_of(planned);
+        let failures: Vec<Failure> = self.run_step(&planned.step);
+        self.create_entry(Some(planned), failures)
     }
 
     /// Runs a step, and explains its failures and the partitions that are blocked after it.
@@ -327,15 +379,16 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Adds the results that are known only after the last step.
-    fn finish_run(&mut self, text: &str, passed: bool, report: &mut Report) {
+    fn finish_run(&mut self, report: &mut Report) {
         report.skipped = self.skipped;
-        if !passed {
+        report.summary = self.summary();
+        if !report.passed() {
             return;
         }
         let unfired = self.unfired();
         // In real time, whether a fault fires before the next step is a race.
         if !unfired.is_empty() && self.backend.tolerance().is_zero() {
-            report.entries.push(self.create_entry(text, None, unfired));
+            report.entries.push(self.create_entry(None, unfired));
         }
     }
 
@@ -368,9 +421,10 @@ impl<T: Backend> Runner<T> {
     fn trace_from(&self, from: u64) -> Vec<TraceEvent> {
         let events = self.backend.with_world(|world| {
             let trace = world.trace();
-            let kept = trace.events().len() as u64;
-            let skip = from.saturating_sub(trace.recorded() - kept);
-            trace.events().skip(usize::try_from(skip).unwrap_or(usize::MAX)).cloned().collect()
+            let new: usize = usize::try_from(trace.recorded().saturating_sub(from)).unwrap_or(usize::MAX);
+            let mut events: Vec<TraceEvent> = trace.events().rev().take(new).cloned().collect();
+            events.reverse();
+            events
         });
         events.unwrap_or_default()
     }
@@ -382,20 +436,22 @@ impl<T: Backend> Runner<T> {
 
     /// Takes the client results since the last timeline entry.
     fn take_client_results(&mut self) -> Vec<ClientResult> {
+        let now: Timestamp = self.backend.now();
         let mut client_results: Vec<_> =
-            self.producers.values_mut().flat_map(Producer::take_results).collect();
+            self.producers.values_mut().flat_map(|producer| producer.take_results(now)).collect();
         client_results.append(&mut self.client_results);
         client_results
     }
 
-    fn create_entry(
-        &mut self,
-        text: &str,
-        planned: Option<&PlannedStep>,
-        failures: Vec<Failure>,
-    ) -> TimelineEntry {
+    fn create_entry(&mut self, planned: Option<&PlannedStep>, failures: Vec<Failure>) -> TimelineEntry {
         let trace = self.trace_from(self.traced);
-        let explained = self.backend.with_world(|world| world.changes_after(EventId(self.traced)));
+        if self.is_live {
+            // A live cluster can be restored to an earlier state between two steps.
+            self.changes = ChangeReader::default();
+        }
+        let explained = self.backend.with_world(|world| self.changes.read(world, EventId(self.traced)));
+        let has_all_events: bool = self.traced + trace.len() as u64 == self.recorded();
+        let state = self.state_after_step(has_all_events.then_some(&trace[..]), !failures.is_empty());
         self.traced = self.recorded();
         let is_note = planned.is_some_and(|planned| matches!(planned.step, Step::Note(_)));
         // Reports show only the text of a note, so the next step gets the changes.
@@ -409,7 +465,7 @@ impl<T: Backend> Runner<T> {
         TimelineEntry {
             at: self.backend.now().since(self.started_at),
             started_at: self.started_at,
-            line: planned.map_or(0, |planned| line_of(text, planned)),
+            line: planned.map_or(0, |_| self.line),
             text: match planned.map(|planned| (&planned.step, &planned.text)) {
                 Some((Step::Note(prose), _)) => prose.clone(),
                 Some((_, text)) => text.clone(),
@@ -427,7 +483,7 @@ impl<T: Backend> Runner<T> {
             blocked_facts: self.blocked.take_facts(),
             failures,
             trace,
-            state: self.snapshot(),
+            state,
         }
     }
 }

@@ -2,16 +2,14 @@
 
 use std::time::Duration;
 
-use klamm_common::is_internal_topic;
-use klamm_common::{NodeId, TopicPartition};
+use klamm_common::{NodeId, TopicPartition, TraceEvent, is_internal_topic};
 use klamm_metadata::MetadataImage;
 use klamm_wire::Uuid;
 use klamm_world::World;
 
-use super::{Runner, acknowledged};
+use super::{Runner, StateDetail, acknowledged};
 use crate::backend::Backend;
-use crate::report::state::record;
-use crate::report::{PartitionState, State};
+use crate::report::{LogState, PartitionState, Record, State};
 
 impl<T: Backend> Runner<T> {
     /// Returns the partitions of all non-internal topics.
@@ -87,6 +85,22 @@ impl<T: Backend> Runner<T> {
         lines.chain(fenced).collect::<Vec<_>>().join("\n")
     }
 
+    /// Returns the state for a step's timeline entry. `events` are the step's trace events, or
+    /// `None` if the trace has dropped some.
+    pub(super) fn state_after_step(&mut self, events: Option<&[TraceEvent]>, has_failed: bool) -> State {
+        if self.is_live {
+            return self.snapshot();
+        }
+        let state: Option<State> = self.backend.with_world(|world| {
+            self.tracked.update(world, events);
+            match self.states {
+                StateDetail::Full | StateDetail::FullUpTo { .. } => self.tracked.full(world),
+                StateDetail::Abbreviated => self.tracked.abbreviated(world, has_failed),
+            }
+        });
+        state.unwrap_or_else(|| self.snapshot())
+    }
+
     pub(super) fn snapshot(&self) -> State {
         if let Some(state) = self.backend.with_world(|world| State::of(world, self.max_records)) {
             return state;
@@ -94,19 +108,15 @@ impl<T: Backend> Runner<T> {
         // For an external cluster, only the client-visible metadata is available.
         let partitions = self.partitions().into_iter().filter_map(|at| {
             let status = self.backend.partition(&at.topic, at.partition)?;
-            Some((at, PartitionState::new(&status, |_, _| Vec::new())))
+            Some((at, PartitionState::new(&status, |_, log| Some(LogState::new(log, Vec::<Record>::new())))))
         });
         State { partitions: partitions.collect(), ..State::default() }
     }
 
-    /// Returns a replica's records as offset, leader epoch and value.
-    pub(super) fn records(
-        &self,
-        broker: klamm_common::NodeId,
-        at: &TopicPartition,
-    ) -> Vec<(i64, i32, String)> {
+    /// Returns a replica's records.
+    pub(super) fn records(&self, broker: NodeId, at: &TopicPartition) -> Vec<Record> {
         let stored = self.backend.stored_log(broker, &at.topic, at.partition).unwrap_or_default();
-        stored.records.into_iter().map(record).collect()
+        stored.records.into_iter().map(Record::from).collect()
     }
 }
 

@@ -1,13 +1,12 @@
 //! The `list-offsets` step (ListOffsets).
 
-use std::time::Duration;
-
 use klamm_common::{NodeId, TopicPartition};
 use klamm_sim_client::rules::offsets;
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
+use super::wait::Timeouts;
 use super::{Runner, requests};
-use crate::backend::{Backend, RequestOutcome, Ticket};
+use crate::backend::{Backend, RequestOutcome};
 use crate::report::Failure;
 use crate::step::{ListOffsets, OffsetSpec};
 
@@ -49,12 +48,13 @@ impl<T: Backend> Runner<T> {
             return Err(ErrorCode::UnknownServerError.name().to_owned());
         };
         let (client, timeout, read_committed) = consumer.request_settings();
+        let timeouts: Timeouts = Timeouts::per_request(timeout);
         let leader = match spec.broker {
             Some(broker) => broker,
-            None => self.leader_of(client, &spec.partition, timeout)?,
+            None => self.leader_of(client, &spec.partition, timeouts)?,
         };
         let version = self
-            .negotiate_version(client, ApiKey::ListOffsets, VERSION)
+            .negotiate_version(client, ApiKey::ListOffsets, VERSION, timeouts)
             .map_err(|error| error.to_string())?;
         let timestamp = match spec.offset_spec {
             OffsetSpec::Latest => offsets::LATEST,
@@ -72,7 +72,7 @@ impl<T: Backend> Runner<T> {
         let request = offsets::list_offsets(&spec.partition.topic, [partition], timestamp, read_committed);
         let ticket =
             self.backend.send(client, leader, ApiKey::ListOffsets, version, Request::ListOffsets(request));
-        match self.await_response_within(ticket, timeout) {
+        match self.await_response_within(ticket, timeouts) {
             Some(RequestOutcome::Response(response)) => offsets::listed_offset(&response)
                 .map(|found| found.offset)
                 .map_err(|error| error.name().to_owned()),
@@ -86,14 +86,14 @@ impl<T: Backend> Runner<T> {
         &mut self,
         client: u32,
         partition: &TopicPartition,
-        timeout: Duration,
+        timeouts: Timeouts,
     ) -> Result<NodeId, String> {
         let (key, version) = requests::METADATA;
         let mut error = "DISCONNECTED";
         for broker in self.backend.brokers() {
             let request = requests::metadata(&partition.topic, false);
             let ticket = self.backend.send(client, broker, key, version, request);
-            match self.await_response_within(ticket, timeout) {
+            match self.await_response_within(ticket, timeouts) {
                 Some(RequestOutcome::Response(response)) => {
                     return requests::leader(&response, partition.partition);
                 }
@@ -102,22 +102,5 @@ impl<T: Backend> Runner<T> {
             }
         }
         Err(error.to_owned())
-    }
-
-    /// Waits up to `time` for a response. On timeout, closes the connection.
-    fn await_response_within(&mut self, ticket: Ticket, time: Duration) -> Option<RequestOutcome> {
-        let until = self.backend.now() + time;
-        loop {
-            if let Some(response) = self.backend.poll_response(ticket) {
-                return Some(response);
-            }
-            if !self.tick(until) {
-                let response = self.backend.poll_response(ticket);
-                if response.is_none() {
-                    self.backend.cancel(ticket);
-                }
-                return response;
-            }
-        }
     }
 }

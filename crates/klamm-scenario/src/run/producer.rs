@@ -5,6 +5,7 @@ mod java_defaults;
 mod load;
 mod record_events;
 mod record_results;
+mod stalls;
 
 use std::time::Duration;
 
@@ -43,7 +44,12 @@ pub(crate) struct Producer {
     client: u32,
     id_and_epoch: Option<ProducerIdAndEpoch>,
     sequences: SortedMap<TopicPartition, Sequences>,
+    /// The batches that had no result after the latest poll, oldest first.
     batches: Vec<Batch>,
+    /// The other batches, except for the load's, by the index of their first record.
+    completed: SortedMap<usize, Batch>,
+    /// The latest send of each record name.
+    named: SortedMap<String, RecordPosition>,
     /// The background load.
     load: Load,
     /// The in-flight requests of expired batches, each with its request deadline.
@@ -87,6 +93,8 @@ pub(super) struct TransactionState {
     pub(super) groups: SortedSet<String>,
     /// Whether a batch in the transaction failed, leaving a sequence gap.
     pub(super) failed: bool,
+    /// The number of requests to a coordinator that have timed out in the current step.
+    pub(super) timeouts: u32,
 }
 
 impl TransactionState {
@@ -97,6 +105,14 @@ impl TransactionState {
         self.added.clear();
         self.groups.clear();
     }
+}
+
+#[derive(Debug, Clone, Copy)]
+struct RecordPosition {
+    /// The index of the batch's first record among all records of the producer.
+    batch: usize,
+    /// The record's index in its batch.
+    in_batch: usize,
 }
 
 #[derive(Debug, Clone)]
@@ -156,6 +172,8 @@ impl Producer {
             id_and_epoch: None,
             sequences: SortedMap::new(),
             batches: Vec::new(),
+            completed: SortedMap::new(),
+            named: SortedMap::new(),
             load: Load::default(),
             expired_requests: Vec::new(),
             unresponsive: SortedSet::new(),
@@ -231,11 +249,15 @@ impl Producer {
     pub(crate) fn outcome(&self, record: &str) -> Option<(&Outcome, usize)> {
         let batch = self.batch_with(record)?;
         let State::Done(outcome) = &batch.state else { return None };
-        Some((outcome, batch.records.iter().position(|other| other == record)?))
+        Some((outcome, self.named.get(record)?.in_batch))
     }
 
     fn batch_with(&self, record: &str) -> Option<&Batch> {
-        self.batches.iter().rfind(|batch| !batch.is_load && batch.records.iter().any(|other| other == record))
+        let index: usize = self.named.get(record)?.batch;
+        match self.batches.binary_search_by_key(&index, |batch| batch.progress.index) {
+            Ok(pending) => Some(&self.batches[pending]),
+            Err(_) => self.completed.get(&index),
+        }
     }
 
     /// Queues a new batch for each of these earlier records.
@@ -258,7 +280,7 @@ impl Producer {
     /// Returns the records with a value that were sent to a partition with `acks=0`.
     pub(super) fn sent_without_acks(&self, partition: &TopicPartition) -> Vec<String> {
         let mut records = Vec::new();
-        for batch in &self.batches {
+        for batch in self.completed.values() {
             if batch.to == *partition
                 && batch.acks == 0
                 && !batch.tombstone
@@ -294,9 +316,10 @@ impl Producer {
     }
 
     /// Takes the report lines since the last call.
-    pub(crate) fn take_results(&mut self) -> Vec<ClientResult> {
+    pub(crate) fn take_results(&mut self, now: Timestamp) -> Vec<ClientResult> {
         let mut results = std::mem::take(&mut self.results).finish(&self.spec.name);
         results.extend(self.load.take_results(&self.spec.name));
+        results.extend(self.load.take_delays(&self.spec.name, now));
         results
     }
 
@@ -307,7 +330,11 @@ impl Producer {
         for at in 0..self.batches.len() {
             while self.advance_batch(at, transport) {}
         }
-        self.batches.retain(|batch| !(batch.is_load && matches!(batch.state, State::Done(_))));
+        for batch in self.batches.extract_if(.., |batch| matches!(batch.state, State::Done(_))) {
+            if !batch.is_load {
+                self.completed.insert(batch.progress.index, batch);
+            }
+        }
         self.expired_requests.retain(|(ticket, until)| {
             let is_complete = transport.poll_response(*ticket).is_some();
             if !is_complete && *until <= transport.now() {
@@ -616,7 +643,7 @@ impl Producer {
         self.on_complete(at, &error, offset);
         let batch = &mut self.batches[at];
         if batch.is_load {
-            self.load.record_result(&batch.to, &batch.records, &error, offset);
+            self.load.record_result(&batch.to, &batch.records, &error, offset, self.polled_at);
         } else {
             self.results.result(&self.spec.name, &batch.records, &error, offset);
         }

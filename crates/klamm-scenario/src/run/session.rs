@@ -8,7 +8,7 @@ use klamm_wire::KafkaVersion;
 use klamm_world::{FaultId, NodeRole, NodeState, World};
 
 use super::acknowledged::AcknowledgedRecords;
-use super::{Runner, line_of};
+use super::{LineIndex, Runner};
 use crate::backend::Backend;
 use crate::error::{ScenarioError, ScenarioErrors};
 use crate::plan::Symbols;
@@ -64,6 +64,7 @@ impl<T: Backend> Session<T> {
 
     fn execute(&mut self, text: &str, fragment: Fragment) -> Vec<TimelineEntry> {
         let mut entries = Vec::new();
+        let lines = LineIndex::new(text);
         let mut lines_started = 0;
         'lines: for steps in &fragment.steps {
             lines_started += 1;
@@ -72,10 +73,8 @@ impl<T: Backend> Session<T> {
                 if self.runner.backend.is_cancelled(now) {
                     break 'lines;
                 }
-                self.runner.line = line_of(text, planned);
-                let failures = self.runner.run_step(&planned.step);
-                let failed = !failures.is_empty();
-                let mut entry = self.runner.create_entry(text, Some(planned), failures);
+                let mut entry = self.runner.run_planned(&lines, planned);
+                let failed = !entry.failures.is_empty();
                 let dropped = entry.trace.len().saturating_sub(MAX_EVENTS);
                 if dropped > 0 && self.runner.is_live {
                     entry.trace.drain(..dropped);

@@ -19,6 +19,7 @@ use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
+use super::wait::{DEFAULT_REQUEST_TIMEOUT, Timeouts};
 use super::{Runner, requests, txn};
 use crate::backend::{Backend, RequestOutcome};
 use crate::report::Failure;
@@ -38,6 +39,9 @@ const NEW_SESSION: i32 = 0;
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// The maximum time to wait for a coordinator.
 const COORDINATOR_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The timeouts of the steps that have no `within`.
+const TIMEOUTS: Timeouts = Timeouts::per_request(DEFAULT_REQUEST_TIMEOUT);
 
 /// A member of a share group. Its name is its member id.
 #[derive(Debug, Clone)]
@@ -106,7 +110,7 @@ impl<T: Backend> Runner<T> {
             member.epoch = JOIN;
         }
         loop {
-            let result = self.share_heartbeat(name);
+            let result = self.share_heartbeat(name, Timeouts { deadline: Some(until), ..TIMEOUTS });
             match result {
                 Ok(true) => return Ok(()),
                 _ if self.backend.now() >= until => {
@@ -127,7 +131,7 @@ impl<T: Backend> Runner<T> {
             member.sessions.clear();
             member.acquired.clear();
         }
-        self.share_heartbeat(name).map(drop)
+        self.share_heartbeat(name, TIMEOUTS).map(drop)
     }
 
     /// Makes every member leave its group. Waits for the responses only as long as a healthy
@@ -152,7 +156,7 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Sends a heartbeat. Returns `true` if the response assigns partitions.
-    fn share_heartbeat(&mut self, name: &str) -> StepResult<bool> {
+    fn share_heartbeat(&mut self, name: &str, timeouts: Timeouts) -> StepResult<bool> {
         let Some(member) = self.share.get(name) else { return Ok(false) };
         let (client, epoch) = (member.client, member.epoch);
         let request = ShareGroupHeartbeatRequest::default()
@@ -163,9 +167,14 @@ impl<T: Backend> Runner<T> {
                 (epoch == JOIN).then(|| member.topics.iter().map(|topic| TopicName(text(topic))).collect()),
             );
         let group = member.group.clone();
-        let coordinator = self.share_coordinator(client, &group)?;
-        let response =
-            self.share_request(client, coordinator, HEARTBEAT, Request::ShareGroupHeartbeat(request))?;
+        let coordinator = self.share_coordinator(client, &group, timeouts)?;
+        let response = self.share_request(
+            client,
+            coordinator,
+            HEARTBEAT,
+            Request::ShareGroupHeartbeat(request),
+            timeouts,
+        )?;
         let Some(ResponseKind::ShareGroupHeartbeat(response)) = response_kind(&response) else {
             return Err("DISCONNECTED".to_owned());
         };
@@ -183,7 +192,7 @@ impl<T: Backend> Runner<T> {
     fn share_heartbeat_with_retries(&mut self, name: &str, expected: &str) -> StepResult<()> {
         let until = self.backend.now() + COORDINATOR_TIMEOUT;
         loop {
-            let Err(error) = self.share_heartbeat(name) else { return Ok(()) };
+            let Err(error) = self.share_heartbeat(name, TIMEOUTS) else { return Ok(()) };
             let is_retriable = COORDINATOR_NOT_READY.iter().any(|code| code.name() == error);
             if !is_retriable || error == expected || self.backend.now() >= until {
                 return Err(error);
@@ -192,10 +201,11 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    fn share_coordinator(&mut self, client: u32, group: &str) -> StepResult<NodeId> {
-        let until = self.backend.now() + COORDINATOR_TIMEOUT;
+    fn share_coordinator(&mut self, client: u32, group: &str, timeouts: Timeouts) -> StepResult<NodeId> {
+        let until = timeouts.deadline.unwrap_or_else(|| self.backend.now() + COORDINATOR_TIMEOUT);
         loop {
-            match self.coordinator_of(client, txn::find_coordinator(CoordinatorType::Group, group)) {
+            match self.coordinator_of(client, txn::find_coordinator(CoordinatorType::Group, group), timeouts)
+            {
                 Ok(coordinator) => return Ok(coordinator),
                 Err(error) if !error.is_retriable() || self.backend.now() >= until => {
                     return Err(error.name().to_owned());
@@ -211,9 +221,10 @@ impl<T: Backend> Runner<T> {
         broker: NodeId,
         (key, version): (ApiKey, i16),
         request: Request,
+        timeouts: Timeouts,
     ) -> StepResult<Box<Response>> {
         let ticket = self.backend.send(client, broker, key, version, request);
-        match self.await_response(ticket) {
+        match self.await_response_within(ticket, timeouts) {
             Some(RequestOutcome::Response(response)) => match requests::authentication_error(&response) {
                 Some(error) => Err(error.name().to_owned()),
                 None => Ok(response),
@@ -227,7 +238,9 @@ impl<T: Backend> Runner<T> {
         let (key, version) = requests::METADATA;
         for broker in self.backend.brokers() {
             let request = requests::metadata(&partition.topic, false);
-            let Ok(response) = self.share_request(client, broker, (key, version), request) else { continue };
+            let Ok(response) = self.share_request(client, broker, (key, version), request, TIMEOUTS) else {
+                continue;
+            };
             let leader = requests::leader(&response, partition.partition)?;
             let Some(ResponseKind::Metadata(response)) = response_kind(&response) else { continue };
             return Ok((response.topics.first().map(|topic| topic.topic_id).unwrap_or_default(), leader));
@@ -289,12 +302,13 @@ impl<T: Backend> Runner<T> {
         let Some(member) = self.share.get(name) else { return Err("DISCONNECTED".to_owned()) };
         let epoch = member.sessions.get(&broker).copied().unwrap_or(NEW_SESSION);
         let request = Request::ShareFetch(request.with_share_session_epoch(epoch));
-        let result = self.share_request(member.client, broker, FETCH, request).and_then(|response| {
-            let Some(ResponseKind::ShareFetch(response)) = response_kind(&response) else {
-                return Err("DISCONNECTED".to_owned());
-            };
-            check_error(response.error_code).map(|()| response.clone())
-        });
+        let result =
+            self.share_request(member.client, broker, FETCH, request, TIMEOUTS).and_then(|response| {
+                let Some(ResponseKind::ShareFetch(response)) = response_kind(&response) else {
+                    return Err("DISCONNECTED".to_owned());
+                };
+                check_error(response.error_code).map(|()| response.clone())
+            });
         self.update_share_session(name, broker, result.as_ref().err());
         result
     }
@@ -366,7 +380,8 @@ impl<T: Backend> Runner<T> {
                 .with_is_renew_ack(ack_type == RENEW)
                 .with_topics(vec![topic]);
             let api = if ack_type == RENEW { RENEW_ACKNOWLEDGE } else { ACKNOWLEDGE };
-            let result = self.share_request(client, broker, api, Request::ShareAcknowledge(request));
+            let result =
+                self.share_request(client, broker, api, Request::ShareAcknowledge(request), TIMEOUTS);
             let result = result.and_then(|response| {
                 let Some(ResponseKind::ShareAcknowledge(response)) = response_kind(&response) else {
                     return Err("DISCONNECTED".to_owned());

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_common::NodeId;
+use klamm_common::{NodeId, Timestamp};
 use klamm_sim_client::rules::metadata::{self, CoordinatorType};
 use klamm_sim_client::rules::transaction::{self, TransactionIdentity};
 use klamm_sim_client::rules::{ProducerIdAndEpoch, errors, response_kind};
@@ -11,7 +11,8 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ApiVersionsRequest, ResponseKind, TopicName, TxnOffsetCommitRequest};
 use klamm_wire::{Api, ApiKey, ErrorCode, KafkaVersion, Request, Response, StrBytes, Uuid};
 
-use super::{Runner, requests, result_lines};
+use super::wait::Timeouts;
+use super::{Runner, requests, result_lines, time};
 use crate::backend::{Backend, RequestOutcome};
 use crate::report::{ClientResult, Failure};
 use crate::step::{GroupMetadata, Transaction, TransactionStep, TransactionalSpec};
@@ -75,14 +76,19 @@ enum Coordinator {
 
 impl<T: Backend> Runner<T> {
     pub(super) fn transaction(&mut self, step: &TransactionStep) -> Vec<Failure> {
+        let Some(producer) = self.producers.get(&step.client) else { return Vec::new() };
+        let timeouts = Timeouts {
+            request: producer.spec().request_timeout,
+            deadline: Some(self.backend.now() + step.within),
+        };
         let actual = match &step.action {
-            Transaction::WriteEpoch(epoch) => self.write_epoch(step, *epoch),
+            Transaction::WriteEpoch(epoch) => self.write_epoch(step, *epoch, timeouts),
             Transaction::SendOffset { partition, group, offset, of } => {
                 let (partition, group, of) = (partition.clone(), group.clone(), self.group_metadata(of));
                 let action = Transaction::SendOffset { partition, group, offset: *offset, of };
-                self.run_transaction_step(&TransactionStep { action, ..step.clone() })
+                self.run_transaction_step(&TransactionStep { action, ..step.clone() }, timeouts)
             }
-            _ => self.run_transaction_step(step),
+            _ => self.run_transaction_step(step, timeouts),
         };
         let text = match &step.action {
             Transaction::Init => "init",
@@ -114,8 +120,7 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Runs a transaction step, with retries, and returns the error name.
-    fn run_transaction_step(&mut self, step: &TransactionStep) -> String {
-        let until = self.backend.now() + step.within;
+    fn run_transaction_step(&mut self, step: &TransactionStep, timeouts: Timeouts) -> String {
         if let Transaction::End { .. } = step.action
             && step.wait
         {
@@ -140,18 +145,30 @@ impl<T: Backend> Runner<T> {
             }
             _ => {}
         }
+        producer.txn.timeouts = 0;
+        let mut earlier_error: Option<ErrorCode> = None;
         loop {
-            let error = self.attempt(step);
+            let mut error: ErrorCode = self.attempt(step, timeouts);
+            let is_expired: bool = timeouts.is_expired(self.backend.now());
+            if is_expired && error == ErrorCode::NetworkException {
+                // An attempt that `within` has cut short shows less than the previous one.
+                error = earlier_error.unwrap_or(error);
+            }
+            let has_retries: bool = self
+                .producers
+                .get(&step.client)
+                .is_some_and(|producer| producer.txn.timeouts <= producer.spec().transaction_retries);
             let should_retry = step.retry && step.wait && error.name() != step.error && error.is_retriable();
-            if !should_retry || self.backend.now() >= until {
+            if !should_retry || !has_retries || is_expired {
                 return error.name().to_owned();
             }
+            earlier_error = Some(error);
             self.run_for(BACKOFF);
         }
     }
 
     /// Makes one attempt at a transaction step.
-    fn attempt(&mut self, step: &TransactionStep) -> ErrorCode {
+    fn attempt(&mut self, step: &TransactionStep, timeouts: Timeouts) -> ErrorCode {
         let Some(producer) = self.producers.get(&step.client) else { return ErrorCode::UnknownServerError };
         let Some(mut spec) = producer.spec().transactional.clone() else {
             return ErrorCode::UnknownServerError;
@@ -161,14 +178,14 @@ impl<T: Backend> Runner<T> {
         match &step.action {
             Transaction::Begin | Transaction::WriteEpoch(_) => ErrorCode::None,
             Transaction::Init => {
-                if let Err(error) = self.adapt_to_cluster(producer_client, &mut spec) {
+                if let Err(error) = self.adapt_to_cluster(producer_client, &mut spec, timeouts) {
                     return error;
                 }
                 if let Some(producer) = self.producers.get_mut(&step.client) {
                     producer.set_transactional(spec.clone());
                 }
                 let request = init(&spec, None);
-                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request) {
+                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts) {
                     Ok(response) => self.on_init_producer_id_response(step, &response),
                     Err(error) => error,
                 }
@@ -177,7 +194,7 @@ impl<T: Backend> Runner<T> {
                 let Some(id_and_epoch) = id_and_epoch else { return ErrorCode::InvalidTxnState };
                 let failed = producer.txn.failed;
                 let request = versioned(&spec, ApiKey::EndTxn, identity(&spec, id_and_epoch).end(*commit));
-                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request) {
+                match self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts) {
                     Ok(response) => {
                         self.on_transaction_end(step, Some(&response));
                         if failed && !spec.v2 && step.wait {
@@ -188,6 +205,7 @@ impl<T: Backend> Runner<T> {
                                 &spec,
                                 &Coordinator::Transactions,
                                 request,
+                                timeouts,
                             ) {
                                 Ok(response) => self.on_init_producer_id_response(step, &response),
                                 Err(error) => error,
@@ -204,7 +222,7 @@ impl<T: Backend> Runner<T> {
                     let request = identity(&spec, id_and_epoch).add_offsets(text(group));
                     let request = versioned(&spec, ApiKey::AddOffsetsToTxn, request);
                     if let Err(error) =
-                        self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request)
+                        self.send_to_coordinator(step, &spec, &Coordinator::Transactions, request, timeouts)
                     {
                         return error;
                     }
@@ -215,11 +233,17 @@ impl<T: Backend> Runner<T> {
                     .with_generation_id_or_member_epoch(of.generation.unwrap_or(-1))
                     .with_member_id(text(of.member.as_deref().unwrap_or_default()))
                     .with_group_instance_id(of.instance.as_deref().map(text));
-                let request = match self.versioned_offset_commit(producer_client, &spec, request) {
+                let request = match self.versioned_offset_commit(producer_client, &spec, request, timeouts) {
                     Ok(request) => request,
                     Err(error) => return error,
                 };
-                match self.send_to_coordinator(step, &spec, &Coordinator::Group(group.clone()), request) {
+                match self.send_to_coordinator(
+                    step,
+                    &spec,
+                    &Coordinator::Group(group.clone()),
+                    request,
+                    timeouts,
+                ) {
                     Ok(_) => {
                         self.record_group_added(step, group);
                         ErrorCode::None
@@ -256,13 +280,15 @@ impl<T: Backend> Runner<T> {
         client: u32,
         spec: &TransactionalSpec,
         mut request: TxnOffsetCommitRequest,
+        timeouts: Timeouts,
     ) -> Result<VersionedRequest, ErrorCode> {
         let key = ApiKey::TxnOffsetCommit;
         let max_version = if spec.v2 { 6 } else { transaction::version(key, false) };
-        let version = self.negotiate_version(client, key, version(key, spec.release, max_version))?;
+        let version =
+            self.negotiate_version(client, key, version(key, spec.release, max_version), timeouts)?;
         if version >= 6 {
             for topic in &mut request.topics {
-                topic.topic_id = self.topic_id(client, &topic.name.0)?;
+                topic.topic_id = self.topic_id(client, &topic.name.0, timeouts)?;
                 topic.name = TopicName::default();
             }
         }
@@ -275,20 +301,24 @@ impl<T: Backend> Runner<T> {
         client: u32,
         key: ApiKey,
         max_version: i16,
+        timeouts: Timeouts,
     ) -> Result<i16, ErrorCode> {
         if let Some(release) = self.backend.with_world(|world| world.settings().kafka_version) {
             return Ok(version(key, release, max_version));
         }
-        let api_versions = self.api_versions(client)?;
+        let api_versions = self.api_versions(client, timeouts)?;
         api_versions.get(&(key as i16)).map(|max| max_version.min(*max)).ok_or(ErrorCode::UnsupportedVersion)
     }
 
     /// Returns the highest supported version of each API key, using ApiVersions.
-    fn api_versions(&mut self, client: u32) -> Result<SortedMap<i16, i16>, ErrorCode> {
+    fn api_versions(&mut self, client: u32, timeouts: Timeouts) -> Result<SortedMap<i16, i16>, ErrorCode> {
         for broker in self.backend.brokers() {
             let request = Request::ApiVersions(ApiVersionsRequest::default());
             let ticket = self.backend.send(client, broker, ApiKey::ApiVersions, 0, request);
-            let Some(RequestOutcome::Response(response)) = self.await_response(ticket) else { continue };
+            let Some(RequestOutcome::Response(response)) = self.await_response_within(ticket, timeouts)
+            else {
+                continue;
+            };
             if let Some(ResponseKind::ApiVersions(response)) = response_kind(&response) {
                 return Ok(response.api_keys.iter().map(|api| (api.api_key, api.max_version)).collect());
             }
@@ -298,11 +328,16 @@ impl<T: Backend> Runner<T> {
 
     /// Adapts a producer to an external cluster: it uses the protocol of the latest Kafka release
     /// whose transaction APIs the cluster fully supports.
-    fn adapt_to_cluster(&mut self, client: u32, spec: &mut TransactionalSpec) -> Result<(), ErrorCode> {
+    fn adapt_to_cluster(
+        &mut self,
+        client: u32,
+        spec: &mut TransactionalSpec,
+        timeouts: Timeouts,
+    ) -> Result<(), ErrorCode> {
         if self.backend.with_world(|_| ()).is_some() {
             return Ok(());
         }
-        let api_versions = self.api_versions(client)?;
+        let api_versions = self.api_versions(client, timeouts)?;
         let supports = |release: KafkaVersion| {
             APIS.iter().all(|key| {
                 let max_version = Api::of(*key).versions_in(release).map_or(0, |(_, max)| max);
@@ -316,11 +351,14 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns a topic's id according to the first broker that responds.
-    fn topic_id(&mut self, client: u32, topic: &StrBytes) -> Result<Uuid, ErrorCode> {
+    fn topic_id(&mut self, client: u32, topic: &StrBytes, timeouts: Timeouts) -> Result<Uuid, ErrorCode> {
         let (key, version) = requests::METADATA;
         for broker in self.backend.brokers() {
             let ticket = self.backend.send(client, broker, key, version, requests::metadata(topic, false));
-            let Some(RequestOutcome::Response(response)) = self.await_response(ticket) else { continue };
+            let Some(RequestOutcome::Response(response)) = self.await_response_within(ticket, timeouts)
+            else {
+                continue;
+            };
             if let Some(ResponseKind::Metadata(response)) = response_kind(&response) {
                 return Ok(response.topics.first().map(|topic| topic.topic_id).unwrap_or_default());
             }
@@ -364,30 +402,47 @@ impl<T: Backend> Runner<T> {
         spec: &TransactionalSpec,
         of: &Coordinator,
         (key, version, request): VersionedRequest,
+        timeouts: Timeouts,
     ) -> Result<Response, ErrorCode> {
         let client = self.producers.get(&step.client).map_or(0, |producer| producer.client());
         let known = self.producers.get(&step.client).and_then(|producer| producer.txn.coordinator);
         let coordinator = match (of, known) {
             (Coordinator::Transactions, Some(known)) => known,
             (Coordinator::Transactions, None) => {
-                let found =
-                    self.coordinator_of(client, find_coordinator(CoordinatorType::Transaction, &spec.id))?;
+                let found = self.coordinator_of(
+                    client,
+                    find_coordinator(CoordinatorType::Transaction, &spec.id),
+                    timeouts,
+                )?;
                 if let Some(producer) = self.producers.get_mut(&step.client) {
                     producer.txn.coordinator = Some(found);
                 }
                 found
             }
             (Coordinator::Group(group), _) => {
-                self.coordinator_of(client, find_coordinator(CoordinatorType::Group, group))?
+                self.coordinator_of(client, find_coordinator(CoordinatorType::Group, group), timeouts)?
             }
         };
+        let sent_at: Timestamp = self.backend.now();
         let ticket = self.backend.send(client, coordinator, key, version, request);
         if !step.wait {
             return Err(ErrorCode::None);
         }
-        let response = match self.await_response(ticket) {
+        let response = match self.await_response_within(ticket, timeouts) {
             Some(RequestOutcome::Response(response)) => *response,
-            _ => return Err(self.on_coordinator_error(step, ErrorCode::NetworkException)),
+            Some(_) => return Err(self.on_coordinator_error(step, ErrorCode::NetworkException)),
+            None => {
+                if let Some(producer) = self.producers.get_mut(&step.client) {
+                    producer.txn.timeouts += 1;
+                    let waited: String = time(self.backend.now().since(sent_at));
+                    let line = format!(
+                        "{}: no {key:?} response from broker {coordinator} after {waited}",
+                        step.client
+                    );
+                    producer.report(line.into());
+                }
+                return Err(self.on_coordinator_error(step, ErrorCode::NetworkException));
+            }
         };
         match errors::first_error(&response) {
             ErrorCode::None => Ok(response),
@@ -409,10 +464,11 @@ impl<T: Backend> Runner<T> {
         &mut self,
         client: u32,
         (key, version, request): VersionedRequest,
+        timeouts: Timeouts,
     ) -> Result<NodeId, ErrorCode> {
         for broker in self.backend.brokers() {
             let ticket = self.backend.send(client, broker, key, version, request.clone());
-            if let Some(RequestOutcome::Response(response)) = self.await_response(ticket) {
+            if let Some(RequestOutcome::Response(response)) = self.await_response_within(ticket, timeouts) {
                 return metadata::coordinator(&response);
             }
         }

@@ -43,7 +43,9 @@ impl<T: Backend> Runner<T> {
         let request = Request::DescribeQuorum(DescribeQuorumRequest::default().with_topics(vec![topic]));
         for broker in self.backend.brokers() {
             let ticket = self.backend.send(ADMIN_CLIENT, broker, ApiKey::DescribeQuorum, 2, request.clone());
-            let Some(RequestOutcome::Response(response)) = self.await_response(ticket) else { continue };
+            let Some(RequestOutcome::Response(response)) = self.await_admin_response(ticket) else {
+                continue;
+            };
             let Some(ResponseKind::DescribeQuorum(response)) = response_kind(&response) else { continue };
             return match response.topics.first().and_then(|topic| topic.partitions.first()) {
                 Some(quorum) if quorum.error_code == 0 => Ok(quorum.current_voters.clone()),

@@ -9,9 +9,55 @@ use crate::backend::{Backend, RequestOutcome, Ticket};
 use crate::report::Failure;
 use crate::step::When;
 
+/// The request timeout of the admin client and of share consumers, which cannot configure one.
+pub(super) const DEFAULT_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The limits on the time that a client waits for a response.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Timeouts {
+    /// `request.timeout.ms`
+    pub(super) request: Duration,
+    /// The end of the step's `within`, if it has one.
+    pub(super) deadline: Option<Timestamp>,
+}
+
+impl Timeouts {
+    pub(super) const fn per_request(request: Duration) -> Self {
+        Self { request, deadline: None }
+    }
+
+    /// Returns `true` if the step has no time left.
+    pub(super) fn is_expired(self, now: Timestamp) -> bool {
+        self.deadline.is_some_and(|deadline| now >= deadline)
+    }
+}
+
 impl<T: Backend> Runner<T> {
-    pub(super) fn await_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
-        let until = self.backend.now() + Duration::from_secs(60);
+    /// Waits for the response to a client's request. On timeout, closes the connection.
+    pub(super) fn await_response_within(
+        &mut self,
+        ticket: Ticket,
+        timeouts: Timeouts,
+    ) -> Option<RequestOutcome> {
+        let now: Timestamp = self.backend.now();
+        let mut until: Timestamp = now + timeouts.request;
+        if let Some(deadline) = timeouts.deadline {
+            until = until.min(deadline.max(now) + self.backend.tolerance());
+        }
+        let response =
+            self.await_response_until(ticket, until).or_else(|| self.backend.poll_response(ticket));
+        if response.is_none() {
+            self.backend.cancel(ticket);
+        }
+        response
+    }
+
+    /// Waits for the response to an admin request. On timeout, the request stays in flight.
+    pub(super) fn await_admin_response(&mut self, ticket: Ticket) -> Option<RequestOutcome> {
+        self.await_response_until(ticket, self.backend.now() + DEFAULT_REQUEST_TIMEOUT)
+    }
+
+    fn await_response_until(&mut self, ticket: Ticket, until: Timestamp) -> Option<RequestOutcome> {
         loop {
             if let Some(response) = self.backend.poll_response(ticket) {
                 return Some(response);

@@ -111,7 +111,8 @@ fn repairs_prevent_the_defects_of_their_scenarios() {
 fn runs_are_deterministic() {
     for (name, text) in all().into_iter().take(5) {
         let history = || {
-            let reports = run(&name, &text, Options { seed: Some(7), vary: true }).unwrap();
+            let reports =
+                run(&name, &text, Options { seed: Some(7), vary: true, ..Options::default() }).unwrap();
             format!("{reports:?}")
         };
         assert_eq!(history(), history(), "{name}");

@@ -130,7 +130,8 @@ fn passing_run_names_a_throttle_once() {
                 "PASSED",
             ],
         );
-        assert_eq!(text.matches("blocked").count(), 1, "{text}");
+        let (steps, summary) = text.split_once("Summary").unwrap();
+        assert_eq!([steps, summary].map(|part| part.matches("blocked").count()), [1, 1], "{text}");
     }
 }
 
@@ -257,4 +258,13 @@ fn trace_marks_a_follower_without_a_leader() {
          expect { happened BecameFollower \"(no leader)\"; }",
         &["PASSED"],
     );
+}
+
+#[test]
+fn cut_has_fired_if_any_of_its_links_has() {
+    assert_passes(
+        "topic t replicas=\"1,2,3\"\ncut 3 1 2 100\nadvance 15s\nexpect { partition t-0 isr=\"1,2\"; }",
+    );
+    let failure = failure_of("topic t replicas=\"1,2,3\"\ncut 3 1 100\ncut 3 2\nadvance 15s");
+    assert!(failure.contains("of line 4") && failure.contains("never fired"), "{failure}");
 }

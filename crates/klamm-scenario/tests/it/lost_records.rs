@@ -64,8 +64,8 @@ fn missing_from_logs(report: &Report) -> BTreeSet<&str> {
     }
     assert!(missing.contains("first"));
     let partition = report.entries.last().unwrap().state.partitions.values().next().unwrap();
-    for (.., value) in partition.replicas.iter().flat_map(|(_, log)| &log.as_ref().unwrap().records) {
-        missing.remove(value.as_str());
+    for record in partition.replicas.iter().flat_map(|(_, log)| &log.as_ref().unwrap().records) {
+        missing.remove(&*record.value);
     }
     missing
 }

@@ -1,6 +1,7 @@
 //! Tests through the crate's public API: source text in, reports and diagnostics out.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
+mod cost;
 mod course;
 mod diagnostics;
 mod docs;
@@ -13,9 +14,12 @@ mod lost_records;
 mod properties;
 mod recipes;
 mod record_changes;
+mod repeat;
 mod reports;
 mod steps;
+mod summary;
 mod symptoms;
+mod timeouts;
 mod users;
 
 /// Writes a file atomically, so that a concurrent test reads either the old or the new version.

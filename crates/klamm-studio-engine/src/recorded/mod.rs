@@ -7,7 +7,7 @@ use std::io::Cursor;
 use std::sync::Arc;
 
 use klamm_report::history::{History, LastLog, MAX_INSTANTS, fidelity_note};
-use klamm_scenario::report::{LogState, Report, State};
+use klamm_scenario::report::{LogState, Report, State, Summary};
 use klamm_scenario::{Timeline, records_per_log};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};
 use klamm_world::{ForkError, Input, World};
@@ -129,6 +129,7 @@ impl RecordedRun {
             seed,
             skipped: 0,
             entries,
+            summary: Summary::default(),
         };
         Ok((Self { checkpoints, entries: instants }, ReplayResult { report, notes, clients }))
     }
@@ -163,13 +164,7 @@ fn add_stopped_logs(history: &History, world: &World, state: &mut State) {
     for (name, partition) in state.partitions.iter_mut() {
         for (broker, log) in partition.replicas.iter_mut().filter(|(broker, _)| !world.is_up(*broker)) {
             let last = history.last_log(name, *broker, records_per_log(world));
-            *log = last.map(|LastLog { status, records }| LogState {
-                start: status.log_start,
-                end: status.log_end,
-                high_watermark: status.high_watermark,
-                last_stable_offset: status.last_stable_offset,
-                records,
-            });
+            *log = last.map(|LastLog { status, records }| LogState::new(&status, records));
         }
     }
 }

@@ -53,7 +53,8 @@ class Steps(ABC, Generic[T]):
 
         acks: `acks` (default: all)
         idempotence: `enable.idempotence` (default: True with acks=all, otherwise False)
-        retries: the number of retries after a retriable error (default: 0)
+        retries: the number of retries after a retriable error (default: 0); if it is set, it
+            also limits the retries of a transaction step after request timeouts
         retry_backoff: `retry.backoff.ms` (default: 100ms)
         request_timeout: `request.timeout.ms` (default: 30s)
         delivery_timeout: `delivery.timeout.ms` (default: 2m)
@@ -679,6 +680,25 @@ class Steps(ABC, Generic[T]):
         return self._line(
             "at",
             [as_time(time)],
+            {},
+            block,
+        )
+
+    def repeat(
+        self,
+        times: int,
+        *block: Line,
+    ) -> T:
+        """Runs the block this many times. The records and faults that the block names get the
+        iteration's number, from 0: `a` becomes `a0`, `a1` and so on, and `r1` becomes `r1-0`.
+        Later lines of the block refer to them without the number. All `repeat` blocks together
+        can expand to 100,000 steps.
+
+        times: a non-negative integer
+        """
+        return self._line(
+            "repeat",
+            [times],
             {},
             block,
         )
@@ -3051,8 +3071,8 @@ class Expected:
     ) -> Line:
         """Checks the complete log of a replica on each of the given brokers. Write each record
         as its value, optionally followed by `@` and the leader epoch of its batch. `r0..r9@0` is
-        a range of ten records, and `(marker)` is a transaction marker. A record without `@`
-        matches any epoch.
+        a range of ten records, and `(marker)` is a transaction marker. `(commit)` and `(abort)`
+        match only a marker of that type. A record without `@` matches any epoch.
 
         broker: a node id
         of: the partition; optional if the scenario has only one
@@ -3229,6 +3249,7 @@ class Expected:
         fenced: bool | None = None,
         registered: bool | None = None,
         shutting_down: bool | None = None,
+        leads: int | None = None,
     ) -> Line:
         """Checks the state of each of the given brokers.
 
@@ -3237,6 +3258,8 @@ class Expected:
         fenced: whether the controller has fenced the broker
         registered: whether the broker is registered with the controller
         shutting_down: whether the broker is in controlled shutdown
+        leads: the number of partitions that the broker leads, without those of internal
+            topics
         """
         return Line.of(
             "broker",
@@ -3246,6 +3269,7 @@ class Expected:
                 "fenced": fenced,
                 "registered": registered,
                 "shutting-down": shutting_down,
+                "leads": leads,
             },
         )
 

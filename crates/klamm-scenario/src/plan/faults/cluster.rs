@@ -74,7 +74,7 @@ impl Planner<'_> {
                 self.report_error("`nth` must be at least 1", line.span, "breakpoint hits are counted from 1")
             }
         }
-        self.name_fault(&name, line.args.first()?.span);
+        let name = self.name_fault(name, line.args.first()?.span);
         let may_not_fire = line.prop_flag("may-not-fire").unwrap_or(false);
         Some(Step::Inject(vec![Inject { name: Some(name), fault: breakpoint.into(), may_not_fire }]))
     }

@@ -16,6 +16,7 @@ use klamm_world::{Fault, FaultSpec};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span};
+use crate::plan::repeat::NameKind;
 use crate::plan::values::LineValues;
 use crate::plan::{Planner, validate};
 use crate::step::{Inject, Step};
@@ -124,10 +125,7 @@ impl Planner<'_> {
     }
 
     fn inject_spec(&mut self, line: &Line, fault: FaultSpec) -> Option<Step> {
-        let name = line.prop_text("as");
-        if let Some(name) = &name {
-            self.name_fault(name, line.get("as")?.span);
-        }
+        let name = self.optional_fault_name(line);
         Some(Step::Inject(vec![Inject {
             name,
             fault,
@@ -135,20 +133,28 @@ impl Planner<'_> {
         }]))
     }
 
-    fn name_fault(&mut self, name: &str, span: Span) {
-        let is_duplicate = !self.names.faults.insert(name.to_owned());
-        if is_duplicate && (!self.names.allows_name_reuse || self.names.armed.contains(name)) {
+    /// Declares the name that a line gives with `as=`, if any.
+    fn optional_fault_name(&mut self, line: &Line) -> Option<String> {
+        Some(self.name_fault(line.prop_text("as")?, line.get("as")?.span))
+    }
+
+    /// Declares a fault's name. Returns it with the iteration's number, if it is in `repeat`.
+    fn name_fault(&mut self, name: String, span: Span) -> String {
+        let name: String = self.repeats.declare(NameKind::Fault, name);
+        let is_duplicate = !self.names.faults.insert(name.clone());
+        if is_duplicate && (!self.names.allows_name_reuse || self.names.armed.contains(&name)) {
             self.report_error(
                 format!("the fault name `{name}` is already used"),
                 span,
                 "fault names must be unique",
             );
         }
-        self.names.armed.insert(name.to_owned());
+        self.names.armed.insert(name.clone());
+        name
     }
 
     pub(in crate::plan) fn resolve_fault(&mut self, line: &Line, at: usize) -> Option<String> {
-        let name = line.text(at);
+        let name = self.repeats.resolve(NameKind::Fault, line.text(at));
         if self.names.faults.contains(&name) {
             return Some(name);
         }

@@ -57,10 +57,7 @@ impl Planner<'_> {
                 return None;
             }
         };
-        let name = line.prop_text("as");
-        if let Some(name) = &name {
-            self.name_fault(name, line.get("as")?.span);
-        }
+        let name = self.optional_fault_name(line);
         let may_not_fire = line.prop_flag("may-not-fire").unwrap_or(false);
         let mut all = Vec::new();
         for to in 1..line.args.len() {

@@ -4,9 +4,11 @@ use klamm_common::{Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, Uuid};
 
+use super::stalls::Stalls;
 use super::{Batch, Producer, State};
-use crate::report::{ClientResult, Failure};
+use crate::report::{ClientResult, Failure, LoadSummary};
 use crate::run::result_lines::count_records;
+use crate::run::time;
 use crate::step::LoadSpec;
 
 /// Maximum number of pending records in a load.
@@ -32,6 +34,11 @@ pub(super) struct Load {
     results: SortedMap<String, usize>,
     /// Whether the last successful record was sent with `acks=0`.
     is_unacknowledged: bool,
+    /// The number of records that were skipped because too many were pending.
+    unsent: u64,
+    /// The value of `unsent` at the last report.
+    reported_unsent: u64,
+    stalls: Stalls,
 }
 
 #[derive(Debug, Clone)]
@@ -54,6 +61,12 @@ impl Load {
         self.running.take_if(|running| running.until.is_some_and(|until| running.next >= until));
         let running = self.running.as_mut().filter(|running| running.next <= now)?;
         if !room {
+            let every: u128 = running.spec.every.as_nanos();
+            let mut due: u128 = now.since(running.next).as_nanos() / every + 1;
+            if let Some(until) = running.until {
+                due = due.min(until.since(running.next).as_nanos().div_ceil(every));
+            }
+            self.unsent += u64::try_from(due).unwrap_or_default();
             running.next = now + running.spec.every;
             return None;
         }
@@ -63,6 +76,7 @@ impl Load {
         let mut to = running.spec.to.clone();
         to.partition += running.turn;
         running.turn = (running.turn + 1) % running.spec.partitions;
+        self.stalls.on_queued(&to, now);
         Some((to, value))
     }
 
@@ -73,7 +87,9 @@ impl Load {
         records: &[String],
         error: &str,
         offset: i64,
+        now: Timestamp,
     ) {
+        self.stalls.on_result(to, error == ErrorCode::None.name(), now);
         *self.results.entry(error.to_owned()).or_default() += records.len();
         if error != ErrorCode::None.name() {
             self.failed += records.len() as u64;
@@ -100,12 +116,28 @@ impl Load {
         let line = |parts: &[String]| format!("{client}'s load: {}", parts.join(", "));
         (!results.is_empty()).then(|| ClientResult { text: line(&parts), legacy_text: line(&legacy_parts) })
     }
+
+    /// Takes a line about the longest stall and the unsent records since the last call.
+    pub(super) fn take_delays(&mut self, client: &str, now: Timestamp) -> Option<ClientResult> {
+        let mut parts: Vec<String> = Vec::new();
+        if let Some(stall) = self.stalls.take_unreported(now) {
+            let so_far: &str = if stall.is_ongoing { " so far" } else { "" };
+            parts.push(format!("stalled on {} for {}{so_far}", stall.partition, time(stall.duration())));
+        }
+        let unsent: u64 = self.unsent - std::mem::replace(&mut self.reported_unsent, self.unsent);
+        if unsent > 0 {
+            let records: String = count_records(usize::try_from(unsent).unwrap_or(usize::MAX));
+            parts.push(format!("{records} not sent while {MAX_PENDING} were pending"));
+        }
+        (!parts.is_empty()).then(|| format!("{client}'s load: {}", parts.join(", ")).into())
+    }
 }
 
 impl Producer {
     /// Starts the load, or replaces the running one.
     pub(crate) fn start_load(&mut self, spec: &LoadSpec, topic_id: Option<Uuid>, now: Timestamp) {
         self.load.topic_id = topic_id;
+        self.load.stalls.on_load_started(now);
         let until = spec.during.map(|during| now + during);
         self.load.running = Some(RunningLoad { spec: spec.clone(), next: now, until, turn: 0 });
     }
@@ -129,6 +161,18 @@ impl Producer {
     /// Returns the number of load records that failed.
     pub(crate) const fn load_failed(&self) -> u64 {
         self.load.failed
+    }
+
+    /// Returns the results of the producer's loads, or `None` if it has had none.
+    pub(crate) fn load_summary(&self, started_at: Timestamp, now: Timestamp) -> Option<LoadSummary> {
+        let Load { sent, unsent, failed, ref stalls, .. } = self.load;
+        (sent > 0).then(|| LoadSummary {
+            producer: self.spec.name.clone(),
+            scheduled: sent + unsent,
+            unsent,
+            failed,
+            longest_stall: stalls.longest(started_at, now),
+        })
     }
 
     /// Queues all load records that are due, unless too many are pending. This mimics `send` with a

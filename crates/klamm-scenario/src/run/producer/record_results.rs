@@ -5,7 +5,7 @@ use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_world::{NodeState, World};
 
-use super::{Batch, Producer, State};
+use super::{Batch, Producer, RecordPosition, State};
 use crate::backend::Backend;
 use crate::report::{RecordResult, SendStatus};
 
@@ -26,7 +26,7 @@ const REJECTIONS: &[ErrorCode] = &[
 #[derive(Debug, Clone, Default)]
 pub(super) struct Progress {
     /// The number of records that the producer had queued before the batch.
-    index: usize,
+    pub(super) index: usize,
     /// The number of attempts that a broker has rejected without appending the batch.
     rejections: usize,
     /// The error of the latest attempt that is being retried.
@@ -48,6 +48,11 @@ impl Producer {
     /// Queues a batch and numbers its records.
     pub(super) fn enqueue(&mut self, mut batch: Batch) {
         batch.progress.index = self.record_count;
+        if !batch.is_load {
+            for (in_batch, name) in batch.records.iter().enumerate() {
+                self.named.insert(name.clone(), RecordPosition { batch: self.record_count, in_batch });
+            }
+        }
         self.record_count += batch.records.len();
         self.batches.push(batch);
     }

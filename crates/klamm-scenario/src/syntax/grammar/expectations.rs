@@ -80,8 +80,8 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ],
         doc: "Checks the complete log of a replica on each of the given brokers. Write each record as \
              its value, optionally followed by `@` and the leader epoch of its batch. `r0..r9@0` is a \
-             range of ten records, and `(marker)` is a transaction marker. A record without `@` \
-             matches any epoch.",
+             range of ten records, and `(marker)` is a transaction marker. `(commit)` and `(abort)` \
+             match only a marker of that type. A record without `@` matches any epoch.",
         example: "produce p a b\nexpect { log 1 \"a@0\" \"b@0\"; }",
         ..DEFAULTS
     },
@@ -194,6 +194,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("fenced", Kind::Flag, "whether the controller has fenced the broker"),
             prop("registered", Kind::Flag, "whether the broker is registered with the controller"),
             prop("shutting-down", Kind::Flag, "whether the broker is in controlled shutdown"),
+            prop(
+                "leads",
+                Kind::Count,
+                "the number of partitions that the broker leads, without those of internal topics",
+            ),
         ],
         doc: "Checks the state of each of the given brokers.",
         example: "expect { broker 1 2 3 up=#true fenced=#false; }",

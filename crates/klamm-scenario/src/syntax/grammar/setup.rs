@@ -126,7 +126,12 @@ pub(super) const KEYWORDS: &[Keyword] = &[
                 Kind::Flag,
                 "`enable.idempotence` (default: #true with acks=all, otherwise #false)",
             ),
-            prop("retries", Kind::Count, "the number of retries after a retriable error (default: 0)"),
+            prop(
+                "retries",
+                Kind::Count,
+                "the number of retries after a retriable error (default: 0); if it is set, it also limits \
+                 the retries of a transaction step after request timeouts",
+            ),
             prop("retry-backoff", Kind::Time, "`retry.backoff.ms` (default: 100ms)"),
             prop("request-timeout", Kind::Time, "`request.timeout.ms` (default: 30s)"),
             prop("delivery-timeout", Kind::Time, "`delivery.timeout.ms` (default: 2m)"),

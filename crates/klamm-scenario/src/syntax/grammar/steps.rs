@@ -252,6 +252,17 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ..DEFAULTS
     },
     Keyword {
+        name: "repeat",
+        args: &[arg("times", Kind::Count)],
+        block: Some(Scope::Step),
+        doc: "Runs the block this many times. The records and faults that the block names get the \
+             iteration's number, from 0: `a` becomes `a0`, `a1` and so on, and `r1` becomes `r1-0`. \
+             Later lines of the block refer to them without the number. All `repeat` blocks together \
+             can expand to 100,000 steps.",
+        example: "repeat 3 {\n    send p a\n    await p a\n}\nexpect { log 1 a0..a2; }",
+        ..DEFAULTS
+    },
+    Keyword {
         name: "create-topic",
         args: &[arg("name", Kind::Name)],
         props: &[

@@ -83,7 +83,8 @@ public final class Expected {
   /**
    * Checks the complete log of a replica on each of the given brokers. Write each record as its value, optionally
    * followed by {@code @} and the leader epoch of its batch. {@code r0..r9@0} is a range of ten records, and {@code
-   * (marker)} is a transaction marker. A record without {@code @} matches any epoch.
+   * (marker)} is a transaction marker. {@code (commit)} and {@code (abort)} match only a marker of that type. A
+   * record without {@code @} matches any epoch.
    *
    * @param broker a node id
    * @param record a string
@@ -96,7 +97,8 @@ public final class Expected {
   /**
    * Checks the complete log of a replica on each of the given brokers. Write each record as its value, optionally
    * followed by {@code @} and the leader epoch of its batch. {@code r0..r9@0} is a range of ten records, and {@code
-   * (marker)} is a transaction marker. A record without {@code @} matches any epoch.
+   * (marker)} is a transaction marker. {@code (commit)} and {@code (abort)} match only a marker of that type. A
+   * record without {@code @} matches any epoch.
    *
    * @param broker a node id
    * @param record a string
@@ -1027,6 +1029,17 @@ public final class Expected {
      */
     public Broker shuttingDown(boolean value) {
       put("shutting-down", value);
+      return this;
+    }
+
+    /**
+     * The number of partitions that the broker leads, without those of internal topics.
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public Broker leads(long value) {
+      put("leads", value);
       return this;
     }
   }

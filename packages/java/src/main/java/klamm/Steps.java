@@ -287,6 +287,21 @@ public final class Steps {
   }
 
   /**
+   * Runs the block this many times. The records and faults that the block names get the iteration's number, from 0:
+   * {@code a} becomes {@code a0}, {@code a1} and so on, and {@code r1} becomes {@code r1-0}. Later lines of the block
+   * refer to them without the number. All {@code repeat} blocks together can expand to 100,000 steps.
+   *
+   * @param times a non-negative integer
+   * @param block the nested lines
+   * @return the line
+   */
+  public static Step repeat(long times, Step... block) {
+    Step line = new Step("repeat", times);
+    line.hold(block);
+    return line;
+  }
+
+  /**
    * Creates a topic.
    *
    * @param name a name
@@ -1525,7 +1540,8 @@ public final class Steps {
     }
 
     /**
-     * The number of retries after a retriable error (default: 0).
+     * The number of retries after a retriable error (default: 0); if it is set, it also limits the retries of a
+     * transaction step after request timeouts.
      *
      * @param value a non-negative integer
      * @return this line

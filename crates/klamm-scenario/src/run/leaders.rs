@@ -1,0 +1,42 @@
+//! Counts the partitions that each broker leads.
+
+use klamm_common::config::broker::AUTO_LEADER_REBALANCE_ENABLE;
+use klamm_sorted::SortedMap;
+
+use super::Runner;
+use crate::backend::Backend;
+use crate::report::{BrokerLeaders, LeaderBalance};
+
+impl<T: Backend> Runner<T> {
+    /// Returns the leaders of the non-internal partitions, without an explanation. Returns `None`
+    /// if no controller is running.
+    pub(super) fn leader_balance(&self) -> Option<LeaderBalance> {
+        if self.backend.with_world(|world| world.metadata().is_none()) == Some(true) {
+            return None;
+        }
+        let mut balance = LeaderBalance { partitions: 0, brokers: SortedMap::new(), explanation: None };
+        for broker in self.backend.brokers() {
+            balance
+                .brokers
+                .insert(broker, BrokerLeaders { up: self.backend.is_up(broker), leads: 0, preferred: 0 });
+        }
+        for partition in self.partitions() {
+            let status = self.backend.partition(&partition.topic, partition.partition)?;
+            balance.partitions += 1;
+            if let Some(broker) = status.leader.and_then(|leader| balance.brokers.get_mut(&leader)) {
+                broker.leads += 1;
+            }
+            if let Some(broker) = status.replicas.first().and_then(|first| balance.brokers.get_mut(first)) {
+                broker.preferred += 1;
+            }
+        }
+        Some(balance)
+    }
+
+    /// Explains the distribution of the leaders, for the summary and for a failed `leads`.
+    pub(super) fn explain_balance(&self) -> Option<String> {
+        let name: &str = AUTO_LEADER_REBALANCE_ENABLE.name();
+        let value: String = self.backend.with_world(|world| world.settings().config.get(name).cloned())??;
+        Some(format!("{name} is {value}."))
+    }
+}

@@ -1,0 +1,36 @@
+//! Collects the summary at the end of a run.
+
+use super::Runner;
+use crate::backend::Backend;
+use crate::report::Summary;
+
+/// The number of blocked partitions that a summary explains. Each explanation searches the trace.
+const MAX_BLOCKED: usize = 3;
+
+impl<T: Backend> Runner<T> {
+    pub(super) fn summary(&self) -> Summary {
+        let mut summary = Summary {
+            records: self.acknowledged.affected(),
+            log_differences: self.tracked.log_differences(),
+            leaders: self.leader_balance(),
+            lacks_controller: self.backend.with_world(|world| world.active_controller().is_none())
+                == Some(true),
+            ..Summary::default()
+        };
+        if let Some(balance) = summary.leaders.as_mut().filter(|balance| balance.is_unbalanced()) {
+            balance.explanation = self.explain_balance();
+        }
+        for producer in self.producers.values() {
+            summary.loads.extend(producer.load_summary(self.started_at, self.backend.now()));
+        }
+        for partition in self.partitions() {
+            let Some(explanation) = self.blockers(&partition) else { continue };
+            if summary.blocked.len() == MAX_BLOCKED {
+                summary.has_more_blocked = true;
+                break;
+            }
+            summary.blocked.insert(partition, explanation);
+        }
+        summary
+    }
+}

@@ -1,0 +1,120 @@
+//! The cost of long scenarios, measured in allocated bytes, and the reports that keep it linear.
+
+use std::alloc::{GlobalAlloc, Layout, System};
+use std::cell::Cell;
+
+use klamm_scenario::report::json::{self, Stream};
+use klamm_scenario::report::text::{Style, render};
+use klamm_scenario::{Options, StateDetail, run};
+use serde_json::Value;
+
+/// An allocator that counts the bytes that each thread has requested.
+struct CountingAllocator;
+
+thread_local! {
+    static REQUESTED: Cell<usize> = const { Cell::new(0) };
+}
+
+#[global_allocator]
+static ALLOCATOR: CountingAllocator = CountingAllocator;
+
+// SAFETY: every call is forwarded unchanged to the system allocator.
+unsafe impl GlobalAlloc for CountingAllocator {
+    unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
+        let _ = REQUESTED.try_with(|requested| requested.set(requested.get().wrapping_add(layout.size())));
+        // SAFETY: the caller upholds the contract.
+        unsafe { System.alloc(layout) }
+    }
+
+    unsafe fn dealloc(&self, at: *mut u8, layout: Layout) {
+        // SAFETY: the caller upholds the contract.
+        unsafe { System.dealloc(at, layout) }
+    }
+}
+
+fn with_states(states: StateDetail) -> Options {
+    Options { states, ..Options::default() }
+}
+
+/// Returns the bytes that a run allocates, and the size of its text.
+fn cost(text: &str) -> [usize; 2] {
+    let before = REQUESTED.get();
+    let report = run("a.kdl", text, with_states(StateDetail::Abbreviated)).unwrap().remove(0);
+    let rendered = render(&report, Style::default());
+    assert!(report.passed(), "{rendered}");
+    [REQUESTED.get() - before, rendered.len()]
+}
+
+#[test]
+fn later_steps_cost_no_more_than_earlier_ones() {
+    for steps in [
+        "produce p a to=t-0",
+        "produce p count=3 to=t-1; consume c t-1; advance 100ms; expect { partition t-1 leader=1; }",
+    ] {
+        let head = "scenario A\ntopic t partitions=4 replicas=\"1,2,3\"\nproducer p\nconsumer c";
+        let [short, medium, long] =
+            [1, 101, 401].map(|times| cost(&format!("{head}\nrepeat {times} {{ {steps}; }}")));
+        for measure in 0..2 {
+            let early = (medium[measure] - short[measure]) / 100;
+            let late = (long[measure] - medium[measure]) / 300;
+            assert!(late < early * 5 / 4, "{early} bytes per iteration grew to {late}: {steps}");
+        }
+    }
+}
+
+/// Steps that change logs in every way: truncation, a lost tail, compaction, retention, corruption
+/// and a new topic with the same name.
+const CHANGES: &str = "scenario A\ntopic t replicas=\"1,2,3\" cleanup.policy=\"compact,delete\"\n\
+    topic u partitions=3 replication-factor=2\nproducer p acks=1\nproduce p count=5 key=k to=t-0\nsettle\n\
+    hold-fetches 2 3\nproduce p a b c key=k to=t-0\nfail-over t-0\nrelease-fetches\n\
+    produce p d e f g key=k to=t-0\nstart 1\nsettle\nroll t-0\nproduce p h key=k to=t-0\nsettle\ncompact t-0\n\
+    power-loss 3 survives=nothing\nstart 3\nsettle\ndelete-records t-0 before=9\nsettle\n\
+    produce p i j key=k to=t-0\nsettle\ndisk 1 rot=10 of=t-0\nproduce p x to=u-0\nrecreate-topic u\n\
+    produce p y z to=u-0\ndelete-topic u\ncreate-topic u\nexpect { partition t-0 leader=3; }";
+
+#[test]
+fn abbreviated_states_give_the_same_text() {
+    let [full, abbreviated] = [StateDetail::Full, StateDetail::Abbreviated]
+        .map(|states| render(&run("a.kdl", CHANGES, with_states(states)).unwrap()[0], Style::default()));
+    assert!(full.contains("actual    leader 2"), "{full}");
+    assert_eq!(full, abbreviated);
+}
+
+#[test]
+fn tracked_logs_equal_the_logs_on_the_brokers() {
+    let mut runner = klamm_scenario::IncrementalRunner::default();
+    let entries = run("a.kdl", CHANGES, Options::default()).unwrap().remove(0).entries;
+    for (index, entry) in entries.iter().enumerate() {
+        let opening = klamm_scenario::OpenOptions { steps: index + 1, skip: index, ..Default::default() };
+        let (session, _) = runner.open("a.kdl", CHANGES, opening).unwrap();
+        let mut tracked = entry.state.clone();
+        tracked.partitions.values_mut().for_each(|partition| partition.log_difference = None);
+        assert_eq!(tracked, session.state(), "{}", entry.text);
+    }
+}
+
+#[test]
+fn streamed_json_equals_the_rendered_value() {
+    let text =
+        "scenario A\nvariants one two\ntopic t\nproducer p\nproduce p a\nwhen two { produce p b offset=0; }";
+    let reports = run("a.kdl", text, Options::default()).unwrap();
+    let mut bytes: Vec<u8> = Vec::new();
+    let mut stream = Stream::start(&mut bytes).unwrap();
+    reports.iter().for_each(|report| stream.write_run(report).unwrap());
+    stream.finish(None).unwrap();
+    assert_eq!(serde_json::from_slice::<Value>(&bytes).unwrap(), json::render(&reports));
+}
+
+#[test]
+fn run_stops_when_its_json_would_exceed_the_limit() {
+    let limited = with_states(StateDetail::FullUpTo { mib: 1 });
+    let text = |times: u32| format!("scenario A\ntopic t\nproducer p\nrepeat {times} {{ produce p a; }}");
+    let size = json::render(&run("a.kdl", &text(110), limited).unwrap()).to_string().len();
+    assert!((800_000..1_200_000).contains(&size), "{size}");
+    let errors = run("a.kdl", &text(10_000), limited).unwrap_err();
+    let mut bytes: Vec<u8> = Vec::new();
+    Stream::start(&mut bytes).unwrap().finish(Some(&errors)).unwrap();
+    let document: Value = serde_json::from_slice(&bytes).unwrap();
+    assert_eq!((&document["passed"], &document["errors"][0]["line"]), (&false.into(), &4.into()));
+    assert!(errors.render(false).contains("exceeds the limit of 1 MiB at step 1"), "{document}");
+}

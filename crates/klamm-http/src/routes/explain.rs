@@ -4,7 +4,7 @@ use klamm_common::{EventId, NarrativeEvent, NodeId, narrate};
 use klamm_server::Server;
 use klamm_views::{About, Sentence, Why, partition};
 use klamm_wire::StrBytes;
-use klamm_world::Question;
+use klamm_world::{Question, Scope};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -92,7 +92,8 @@ impl ExplainQuery {
     }
 
     fn ask(&self, hosted: &HostedCluster, question: &Question) -> Option<Why> {
-        hosted.server().inspect(|world| world.why_for(question, self.client_id.as_deref())).map(Why::from)
+        let scope = Scope { client_id: self.client_id.as_deref(), ..Scope::default() };
+        hosted.server().inspect(|world| world.why_for(question, scope)).map(Why::from)
     }
 
     /// Returns an error if a partition-only parameter is given without a partition.

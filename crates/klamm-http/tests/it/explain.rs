@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::lifecycle::{open, request_json};
 
@@ -36,6 +36,19 @@ fn why_explains_partitions_and_events() {
     assert!(seen[0].starts_with("A consumer does not see offset 0 of t-0 yet"), "{seen:?}");
     assert_eq!(sentences(at, &format!("partition=t-0&about=isr&replica={leader}")).len(), 1);
 
+    let (_, response) = request_json(at, "GET /v1/why?partition=t-0", "");
+    let facts =
+        Vec::from_iter(response["sentences"].as_array().unwrap().iter().map(|sentence| &sentence["fact"]));
+    assert!(facts.contains(&&json!({ "kind": "node-down", "node": follower })), "{response}");
+    assert!(sentences(at, "partition=t-0&about=retention")[0].contains("the only segment"));
+    assert!(sentences(at, "leaders=true")[0].contains(&format!("broker {leader} leads 1")));
+    request_json(at, "POST /v1/steps", "fault Produce client=a do=hold");
+    let is_held = |client: &str| {
+        let query = format!("partition=t-0&about=produce&client_id={client}");
+        sentences(at, &query)[0].contains("a fault stops the Produce requests")
+    };
+    assert!(is_held("a") && !is_held("b"));
+
     // Explain an event by its causes.
     let (_, events) = crate::lifecycle::get(at, "/v1/trace?kind=BecameLeader&topic=t");
     let event: Value = serde_json::from_str(events.lines().next().unwrap()).unwrap();
@@ -63,6 +76,8 @@ fn invalid_why_query_returns_helpful_error() {
         ("partition=t-7", 404, "topic \"t\" has no partition 7; its partitions are 0 to 0"),
         ("partition=u-0", 404, "topic \"u\" does not exist"),
         ("group=g", 404, "group \"g\" does not exist"),
+        ("transactional_id=T", 404, "transactional id \"T\" does not exist"),
+        ("leaders=true&client_id=a", 400, "`client_id` requires"),
         ("event=1000000", 404, "event 1000000 is not retained"),
     ] {
         let response = error_for(query);

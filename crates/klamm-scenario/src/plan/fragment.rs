@@ -69,7 +69,7 @@ impl Symbols {
         self.maybe_down.clear();
         self.paused.clone_from(&live.paused);
         // Internal topics do not count when a step omits the partition.
-        let is_internal = |topic: &str| topic.starts_with("__");
+        let is_internal = klamm_common::is_internal_topic;
         self.topics = live
             .topics
             .iter()

@@ -24,6 +24,8 @@ pub struct Summary {
     pub blocked: SortedMap<TopicPartition, String>,
     /// Whether further partitions are blocked.
     pub has_more_blocked: bool,
+    /// The explanations of the first groups that are blocked at the end.
+    pub blocked_groups: SortedMap<String, String>,
 }
 
 /// The acknowledged records of one producer and partition that are lost, or those that are

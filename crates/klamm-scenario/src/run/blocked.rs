@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
-use klamm_world::{Explanation, Fact, World};
+use klamm_world::{Explanation, Fact, Scope};
 
 use super::Runner;
 use super::symptoms::Symptom;
@@ -18,6 +18,9 @@ const MIN_WAIT: Duration = Duration::from_secs(5);
 /// The number of partitions that are explained, and the number of symptoms. Each explanation
 /// searches the trace.
 const MAX_EXPLAINED: usize = 3;
+
+/// The scope for finding out whether there is anything new to explain.
+const CURRENT_STATE: Scope<'static> = Scope { client_id: None, omits_history: true };
 
 /// The explanations of blocked partitions and clients.
 #[derive(Debug, Clone, Default)]
@@ -50,7 +53,8 @@ impl BlockedPartitions {
         std::mem::take(&mut self.pending_facts)
     }
 
-    fn add(&mut self, explanation: &Explanation) {
+    fn add(&mut self, explanation: Option<Explanation>) {
+        let Some(explanation) = explanation else { return };
         self.pending.push(explanation.to_string());
         self.pending_facts.extend(explanation.facts().cloned());
     }
@@ -110,24 +114,22 @@ impl<T: Backend> Runner<T> {
         if has_error && has_client && !is_named {
             // A request that has timed out was sent up to one request timeout before the step.
             let window = took + self.request_timeout_of(step);
-            if let Some(explanation) =
-                self.backend.with_world(|world| world.recent_client_faults(window)).flatten()
-            {
-                self.blocked.add(&explanation);
-            }
+            self.blocked.add(self.backend.with_world(|world| world.recent_client_faults(window)).flatten());
         }
     }
 
     fn explain_partitions(&mut self, before: &SortedMap<String, Explained>) {
         for at in self.partitions() {
-            let Some(explanation) = self.backend.with_world(|world| world.blockers(&at)).flatten() else {
+            let Some(explanation) =
+                self.backend.with_world(|world| world.blockers_within(&at, CURRENT_STATE)).flatten()
+            else {
                 continue;
             };
             let partition_epoch =
                 self.backend.partition(&at.topic, at.partition).map(|status| status.partition_epoch);
             let explained = Explained { partition_epoch, causes: causes_of(&explanation) };
             if before.get(&at.to_string()) != Some(&explained) {
-                self.blocked.add(&explanation);
+                self.blocked.add(self.backend.with_world(|world| world.blockers(&at)).flatten());
             }
             self.blocked.explained.insert(at.to_string(), explained);
             if self.blocked.explained.len() == MAX_EXPLAINED {
@@ -146,7 +148,7 @@ impl<T: Backend> Runner<T> {
             if remaining == 0 || self.blocked.explained.contains_key(&subject) {
                 continue;
             }
-            let explanation = self.backend.with_world(|world: &World| symptom.explain(world)).flatten();
+            let explanation = self.backend.with_world(|world| symptom.explain(world, true)).flatten();
             let Some(explanation) = explanation.filter(|it| it.facts().any(Fact::is_trouble)) else {
                 continue;
             };
@@ -163,7 +165,7 @@ impl<T: Backend> Runner<T> {
                 && symptom.partition().is_some()
                 && self.blocked.explained.values().any(|known| known.causes == explained.causes);
             if !is_repeated && before.get(&subject) != Some(&explained) {
-                self.blocked.add(&explanation);
+                self.blocked.add(self.backend.with_world(|world| symptom.explain(world, false)).flatten());
             }
             self.blocked.explained.insert(subject, explained);
             remaining -= 1;

@@ -1,7 +1,7 @@
 //! Counts the partitions that each broker leads.
 
-use klamm_common::config::broker::AUTO_LEADER_REBALANCE_ENABLE;
 use klamm_sorted::SortedMap;
+use klamm_world::Question;
 
 use super::Runner;
 use crate::backend::Backend;
@@ -35,8 +35,9 @@ impl<T: Backend> Runner<T> {
 
     /// Explains the distribution of the leaders, for the summary and for a failed `leads`.
     pub(super) fn explain_balance(&self) -> Option<String> {
-        let name: &str = AUTO_LEADER_REBALANCE_ENABLE.name();
-        let value: String = self.backend.with_world(|world| world.settings().config.get(name).cloned())??;
-        Some(format!("{name} is {value}."))
+        let mut explanation = self.backend.with_world(|world| world.why(&Question::Balance))??;
+        // The first sentence has the counts, which the report shows by itself.
+        explanation.reasons.drain(..1);
+        Some(explanation.to_string())
     }
 }

@@ -139,6 +139,11 @@ impl<T: Backend> Session<T> {
         producers || self.runner.consumers.values().any(|consumer| consumer.next_deadline().is_some())
     }
 
+    /// Lets time pass without a timeline entry. The clients keep running.
+    pub fn advance(&mut self, time: Duration) {
+        self.runner.run_for(time);
+    }
+
     /// Returns the cluster snapshot that the next timeline entry would show.
     pub fn state(&self) -> State {
         self.runner.snapshot()

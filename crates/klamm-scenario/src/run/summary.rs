@@ -1,10 +1,12 @@
 //! Collects the summary at the end of a run.
 
+use klamm_world::{Explanation, Fact, Question};
+
 use super::Runner;
 use crate::backend::Backend;
 use crate::report::Summary;
 
-/// The number of blocked partitions that a summary explains. Each explanation searches the trace.
+/// The number of blocked partitions that a summary explains, and the number of groups.
 const MAX_BLOCKED: usize = 3;
 
 impl<T: Backend> Runner<T> {
@@ -30,6 +32,17 @@ impl<T: Backend> Runner<T> {
                 break;
             }
             summary.blocked.insert(partition, explanation);
+        }
+        for group in self.members.of_group.keys() {
+            let explanation =
+                self.backend.with_world(|world| world.why(&Question::Group(group.clone().into()))).flatten();
+            let is_blocked =
+                |explanation: &Explanation| explanation.facts().any(|fact| *fact == Fact::Blocked);
+            if let Some(explanation) = explanation.filter(is_blocked)
+                && summary.blocked_groups.len() < MAX_BLOCKED
+            {
+                summary.blocked_groups.insert(group.clone(), explanation.to_string());
+            }
         }
         summary
     }

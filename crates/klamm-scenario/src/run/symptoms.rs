@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_wire::{ErrorCode, StrBytes};
-use klamm_world::{Explanation, Question, World};
+use klamm_world::{Explanation, Question, Scope, World};
 
 use super::Runner;
 use crate::backend::Backend;
@@ -27,9 +27,11 @@ impl Symptom {
         Self::Question { question, client: Some(client.to_owned()) }
     }
 
-    pub(super) fn explain(&self, world: &World) -> Option<Explanation> {
+    pub(super) fn explain(&self, world: &World, omits_history: bool) -> Option<Explanation> {
         match self {
-            Self::Question { question, client } => world.why_for(question, client.as_deref()),
+            Self::Question { question, client } => {
+                world.why_for(question, Scope { client_id: client.as_deref(), omits_history })
+            }
             Self::ProducerId => world.producer_id_blockers(),
             Self::Assignor(group) => world.protocol_requirement(group),
         }

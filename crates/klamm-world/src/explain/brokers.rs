@@ -123,7 +123,7 @@ impl<'a> Explainer<'a> {
     /// Returns `true` if a broker's disk has been replaced since the broker was last unfenced.
     pub(super) fn has_empty_disk(&self, broker: NodeId) -> bool {
         let replacement = FaultSpec::replace_disk(broker);
-        for event in self.world.trace().events().rev() {
+        for event in self.history() {
             match event.kind {
                 TraceKind::BrokerUnfenced { broker: unfenced } if unfenced == broker => break,
                 TraceKind::FaultFired { fault, .. }
@@ -139,7 +139,7 @@ impl<'a> Explainer<'a> {
 
     /// Returns the latest event of a kind since a node last started.
     fn last_since_start(&self, kind: EventKind, node: NodeId) -> Option<&'a TraceEvent> {
-        let own = self.world.trace().events().rev().filter(|event| event.node == Some(node));
+        let own = self.history().filter(|event| event.node == Some(node));
         own.take_while(|event| event.kind != TraceKind::NodeStarted).find(|event| event.kind.kind() == kind)
     }
 

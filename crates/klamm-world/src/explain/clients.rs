@@ -7,7 +7,7 @@ use klamm_wire::ApiKey;
 
 use super::obstacles::{Impact, Obstacle, names, worst};
 use super::routes::Route;
-use super::{Explainer, Explanation, Fact};
+use super::{Explainer, Explanation, Fact, Scope};
 use crate::fault::armed::{ExtraFilter, RequestRule};
 use crate::fault::{Fault, FaultId, RequestOrigin};
 use crate::network::OUTSIDE;
@@ -45,7 +45,7 @@ impl World {
     /// those that have ended. Returns `None` if there are none.
     #[doc(hidden)]
     pub fn recent_client_faults(&self, window: Duration) -> Option<Explanation> {
-        let mut explainer = Explainer::new(self);
+        let mut explainer = Explainer::new(self, Scope::default());
         let mut named = Vec::new();
         for event in self.trace().events().rev().take_while(|event| self.now().since(event.at) <= window) {
             let TraceKind::FaultFired { fault, .. } = event.kind else { continue };
@@ -77,12 +77,16 @@ impl Explainer<'_> {
         let mut obstacles = Vec::new();
         for rule in self.world.faults.requests.iter().filter(|rule| selects(rule, broker, api, requests)) {
             let has_unknown_filter = rule.on.connection.is_some()
-                || (rule.on.client_id.is_some() && self.client_id.is_none())
+                || (rule.on.client_id.is_some() && self.scope.client_id.is_none())
                 || (rule.options.transactional_id.is_some() && requests.transactional_id.is_none())
                 // Only some clients send these requests.
                 || (rule.on.api.is_some() && HANDSHAKE.contains(&api));
-            let selects_other_client =
-                rule.on.client_id.as_deref().zip(self.client_id).is_some_and(|(own, asked)| own != asked);
+            let selects_other_client = rule
+                .on
+                .client_id
+                .as_deref()
+                .zip(self.scope.client_id)
+                .is_some_and(|(own, asked)| own != asked);
             if selects_other_client || (has_unknown_filter && !self.has_fired(rule.id)) {
                 continue;
             }

@@ -63,7 +63,7 @@ impl<'a> Explainer<'a> {
     fn fetch_error(&self, at: &TopicPartition, follower: NodeId) -> Option<&'a TraceEvent> {
         let is_of_replica =
             |event: &&TraceEvent| event.node == Some(follower) && event.kind.partition() == Some(at);
-        let latest = self.world.trace().events().rev().find(is_of_replica)?;
+        let latest = self.history().find(is_of_replica)?;
         matches!(latest.kind.kind(), EventKind::FetchRefused | EventKind::FetchNotAppended).then_some(latest)
     }
 }

@@ -9,7 +9,7 @@ use klamm_wire::{ApiKey, StrBytes};
 
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
-use super::{Explainer, Explanation, Fact};
+use super::{Explainer, Explanation, Fact, Scope};
 use crate::world::World;
 
 const CLASSIC_APIS: [ApiKey; 5] =
@@ -35,7 +35,7 @@ impl World {
     pub fn protocol_requirement(&self, id: &StrBytes) -> Option<Explanation> {
         let GroupLookup::Found(details) = self.look_up_group(id) else { return None };
         let assignor = details.view.protocol.filter(|_| details.view.kind == "classic")?;
-        let mut explainer = Explainer::new(self);
+        let mut explainer = Explainer::new(self, Scope::default());
         explainer.add_fact(Fact::Permanent, format!(
             "Group {id} uses the assignor {assignor}, and admits only a consumer that lists an assignor that all of its members support."
         ));

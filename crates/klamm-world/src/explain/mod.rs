@@ -80,6 +80,15 @@ pub enum Question {
     Balance,
 }
 
+/// The limits of an explanation.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Scope<'a> {
+    /// The `client.id` that the question is about. Faults that select other clients are left out.
+    pub client_id: Option<&'a str>,
+    /// Whether to leave out what only the trace shows. The cost then does not grow with the trace.
+    pub omits_history: bool,
+}
+
 /// One sentence of an explanation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reason {
@@ -118,14 +127,13 @@ impl World {
     /// Explains an aspect of the current state. Returns `None` if the partition, the group or the
     /// transactional id does not exist.
     pub fn why(&self, question: &Question) -> Option<Explanation> {
-        self.why_for(question, None)
+        self.why_for(question, Scope::default())
     }
 
-    /// Like [`World::why`], for the client with this `client.id`. Faults that select other clients
-    /// are left out.
+    /// Like [`World::why`], for one client or without the history.
     #[doc(hidden)]
-    pub fn why_for(&self, question: &Question, client_id: Option<&str>) -> Option<Explanation> {
-        let mut explainer = Explainer { client_id, ..Explainer::new(self) };
+    pub fn why_for(&self, question: &Question, scope: Scope<'_>) -> Option<Explanation> {
+        let mut explainer = Explainer::new(self, scope);
         match question {
             Question::HighWatermark(at) => {
                 explainer.high_watermark(at)?;
@@ -156,16 +164,15 @@ impl World {
 /// A builder for an explanation.
 struct Explainer<'a> {
     world: &'a World,
-    /// The `client.id` that the question is about, if it is about one client.
-    client_id: Option<&'a str>,
+    scope: Scope<'a>,
     /// The mildest impact for which a fault is named.
     threshold: Impact,
     reasons: Vec<Reason>,
 }
 
 impl<'a> Explainer<'a> {
-    const fn new(world: &'a World) -> Self {
-        Self { world, client_id: None, threshold: Impact::Slight, reasons: Vec::new() }
+    const fn new(world: &'a World, scope: Scope<'a>) -> Self {
+        Self { world, scope, threshold: Impact::Slight, reasons: Vec::new() }
     }
 
     /// Returns the sentences that `explain` would add.
@@ -241,9 +248,15 @@ impl<'a> Explainer<'a> {
         self.add_with_event(format!("{ago}, {sentence}"), Some(event));
     }
 
+    /// Iterates over the trace, starting with the latest event.
+    fn history(&self) -> impl Iterator<Item = &'a TraceEvent> + use<'a> {
+        let length = if self.scope.omits_history { 0 } else { usize::MAX };
+        self.world.trace().events().rev().take(length)
+    }
+
     /// Returns the latest event of a kind that satisfies `matches`.
     fn last(&self, kind: EventKind, matches: impl Fn(&TraceEvent) -> bool) -> Option<&'a TraceEvent> {
-        self.world.trace().events().rev().find(|event| event.kind.kind() == kind && matches(event))
+        self.history().find(|event| event.kind.kind() == kind && matches(event))
     }
 
     /// Returns the latest event of a kind for a partition.

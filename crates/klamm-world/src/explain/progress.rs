@@ -10,7 +10,7 @@ use super::clients::ClientRequests;
 use super::high_watermark::MIN_BLOCKING_LAG;
 use super::obstacles::{Impact, worst};
 use super::recovery::{Needs, Replicas};
-use super::{Explainer, Explanation, Fact, without};
+use super::{Explainer, Explanation, Fact, Scope, without};
 use crate::status::PartitionStatus;
 use crate::world::World;
 
@@ -19,7 +19,13 @@ impl World {
     /// down counts only if a write or a reassignment needs it.
     #[doc(hidden)]
     pub fn blockers(&self, at: &TopicPartition) -> Option<Explanation> {
-        let mut explainer = Explainer::new(self);
+        self.blockers_within(at, Scope::default())
+    }
+
+    /// Like [`World::blockers`], with the limits of a scope.
+    #[doc(hidden)]
+    pub fn blockers_within(&self, at: &TopicPartition, scope: Scope<'_>) -> Option<Explanation> {
+        let mut explainer = Explainer::new(self, scope);
         explainer.progress(at)?;
         (!explainer.reasons.is_empty()).then(|| explainer.finish())
     }
@@ -28,7 +34,7 @@ impl World {
     /// nothing does.
     #[doc(hidden)]
     pub fn producer_id_blockers(&self) -> Option<Explanation> {
-        let mut explainer = Explainer::new(self);
+        let mut explainer = Explainer::new(self, Scope::default());
         let requests = ClientRequests {
             apis: &[ApiKey::InitProducerId],
             discovery: &[],

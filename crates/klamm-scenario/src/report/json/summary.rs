@@ -16,6 +16,10 @@ pub(super) fn render(summary: &Summary) -> Value {
     for (partition, text) in &summary.blocked {
         blocked.push(json!({ "partition": partition.to_string(), "text": text }));
     }
+    let mut blocked_groups: Vec<Value> = Vec::new();
+    for (group, text) in &summary.blocked_groups {
+        blocked_groups.push(json!({ "group": group, "text": text }));
+    }
     json!({
         "records": summary.records.iter().map(affected_records).collect::<Vec<_>>(),
         "loads": summary.loads.iter().map(load).collect::<Vec<_>>(),
@@ -23,6 +27,7 @@ pub(super) fn render(summary: &Summary) -> Value {
         "leaders": summary.leaders.as_ref().map(leaders),
         "lacks_controller": summary.lacks_controller,
         "blocked": blocked,
+        "blocked_groups": blocked_groups,
         "has_more_blocked": summary.has_more_blocked,
     })
 }

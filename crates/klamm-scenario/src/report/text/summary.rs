@@ -99,5 +99,6 @@ fn blocked_items(summary: &Summary) -> Vec<Item> {
     if summary.has_more_blocked {
         texts.push("Further partitions are blocked too.");
     }
+    texts.extend(summary.blocked_groups.values().map(String::as_str));
     texts.into_iter().map(|text| Item { label: "blocked", text: text.to_owned() }).collect()
 }

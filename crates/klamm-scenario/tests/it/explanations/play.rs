@@ -26,6 +26,8 @@ impl Play {
     pub(super) fn new(header: &str) -> Self {
         let opened = IncrementalRunner::default().open("play", header, OpenOptions::default());
         let (session, _) = opened.unwrap_or_else(|error| panic!("{error}\n{header}"));
+        // The studio's session captures every message, and copies every log after each step.
+        let session = Session::start(SimulatedBackend::from_world(session.world().fork().unwrap()));
         Self {
             session,
             script: header.to_owned(),
@@ -63,9 +65,7 @@ impl Play {
     }
 
     pub(super) fn advance(&mut self, time: Duration) {
-        let length = self.script.len();
-        self.run(&format!("advance {}ms", time.as_millis()));
-        self.script.truncate(length);
+        self.session.advance(time);
     }
 
     pub(super) fn inspect<T>(&self, read: impl FnOnce(&World) -> T) -> T {

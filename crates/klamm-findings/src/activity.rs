@@ -34,7 +34,9 @@ pub struct Operation {
 pub enum Action {
     Send(SentRecord),
     /// The consumer starts on the partition.
-    Resume(Handover),
+    Resume,
+    /// The consumer applies `auto.offset.reset`.
+    Reset,
     /// The consumer receives records.
     Receive,
     Seek(i64),
@@ -44,24 +46,38 @@ pub enum Action {
         is_position: bool,
         /// Whether the consumer commits, as opposed to an admin client.
         by_consumer: bool,
+        is_accepted: bool,
     },
-    /// The consumer gives up the partition.
-    Leave,
-    /// The consumer disconnects without leaving its group.
-    Disconnect,
+    /// The consumer loses the partition.
+    End(Ending),
 }
 
-/// The way in which a consumer came to start on the partition.
+/// What a consumer or its group did, so that the consumer lost the partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Handover {
-    /// The partition had no consumer.
-    Joined,
-    /// The session of a disconnected consumer had to expire first.
-    Replaced,
-    /// The consumer kept running through its eviction or a rebalance.
-    Rejoined,
-    /// The consumer had exceeded `max.poll.interval.ms`.
-    PollTimedOut,
+pub enum Ending {
+    /// It leaves its group.
+    Leave,
+    /// It disconnects, and its session has to expire first.
+    Disconnect,
+    /// It disconnects, and the next consumer has the same `group.instance.id`.
+    Replace,
+    /// It has no session, and is started again.
+    Restart,
+    /// It does not poll for `max.poll.interval.ms`.
+    Stall,
+    /// It sends nothing for `session.timeout.ms`.
+    Freeze,
+    /// It does not take part in a rebalance.
+    MissRebalance,
+    /// It keeps running, and is evicted because of a fault.
+    Evicted,
+    /// Another member joins the group.
+    OtherMemberJoins,
+    /// The group rebalances for another reason.
+    Rebalance {
+        /// Whether that reason may be a fault.
+        may_be_injected: bool,
+    },
 }
 
 /// A record, with all attempts to write it.

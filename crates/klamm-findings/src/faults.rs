@@ -29,9 +29,25 @@ pub struct FiredFault {
     pub at_ms: i64,
     /// The id of the trace event of its first firing.
     pub event: u64,
+    #[cfg_attr(feature = "serialize", serde(skip))]
+    stop: Option<NodeStop>,
+}
+
+/// A crash, power loss or shutdown of a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct NodeStop {
+    is_controller: bool,
+    cause: StopCause,
 }
 
 impl FiredFault {
+    /// Returns `true` if both faults stopped a node of the same role in the same way. This is for
+    /// comparing the findings of two runs, and is not serialized.
+    #[doc(hidden)]
+    pub fn is_same_stop(&self, other: &Self) -> bool {
+        self.stop.is_some() && self.stop == other.stop
+    }
+
     /// Returns a short reference to the fault.
     pub(crate) fn label(&self) -> String {
         self.id.map_or_else(|| self.description.clone(), |id| format!("fault {}", FaultId(id)))
@@ -98,13 +114,15 @@ impl Faults {
             }
             TraceKind::NodeStopped { cause } => {
                 let node = event.node?;
-                let role = if world.settings().controllers.contains(&node) { "controller" } else { "broker" };
-                let verb = match StopCause::from_text(cause)? {
+                let is_controller = world.settings().controllers.contains(&node);
+                let stop = NodeStop { is_controller, cause: StopCause::from_text(cause)? };
+                let role = if is_controller { "controller" } else { "broker" };
+                let verb = match stop.cause {
                     StopCause::Crash => "crashed",
                     StopCause::PowerLoss => "lost power",
                     StopCause::Shutdown => "shut down",
                 };
-                let fault = self.add(None, &format!("{role} {node} {verb}"));
+                let fault = self.add(None, Some(stop), &format!("{role} {node} {verb}"));
                 self.fire(fault, event)
             }
             _ => match self.fencing {
@@ -121,13 +139,20 @@ impl Faults {
             return *known;
         }
         let description = world.fault_info(FaultId(id)).map(|info| info.spec.describe());
-        let added = self.add(Some(id), &description.unwrap_or_default());
+        let added = self.add(Some(id), None, &description.unwrap_or_default());
         self.injected.insert(id, added);
         added
     }
 
-    fn add(&mut self, id: Option<u32>, description: &str) -> FaultRef {
-        self.all.push(FiredFault { id, description: printable(description), fired: 0, at_ms: 0, event: 0 });
+    fn add(&mut self, id: Option<u32>, stop: Option<NodeStop>, description: &str) -> FaultRef {
+        self.all.push(FiredFault {
+            id,
+            description: printable(description),
+            fired: 0,
+            at_ms: 0,
+            event: 0,
+            stop,
+        });
         FaultRef(self.all.len() - 1)
     }
 

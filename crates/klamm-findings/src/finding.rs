@@ -6,6 +6,7 @@ use std::str::FromStr;
 use klamm_common::TopicPartition;
 use klamm_wire::ErrorCode;
 
+use crate::cause::Cause;
 use crate::faults::FiredFault;
 use crate::fix::Fix;
 use crate::logs::Entry;
@@ -249,6 +250,9 @@ pub struct Finding {
     pub message: String,
     /// A description of why it happened.
     pub cause: Option<String>,
+    /// The same as data. A diagnosis has none, because its kind is the possible cause.
+    #[cfg_attr(feature = "json", serde(default))]
+    pub cause_detail: Option<Cause>,
     /// The fault that caused it, if one is known.
     pub fault: Option<FiredFault>,
     /// The usual fix. It is empty if the evidence does not show that one applies.
@@ -258,9 +262,6 @@ pub struct Finding {
     /// Whether most runs with this evidence are healthy.
     #[cfg_attr(feature = "serialize", serde(skip))]
     pub(crate) is_weak: bool,
-    /// The cause without what depends on the client's name or library, if it has such parts.
-    #[cfg_attr(feature = "serialize", serde(skip))]
-    pub(crate) general_cause: Option<String>,
 }
 
 /// The last attempt to send records that were never written.
@@ -297,11 +298,11 @@ impl Finding {
             record: None,
             message: printable(message),
             cause: None,
+            cause_detail: None,
             fault: None,
             fix: fix.map(Fix::text).unwrap_or_default().to_owned(),
             failed_send: None,
             is_weak: false,
-            general_cause: None,
         }
     }
 
@@ -331,7 +332,12 @@ impl Finding {
         }
     }
 
-    pub(crate) fn with_cause(self, cause: &str, fault: Option<FiredFault>) -> Self {
+    pub(crate) fn with_cause(self, cause: Cause, fault: Option<FiredFault>) -> Self {
+        Self { cause: Some(printable(&cause.to_string())), cause_detail: Some(cause), fault, ..self }
+    }
+
+    /// Sets the evidence for a diagnosis.
+    pub(crate) fn with_evidence(self, cause: &str, fault: Option<FiredFault>) -> Self {
         Self { cause: Some(printable(cause)), fault, ..self }
     }
 
@@ -353,13 +359,6 @@ impl Finding {
     #[doc(hidden)]
     pub const fn is_weak(&self) -> bool {
         self.is_weak
-    }
-
-    /// Returns the cause without what depends on the client's name or library. This is for
-    /// comparing the findings of two runs, and is not serialized.
-    #[doc(hidden)]
-    pub fn general_cause(&self) -> &str {
-        self.general_cause.as_deref().or(self.cause.as_deref()).unwrap_or_default()
     }
 
     /// Returns the first line of the finding's text.

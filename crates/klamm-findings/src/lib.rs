@@ -8,12 +8,14 @@
 //! - `connections.rs`, `faults.rs` and `logs.rs` model the cluster.
 //! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
 //! - `diagnoses/` adds the possible causes of a failed test, and ranks them with the findings.
+//! - `cause/` has the causes of the findings, and their sentences.
 //! - `fix.rs` has all advice.
 
 #[cfg(feature = "activity")]
 pub mod activity;
 mod analysis;
 mod analyzer;
+mod cause;
 mod connections;
 mod consumers;
 mod diagnoses;
@@ -37,6 +39,7 @@ use crate::observer::Observer;
 
 pub use analysis::Analysis;
 pub use analyzer::Analyzer;
+pub use cause::{Cause, Departure, FailedAttempt};
 pub use faults::FiredFault;
 pub use finding::{FailedSend, Finding, FindingKind, Guarantee, Severity, UnknownName};
 pub use fix::FIXES;

@@ -145,6 +145,8 @@ pub(crate) struct Election {
     pub(crate) at: Moment,
     pub(crate) leader: NodeId,
     pub(crate) epoch: i32,
+    /// Whether the leader was in the ISR before it was elected.
+    pub(crate) leader_was_in_isr: bool,
     pub(crate) fault: Option<FaultRef>,
     /// The setting that would have kept the committed records that this leader does not have.
     pub(crate) remedy: Option<Fix>,
@@ -154,6 +156,7 @@ impl Election {
     pub(crate) fn new(
         world: &World,
         partition: &TopicPartition,
+        logs: &Logs,
         (leader, epoch): (NodeId, i32),
         at: Moment,
         fault: Option<FaultRef>,
@@ -164,7 +167,9 @@ impl Election {
             Some(_) if allows_unclean_elections(world, &partition.topic) => Some(Fix::CleanElections),
             _ => None,
         };
-        Self { at, leader, epoch, fault, remedy }
+        let leader_was_in_isr =
+            logs.find(partition).is_none_or(|log| !logs[log].joined_isr_as_leader.contains(&leader));
+        Self { at, leader, epoch, leader_was_in_isr, fault, remedy }
     }
 }
 
@@ -202,6 +207,8 @@ pub(crate) struct Log {
     pub(crate) election: Election,
     /// The brokers that consider themselves the leader.
     leaders: Vec<NodeId>,
+    /// The brokers that have replaced the whole ISR, until one of them starts to lead.
+    joined_isr_as_leader: Vec<NodeId>,
     /// The records by offset and leader epoch.
     entries: SortedMap<(i64, i32), EntryId>,
     /// The records since each producer's last transaction marker.
@@ -279,6 +286,14 @@ impl Logs {
         }
     }
 
+    pub(crate) fn on_isr_change(&mut self, partition: &TopicPartition, from: &[NodeId], to: &[NodeId]) {
+        if let Some(log) = self.find(partition)
+            && to.iter().all(|broker| !from.contains(broker))
+        {
+            self.logs[log.0].joined_isr_as_leader = to.to_vec();
+        }
+    }
+
     pub(crate) fn on_follower(&mut self, partition: &TopicPartition, broker: NodeId) {
         if let Some(log) = self.find(partition) {
             self.logs[log.0].leaders.retain(|leader| *leader != broker);
@@ -309,6 +324,7 @@ impl Logs {
                 end,
                 election,
                 leaders,
+                joined_isr_as_leader: Vec::new(),
                 entries,
                 undecided,
             });
@@ -323,6 +339,7 @@ impl Logs {
             return None;
         }
         (log.election, log.end) = (election, end);
+        log.joined_isr_as_leader.clear();
         let epochs =
             world.stored_log_from(election.leader, &partition.topic, partition.partition, i64::MAX)?.epochs;
         let mut first_lost = None;

@@ -202,10 +202,14 @@ impl Observer {
             }
             (TraceKind::TopicDeleted { topic }, ..) => model.logs.on_topic_deleted(topic, model.now),
             (TraceKind::BecameLeader { partition, epoch, start_offset }, Some(leader), _) => {
-                let election = Election::new(world, partition, (leader, *epoch), model.now, fault);
+                let election =
+                    Election::new(world, partition, &model.logs, (leader, *epoch), model.now, fault);
                 if let Some((log, offset)) = model.logs.on_leader(world, partition, election, *start_offset) {
                     self.consumers.on_truncation(log, offset, fault);
                 }
+            }
+            (TraceKind::IsrChanged { partition, from, to, .. }, ..) => {
+                model.logs.on_isr_change(partition, from, to);
             }
             (TraceKind::BecameFollower { partition, .. }, Some(broker), _) => {
                 model.logs.on_follower(partition, broker);

@@ -6,6 +6,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 
+use crate::cause::Cause;
 use crate::connections::{ClosedBy, Sent};
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
@@ -101,7 +102,7 @@ impl Transactional {
             _ => Some(Fix::TransactionTimeout),
         };
         let finding = Finding::new(FindingKind::TransactionLeftOpen, Severity::Warning, *at, &message, fix);
-        let finding = finding.with_cause("the transaction timed out", model.faults.get(*fault));
+        let finding = finding.with_cause(Cause::TransactionTimedOut, model.faults.get(*fault));
         Some(finding.with_client(client).with_count(self.timeouts.len()))
     }
 
@@ -110,11 +111,11 @@ impl Transactional {
         let (severity, cause, fix) = match model.connections.closed_by(*connection) {
             Some(ClosedBy::Client) => (
                 Severity::Warning,
-                "the producer disconnected without committing or aborting",
+                Cause::TransactionAbandoned,
                 // After a fault, the producer may have been blocked or killed.
                 (!model.faults.has_fired_since(since)).then_some(Fix::EndTransaction),
             ),
-            _ => (Severity::Note, "the producer has not committed or aborted yet", None),
+            _ => (Severity::Note, Cause::TransactionOngoing, None),
         };
         let message =
             format!("{client} has an open transaction of {id}, which blocks read_committed consumers");
@@ -126,17 +127,12 @@ impl Transactional {
         let Fenced { client, at, error, fault } = self.fenced.as_ref()?;
         let recreate = Fix::ReplaceProducer;
         let (severity, cause, fault, fix) = match self.timeouts.last() {
-            _ if fault.is_some() => (Severity::Warning, "the error was injected", *fault, recreate),
+            _ if fault.is_some() => (Severity::Warning, Cause::FencedByFault, *fault, recreate),
             Some((_, fault)) if self.has_timed_out => {
-                (Severity::Warning, "its transaction timed out", *fault, recreate)
+                (Severity::Warning, Cause::FencedByTimeout, *fault, recreate)
             }
             // Fencing a predecessor is the purpose of a transactional id.
-            _ => (
-                Severity::Note,
-                "another client initialized the same transactional id",
-                None,
-                Fix::OwnTransactionalId,
-            ),
+            _ => (Severity::Note, Cause::FencedBySuccessor, None, Fix::OwnTransactionalId),
         };
         let message = format!("{client} received {} for {id}, and has not recovered", error.name());
         let finding = Finding::new(FindingKind::ProducerFenced, severity, *at, &message, Some(fix));

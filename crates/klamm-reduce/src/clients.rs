@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
-use klamm_findings::activity::{Action, Handover, Moment, Operation, SentRecord};
+use klamm_findings::activity::{Action, Ending, Moment, Operation, SentRecord};
 use klamm_findings::{Finding, FindingKind};
 use klamm_scenario::Line;
 use klamm_sorted::DynSort as _;
@@ -11,15 +11,27 @@ use klamm_world::fault::RequestAction;
 
 use crate::cluster::{Cluster, TimedStep};
 use crate::draft::{ADMIN, Draft, OptionalProp as _, Step};
+use crate::endings::{self, PEER};
 use crate::faults::{name_of, with_action};
 
 /// The time that a consumer gets to join its group, and the cluster to show the finding.
 pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(10);
-/// The default of `group.consumer.session.timeout.ms`.
-const SESSION_TIMEOUT: Duration = Duration::from_secs(45);
 /// The time by which a scenario's producer outwaits its request timeout.
 const REQUEST_TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
 const MIN_TIMEOUT: Duration = Duration::from_millis(100);
+/// The maximum pause of a simplified draft whose consumer has a short poll interval.
+const SHORT_PAUSE: Duration = Duration::from_millis(10);
+
+/// The choices that distinguish the drafts for one finding.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Variant {
+    /// The number of sends, fetches and commits to keep on each side of every other event.
+    pub(crate) context: usize,
+    pub(crate) resets_to_latest: bool,
+    /// Whether a consumer leaves at each rebalance that is not the cause, and whether pauses are
+    /// shortened if they count towards a poll interval.
+    pub(crate) is_simplified: bool,
+}
 
 /// Returns the time by which a finding was complete.
 pub(crate) fn end_of(finding: &Finding, operations: &[Operation]) -> Timestamp {
@@ -36,21 +48,24 @@ pub(crate) fn end_of(finding: &Finding, operations: &[Operation]) -> Timestamp {
     end
 }
 
-/// Returns a draft that has `context` sends, fetches and commits on each side of every other event.
-pub(crate) fn translate(
-    cluster: &Cluster,
-    operations: &[Operation],
-    context: usize,
-    resets_to_latest: bool,
-) -> Draft {
+/// Returns a draft for the operations.
+pub(crate) fn translate(cluster: &Cluster, operations: &[Operation], variant: Variant) -> Draft {
+    let is_ending = |operation: &&Operation| matches!(operation.action, Action::End(_));
     let mut translator = Translator {
         cluster,
+        variant,
         steps: cluster.steps.clone(),
         producers: Vec::new(),
         consumer: String::new(),
         has_unread: false,
+        ending: None,
+        decisive_ending: operations
+            .iter()
+            .rfind(is_ending)
+            .filter(|_| cluster.departure.is_some())
+            .map(|last| last.at),
     };
-    for (index, operation) in select(cluster, operations, context).into_iter().enumerate() {
+    for (index, operation) in select(cluster, operations, variant.context).into_iter().enumerate() {
         translator.add(operation, index);
     }
     let Translator { steps: mut timed, producers, .. } = translator;
@@ -64,16 +79,19 @@ pub(crate) fn translate(
     let added = cluster.scope.is_added.then(|| cluster.scope.partition_name());
     let mut expectation = Line::new(cluster.keyword).optional("of", added.as_ref());
     if let Some(group) = &cluster.scope.group {
-        let consumer = consumer(cluster, operations, group);
-        let consumer = consumer.prop("reset", if resets_to_latest { "latest" } else { "earliest" });
+        let consumer = endings::consumer(cluster, operations, group);
+        let consumer = consumer.prop("reset", if variant.resets_to_latest { "latest" } else { "earliest" });
         for name in cluster.scope.consumers.iter().filter_map(|client| cluster.scope.consumer(client)) {
             steps.push(consumer.clone().arg(name).into());
         }
+        steps.push(consumer.arg(PEER).into());
         steps.push(Line::new("consumer").arg(ADMIN).prop("group", group).into());
         expectation = expectation.arg(group);
     }
     let mut now = timed.first().map_or(cluster.end, |first| first.at.time);
     let mut owner = None;
+    // The scenario omits the polls that returned nothing, so a pause can exceed the poll interval.
+    let shortens_pauses = variant.is_simplified && endings::has_short_poll_interval(operations);
     for TimedStep { at, mut step } in timed.into_iter().filter(|timed| timed.at.time <= cluster.end) {
         match &*step.line.keyword {
             "poll" => owner = step.line.args.first().cloned(),
@@ -94,6 +112,7 @@ pub(crate) fn translate(
         }
         let pause = whole_millis(at.time.since(now));
         now += pause;
+        let pause = if shortens_pauses { pause.min(SHORT_PAUSE) } else { pause };
         steps.extend((!pause.is_zero()).then(|| Step::advance(pause)));
         steps.push(step);
     }
@@ -102,7 +121,7 @@ pub(crate) fn translate(
     Draft { steps }
 }
 
-fn whole_millis(time: Duration) -> Duration {
+pub(crate) fn whole_millis(time: Duration) -> Duration {
     Duration::new(time.as_secs(), time.subsec_millis() * 1_000_000)
 }
 
@@ -161,24 +180,9 @@ fn select<'a>(cluster: &Cluster, operations: &'a [Operation], context: usize) ->
         .collect()
 }
 
-fn consumer(cluster: &Cluster, operations: &[Operation], group: &str) -> Line {
-    let line = Line::new("consumer").prop("group", group);
-    let Some(membership) = cluster.membership else { return line };
-    // The scenario omits the polls that returned nothing, which a short interval would not allow.
-    let is_slow =
-        operations.iter().any(|operation| matches!(operation.action, Action::Resume(Handover::PollTimedOut)));
-    let line = line.optional("max-poll-interval", is_slow.then_some(membership.max_poll_interval));
-    let line = line.optional("metadata-max-age", cluster.scope.is_added.then_some(Duration::from_secs(1)));
-    match membership.session_timeout {
-        Some(timeout) => line
-            .prop("session-timeout", timeout)
-            .prop("heartbeat", whole_millis(timeout / 3).min(Duration::from_secs(3))),
-        None => line.prop("protocol", "consumer"),
-    }
-}
-
 struct Translator<'a> {
     cluster: &'a Cluster,
+    variant: Variant,
     steps: Vec<TimedStep>,
     /// The declarations of the producers, without their names.
     producers: Vec<Line>,
@@ -186,6 +190,10 @@ struct Translator<'a> {
     consumer: String,
     /// Whether a poll may return records.
     has_unread: bool,
+    /// The way in which that consumer has lost the partition, until a consumer starts again.
+    ending: Option<(Ending, Moment)>,
+    /// The moment of the ending that is the finding's cause.
+    decisive_ending: Option<Moment>,
 }
 
 impl Translator<'_> {
@@ -202,17 +210,17 @@ impl Translator<'_> {
                 self.add_faults(operation, "Produce");
                 self.send(at, record, &format!("record#{index}"));
             }
-            Action::Resume(handover) => {
-                self.consumer = client;
-                self.resume(at, *handover);
-            }
+            Action::Resume => self.resume(at, client),
+            Action::Reset => self.poll_after_change(at),
             Action::Receive if self.has_unread => self.poll(at, Duration::from_secs(1)),
             Action::Receive => {}
             Action::Seek(offset) => {
                 self.push(at, step("seek").prop("offset", *offset));
                 self.poll(at, Duration::from_secs(1));
             }
-            Action::Commit { offset, is_position, by_consumer } => {
+            // The scenario's group may be at another stage of its rebalance, and accept the commit.
+            Action::Commit { is_accepted: false, .. } if self.is_in_decisive_rebalance() => {}
+            Action::Commit { offset, is_position, by_consumer, .. } => {
                 let is_position = *is_position && *by_consumer;
                 if is_position && self.has_unread {
                     self.poll(at, Duration::from_secs(1));
@@ -225,8 +233,14 @@ impl Translator<'_> {
                         .optional("wait", by_consumer.then_some(false)),
                 );
             }
-            Action::Leave => self.push(at, step("unsubscribe")),
-            Action::Disconnect => self.push(at, step("kill-consumer")),
+            Action::End(ending) => {
+                self.ending = Some((*ending, at));
+                if !endings::is_rebalance(*ending) || self.is_in_decisive_rebalance() {
+                    for step in endings::steps(self.cluster, *ending, &self.consumer) {
+                        self.push(at, step);
+                    }
+                }
+            }
         }
     }
 
@@ -235,23 +249,49 @@ impl Translator<'_> {
         self.push(at, Line::new("poll").arg(&self.consumer).prop("at-least", 1).prop("within", within));
     }
 
-    fn resume(&mut self, at: Moment, handover: Handover) {
+    /// Polls a consumer that may receive further records before it notices a change.
+    fn poll_after_change(&mut self, at: Moment) {
+        self.has_unread = false;
+        self.push(at, Line::new("poll").arg(&self.consumer).prop("within", SETTLE_TIME));
+    }
+
+    fn is_in_decisive_rebalance(&self) -> bool {
+        self.ending
+            .is_some_and(|(ending, at)| endings::is_rebalance(ending) && self.decisive_ending == Some(at))
+    }
+
+    /// Lets a consumer start on the partition.
+    fn resume(&mut self, at: Moment, consumer: String) {
+        if self.is_in_decisive_rebalance() {
+            // It makes no difference which member receives the partition.
+            self.ending = None;
+            return self.poll_after_change(at);
+        }
+        let mut ending = self.ending.take().map_or(Ending::Leave, |(ending, _)| ending);
+        let follows_from_fault = ending == Ending::Rebalance { may_be_injected: true }
+            && consumer == self.consumer
+            && !self.variant.is_simplified;
+        if endings::is_rebalance(ending) && !follows_from_fault {
+            self.push(at, Line::new("unsubscribe").arg(&self.consumer));
+            ending = Ending::Leave;
+        }
+        self.consumer = consumer;
         let Cluster { scope, membership, .. } = self.cluster;
         let line = match membership {
             Some(_) => Line::new("subscribe").arg(&self.consumer).arg(&*scope.partition.topic),
             None => Line::new("assign").arg(&self.consumer).arg(scope.partition_name()),
         };
         self.push(at, line);
-        if matches!(handover, Handover::Rejoined | Handover::PollTimedOut) {
-            // The consumer may receive further records before it notices the change.
-            self.has_unread = false;
-            return self.push(at, Line::new("poll").arg(&self.consumer).prop("within", SETTLE_TIME));
+        match ending {
+            Ending::Leave | Ending::Replace | Ending::Restart => self.poll(at, SETTLE_TIME),
+            Ending::Disconnect => self.poll(at, SETTLE_TIME + endings::session_timeout(self.cluster)),
+            Ending::Stall
+            | Ending::Freeze
+            | Ending::MissRebalance
+            | Ending::Evicted
+            | Ending::OtherMemberJoins
+            | Ending::Rebalance { .. } => self.poll_after_change(at),
         }
-        let mut within = SETTLE_TIME;
-        if handover == Handover::Replaced {
-            within += membership.and_then(|membership| membership.session_timeout).unwrap_or(SESSION_TIMEOUT);
-        }
-        self.poll(at, within);
     }
 
     fn send(&mut self, at: Moment, record: &SentRecord, name: &str) {
@@ -292,6 +332,9 @@ impl Translator<'_> {
         if let Some(at) = resent {
             self.push(at, step("await"));
             self.push(at, step("resend"));
+        } else if let Some(at) = record.acknowledged {
+            // The scenario's producer can take longer, for example to get its producer id.
+            self.push(at, step("await").prop("within", SETTLE_TIME));
         }
     }
 

@@ -6,8 +6,8 @@ use klamm_common::config::{ConfigKind, broker_key, topic_key};
 use klamm_common::{
     LegacyBehavior, LegacyBehaviors, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind,
 };
-use klamm_findings::Finding;
 use klamm_findings::activity::{Action, Moment, Operation};
+use klamm_findings::{Cause, Departure, Finding};
 use klamm_metadata::ConfigResource;
 use klamm_scenario::{Line, Value};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -41,6 +41,8 @@ pub(crate) struct Cluster {
     pub(crate) scope: Scope,
     /// The keyword of the finding's expectation.
     pub(crate) keyword: &'static str,
+    /// The way in which the consumer lost the partition, if that is the finding's cause.
+    pub(crate) departure: Option<Departure>,
     pub(crate) header: Vec<Line>,
     pub(crate) topic: Line,
     pub(crate) steps: Vec<TimedStep>,
@@ -72,7 +74,7 @@ impl Cluster {
         replay.world_mut().listen_to_trace(true);
         let settings = replay.world().settings();
         let clients: SortedSet<_> = operations.iter().map(|operation| operation.client.clone()).collect();
-        let resumes = operations.iter().filter(|operation| matches!(operation.action, Action::Resume(_)));
+        let resumes = operations.iter().filter(|operation| matches!(operation.action, Action::Resume));
         let consumers: SortedSet<_> = resumes.map(|operation| operation.client.clone()).collect();
         let mut cluster = Self {
             scope: Scope {
@@ -85,6 +87,7 @@ impl Cluster {
                 controllers: settings.controllers.clone(),
             },
             keyword: crate::keyword_of(finding.kind).unwrap_or_default(),
+            departure: finding.cause_detail.as_ref().and_then(Cause::departure),
             header: header(finding, settings),
             topic: Line::new("topic").arg(&*partition.topic),
             steps: Vec::new(),

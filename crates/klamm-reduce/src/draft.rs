@@ -18,11 +18,13 @@ pub(crate) struct Step {
     pub(crate) record_offset: Option<i64>,
     /// Whether that is the finding's record, and it was acknowledged.
     pub(crate) must_succeed: bool,
+    /// For a line that the recording does not have, a comment on what it stands for.
+    pub(crate) stands_for: Option<&'static str>,
 }
 
 impl From<Line> for Step {
     fn from(line: Line) -> Self {
-        Self { line, fault: None, record_offset: None, must_succeed: false }
+        Self { line, fault: None, record_offset: None, must_succeed: false, stands_for: None }
     }
 }
 

@@ -1,29 +1,32 @@
 //! Reduces a finding in a recording to a short scenario that has the same finding.
 //!
 //! - `cluster.rs` replays the recording for its settings, its faults and the admin requests.
-//! - `faults.rs` and `clients.rs` translate the faults and the clients' operations into steps.
+//! - `faults.rs` and `clients.rs` translate the faults and the clients' operations into steps, and
+//!   `endings.rs` the ways in which a consumer loses its partition.
 //! - `draft.rs` is the scenario under construction, and `trial.rs` runs it.
 //! - `shrink.rs` removes what the finding does not need.
 
 mod clients;
 mod cluster;
 mod draft;
+mod endings;
 mod faults;
 mod shrink;
 mod trial;
 
 use klamm_common::{EventId, TopicPartition};
 use klamm_findings::activity::Activity;
-use klamm_findings::{Finding, FindingKind};
+use klamm_findings::{Cause, Departure, Finding, FindingKind};
 use klamm_world::recording::RecordingError;
 
+use crate::clients::Variant;
 use crate::cluster::Cluster;
 use crate::trial::Trials;
 
 /// The numbers of routine operations to keep around each other event, for successive drafts.
 const CONTEXTS: [usize; 3] = [1, 4, 32];
 /// The number of seeds to try. The seed places the coordinators. Every second draft omits the
-/// incidental faults.
+/// incidental faults, and the second half is simplified.
 const SEEDS: i64 = 4;
 
 /// The reason that there is no scenario.
@@ -70,6 +73,13 @@ impl<'a> Reducer<'a> {
     ///
     /// Returns the reason if no such scenario was found.
     pub fn reduce(&self, finding: &Finding) -> Result<String, ReduceError> {
+        if let Some(departure @ (Departure::LeftWithoutReason | Departure::Unknown)) =
+            finding.cause_detail.as_ref().and_then(Cause::departure)
+        {
+            return Err(ReduceError::NotRepeated(format!(
+                "the recording does not show why the consumer lost its partition: {departure}"
+            )));
+        }
         let partition = TopicPartition::new(
             finding.topic.clone().unwrap_or_default(),
             finding.partition.unwrap_or_default(),
@@ -83,7 +93,8 @@ impl<'a> Reducer<'a> {
         for seed in 0..SEEDS {
             let mut previous_len = 0;
             for context in CONTEXTS {
-                let mut draft = clients::translate(&cluster, &operations, context, resets_to_latest);
+                let variant = Variant { context, resets_to_latest, is_simplified: seed >= SEEDS / 2 };
+                let mut draft = clients::translate(&cluster, &operations, variant);
                 if std::mem::replace(&mut previous_len, draft.steps.len()) == draft.steps.len() {
                     continue;
                 }

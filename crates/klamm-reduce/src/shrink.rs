@@ -2,15 +2,18 @@
 
 use std::time::Duration;
 
+use klamm_findings::{Cause, Departure};
 use klamm_scenario::{Line, Options, Value};
 use klamm_sim::remove_chunks;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::draft::{Draft, Step};
 use crate::trial::{Repeated, Trials};
 
 const COMMENT: &str =
     "// This repeats what the clients did in a recording. It does not test the application.\n";
+const INFERRED_POLL_TIMEOUT: &str =
+    "The consumer sent no reason when it left its group. Its poll timeout is inferred from the timing.";
 
 /// The durations that a pause is rounded to, in milliseconds.
 const ROUND_PAUSES: [u64; 8] = [100, 1_000, 2_000, 5_000, 10_000, 15_000, 30_000, 60_000];
@@ -128,6 +131,7 @@ impl Shrinker<'_> {
             let mut names: Vec<_> = step.line.props.iter().map(|(name, _)| name).collect();
             // Without these properties, the steps would describe another failure.
             names.retain(|name| match name.as_str() {
+                _ if step.stands_for.is_some() => false,
                 "as" => true,
                 "reset" | "survives" => false,
                 "replicas" => !shrinker.steps().iter().any(names_node),
@@ -164,10 +168,12 @@ impl Shrinker<'_> {
 
     fn finish(mut self) -> Result<String, String> {
         let Repeated { mut draft, finding, failed_steps } = self.best;
-        for failed in failed_steps.iter().filter(|failed| is_error_name(&failed.failure.actual)) {
-            draft.steps[failed.line - 1].set_prop("error", &failed.failure.actual);
+        for failed in &failed_steps {
+            if let Some(error) = &failed.failure.error {
+                draft.steps[failed.line - 1].set_prop("error", error);
+            }
         }
-        draft.steps[0].set_prop("title", finding.general_cause());
+        draft.steps[0].set_prop("title", finding.cause_detail.as_ref().map(Cause::title).unwrap_or_default());
         let mut named = draft.clone();
         if let (Some(expect), Some(record)) = (named.steps.last_mut(), &finding.record) {
             expect.line.block[0] = expect.line.block[0].clone().arg(record.trim_start_matches("value="));
@@ -176,7 +182,7 @@ impl Shrinker<'_> {
         for mut draft in [named, draft] {
             rename(&mut draft);
             let Some(repeated) = self.trials.run(draft) else { continue };
-            let text = [COMMENT, &repeated.draft.render()].concat();
+            let text = comments(&repeated.draft, self.trials.wanted_departure()) + &repeated.draft.render();
             let reports = klamm_scenario::run("scenario", &text, Options::default())
                 .map_err(|error| error.to_string())?;
             let Some(failure) =
@@ -193,7 +199,7 @@ impl Shrinker<'_> {
 
 /// Returns the number of failed steps that the property `error` cannot describe.
 fn count_invalid(repeated: &Repeated) -> usize {
-    repeated.failed_steps.iter().filter(|failed| !is_error_name(&failed.failure.actual)).count()
+    repeated.failed_steps.iter().filter(|failed| failed.failure.error.is_none()).count()
 }
 
 fn names_node(Step { line, .. }: &Step) -> bool {
@@ -202,8 +208,15 @@ fn names_node(Step { line, .. }: &Step) -> bool {
     line.args.iter().chain(props.map(|(_, value)| value)).any(|value| matches!(value.value, Value::Int(_)))
 }
 
-fn is_error_name(result: &str) -> bool {
-    result != "PENDING" && result.chars().all(|character| character.is_ascii_uppercase() || character == '_')
+/// Returns the comments at the top of a scenario.
+fn comments(draft: &Draft, departure: Option<Departure>) -> String {
+    let mut notes: SortedSet<&str> = draft.steps.iter().filter_map(|step| step.stands_for).collect();
+    notes.extend((departure == Some(Departure::LeftAtPollInterval)).then_some(INFERRED_POLL_TIMEOUT));
+    let mut text = COMMENT.to_owned();
+    for note in notes {
+        text.extend(["// ", note, "\n"]);
+    }
+    text
 }
 
 /// Names the remaining records `a`, `b` and so on, and the clients `p`, `p2`, `c` and so on.

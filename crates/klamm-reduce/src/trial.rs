@@ -1,6 +1,6 @@
 //! Runs drafts, and compares their findings with the recording's.
 
-use klamm_findings::{Finding, FindingKind};
+use klamm_findings::{Departure, Finding, FindingKind};
 use klamm_scenario::{AnalyzedRun, FailedStep, Line, OpenError, run_analyzed};
 
 use crate::clients::SETTLE_TIME;
@@ -38,6 +38,10 @@ impl<'a> Trials<'a> {
         self.instants > MAX_INSTANTS
     }
 
+    pub(crate) fn wanted_departure(&self) -> Option<Departure> {
+        self.wanted.cause_detail.as_ref()?.departure()
+    }
+
     /// Describes why no draft had the finding.
     pub(crate) fn mismatch(&self) -> String {
         let keyword = crate::keyword_of(self.wanted.kind).unwrap_or_default();
@@ -58,12 +62,14 @@ impl<'a> Trials<'a> {
         self.instants += run.instants;
         let is_confirmed = run.failed_steps.iter().all(|failed| failed.line < draft.steps.len());
         for finding in run.findings.iter().filter(|finding| finding.kind == self.wanted.kind) {
-            let cause = finding.general_cause();
+            let (Some(cause), Some(wanted)) = (&finding.cause_detail, &self.wanted.cause_detail) else {
+                continue;
+            };
             // Only the severity shows whether the group had started before the skipped records.
             let is_as_severe =
                 finding.kind != FindingKind::RecordsSkipped || finding.severity == self.wanted.severity;
-            let difference = if without_digits(cause) != without_digits(self.wanted.general_cause()) {
-                format!("in the scenario, it has another cause: {cause}")
+            let difference = if !cause.is_same_type(wanted) {
+                format!("in the scenario, it has another cause: {}", cause.title())
             } else if !is_as_severe {
                 format!("in the scenario, it has another severity: {}", finding.severity)
             } else if !self.has_same_fault(finding, &draft, &run) {
@@ -83,7 +89,7 @@ impl<'a> Trials<'a> {
         let Some(actual) = &finding.fault else { return false };
         match actual.id.and_then(|id| run.fault_lines.get(&id)) {
             Some(line) => wanted.id.is_some() && draft.steps[line - 1].fault == wanted.id,
-            None => without_digits(&actual.description) == without_digits(&wanted.description),
+            None => actual.is_same_stop(wanted),
         }
     }
 }
@@ -129,9 +135,4 @@ fn epilogue(draft: &Draft) -> String {
         text.extend([&Step::advance(SETTLE_TIME).line.head(), "\nexpect { lost; }\n"]);
     }
     text
-}
-
-/// Removes the offsets and node ids from a description.
-fn without_digits(text: &str) -> String {
-    text.replace(|character: char| character.is_ascii_digit(), "")
 }

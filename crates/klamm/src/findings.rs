@@ -2,7 +2,9 @@
 
 use klamm_common::EventId;
 use klamm_findings::analyze_since;
-pub use klamm_findings::{Analysis, Finding, FindingKind, FiredFault, Guarantee, Severity};
+pub use klamm_findings::{
+    Analysis, Cause, Departure, FailedAttempt, Finding, FindingKind, FiredFault, Guarantee, Severity,
+};
 use klamm_server::NoRecording;
 
 use crate::cluster::Cluster;

@@ -4,31 +4,24 @@ use klamm_common::TopicPartition;
 use klamm_wire::StrBytes;
 
 use super::commits::Commit;
-use super::members::Group;
+use super::handover::Handover;
 use super::progress::{GapCause, Move};
 use super::{Consumers, Owner};
-use crate::activity::{Action, Handover, Operation};
+use crate::activity::{Action, Ending, Operation};
+use crate::cause::Departure;
 use crate::connections::Sent;
 use crate::finding::Finding;
 use crate::logs::LogId;
 use crate::observer::{Model, Moment};
 
-/// The removal of a member from its group.
-#[derive(Debug)]
-pub(super) struct Departure {
-    pub(super) client: StrBytes,
-    pub(super) at: Moment,
-    pub(super) disconnected: Option<Moment>,
-    pub(super) poll_timed_out: bool,
-}
-
 /// The operations of one group in one partition.
 #[derive(Debug, Default)]
 pub(super) struct Journal {
     operations: Vec<Operation>,
-    /// The client that last started on the partition, and the time of that start.
+    /// Each consumer that has lost the partition.
+    handovers: Vec<(StrBytes, Handover)>,
+    /// The client that last started on the partition.
     client: StrBytes,
-    resumed: Option<Moment>,
     position: i64,
 }
 
@@ -37,44 +30,38 @@ impl Journal {
         self.operations.push(Operation { at, client: self.client.clone(), action, faults: Vec::new() });
     }
 
-    pub(super) fn on_fetch(&mut self, sent: &Sent, offset: i64, kind: Move, group: Option<&Group>) {
+    pub(super) fn on_fetch(&mut self, sent: &Sent, offset: i64, kind: Move, handover: Option<Handover>) {
         match kind {
             Move::Resume { .. } => {
-                let handover = self.end_previous_consumer(sent, group);
-                (self.client, self.resumed) = (sent.client.clone(), Some(sent.at));
-                self.push(sent.at, Action::Resume(handover));
+                let previous = std::mem::replace(&mut self.client, sent.client.clone());
+                self.handovers.extend(handover.map(|handover| (previous, handover)));
+                self.push(sent.at, Action::Resume);
             }
             Move::Seek | Move::Retry => self.push(sent.at, Action::Seek(offset)),
-            Move::Reset { .. } => self.push(sent.at, Action::Resume(Handover::Rejoined)),
+            Move::Reset { .. } => self.push(sent.at, Action::Reset),
             Move::Continue => {}
         }
         self.position = offset;
     }
 
-    /// Adds the operation with which the previous consumer gave up the partition, if there is one.
-    fn end_previous_consumer(&mut self, sent: &Sent, group: Option<&Group>) -> Handover {
-        let now = sent.at;
-        let Some(resumed) = self.resumed else { return Handover::Joined };
-        let Some(group) = group else {
-            self.push(now, Action::Disconnect);
-            return Handover::Joined;
-        };
-        let departure = group.departures.iter().find(|it| it.at > resumed && it.client == self.client);
-        let was_evicted =
-            departure.is_some_and(|it| group.evictions.iter().any(|eviction| eviction.at == it.at));
-        match departure {
-            Some(Departure { poll_timed_out: true, .. }) => Handover::PollTimedOut,
-            Some(Departure { disconnected: Some(at), .. }) if was_evicted => {
-                self.push(*at, Action::Disconnect);
-                Handover::Replaced
-            }
-            Some(_) if was_evicted => Handover::Rejoined,
-            None if group.rebalance_fault.is_some() && sent.client == self.client => Handover::Rejoined,
-            _ => {
-                self.push(departure.map_or(now, |it| it.at), Action::Leave);
-                Handover::Joined
-            }
+    /// Returns the operations. An ending precedes the other operations of its moment.
+    fn operations(&self, model: &Model) -> Vec<Operation> {
+        let mut operations = Vec::new();
+        for (client, handover) in &self.handovers {
+            let ending = ending_of(model, handover);
+            let at = match ending {
+                Ending::Disconnect | Ending::Replace => handover.disconnected.unwrap_or(handover.at),
+                _ => handover.at,
+            };
+            operations.push(Operation {
+                at,
+                client: client.clone(),
+                action: Action::End(ending),
+                faults: Vec::new(),
+            });
         }
+        operations.extend_from_slice(&self.operations);
+        operations
     }
 
     pub(super) fn on_delivery(&mut self, at: Moment, next: i64) {
@@ -82,7 +69,7 @@ impl Journal {
         self.push(at, Action::Receive);
     }
 
-    pub(super) fn on_commit(&mut self, model: &Model, commit: &Commit, by_consumer: bool) {
+    pub(super) fn on_commit(&mut self, model: &Model, commit: &Commit, by_consumer: bool, is_accepted: bool) {
         self.operations.push(Operation {
             at: commit.at,
             client: commit.client.clone(),
@@ -90,9 +77,25 @@ impl Journal {
                 offset: commit.offset,
                 is_position: commit.offset == self.position,
                 by_consumer,
+                is_accepted,
             },
             faults: model.faults.get(commit.fault).and_then(|fault| fault.id).into_iter().collect(),
         });
+    }
+}
+
+fn ending_of(model: &Model, handover: &Handover) -> Ending {
+    match handover.departure(model) {
+        Departure::Left | Departure::LeftWithoutReason | Departure::Unknown => Ending::Leave,
+        Departure::LeftAtPollInterval | Departure::PollTimeout => Ending::Stall,
+        Departure::SessionTimeout | Departure::ExpiredByFault => Ending::Evicted,
+        Departure::Frozen => Ending::Freeze,
+        Departure::RebalanceTimeout => Ending::MissRebalance,
+        Departure::Disconnected => Ending::Disconnect,
+        Departure::Replaced => Ending::Replace,
+        Departure::OtherMemberJoined => Ending::OtherMemberJoins,
+        Departure::Rebalance => Ending::Rebalance { may_be_injected: handover.may_be_injected },
+        Departure::Restarted => Ending::Restart,
     }
 }
 
@@ -104,7 +107,7 @@ impl Consumers {
         partition: &TopicPartition,
     ) -> Vec<Operation> {
         let progress = self.key_of(model, finding, partition).and_then(|key| self.progress.get(key));
-        progress.map(|progress| progress.journal.operations.clone()).unwrap_or_default()
+        progress.map(|progress| progress.journal.operations(model)).unwrap_or_default()
     }
 
     pub(crate) fn resets_to_latest(

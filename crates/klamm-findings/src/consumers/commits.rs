@@ -20,6 +20,8 @@ pub(super) struct Commit {
     /// Whether a member of the group sent it, instead of an admin client or a standalone consumer.
     pub(super) by_member: bool,
     pub(super) at: Moment,
+    /// The time of the outcome, or `at` while there is none.
+    pub(super) ended: Moment,
     pub(super) error: Option<ErrorCode>,
     pub(super) fault: Option<FaultRef>,
 }
@@ -42,6 +44,7 @@ fn commits_of<'a>(
                         offset: data.committed_offset,
                         by_member: !$request.member_id.is_empty(),
                         at: sent.at,
+                        ended: model.now,
                         error: None,
                         fault: sent.fault,
                     };
@@ -105,10 +108,11 @@ impl Consumers {
         let rebalance_fault = self.members.group(group).and_then(|group| group.rebalance_fault);
         for (log, mut commit) in commits {
             let progress = self.progress.entry((Owner::Group(group.clone()), log)).or_default();
-            #[cfg(feature = "activity")]
-            progress.journal.on_commit(model, &commit, progress.is_by_consumer(&commit));
             let result = results.get(&model.logs[log].partition);
-            if result == Some(&None) {
+            let is_accepted = result == Some(&None);
+            #[cfg(feature = "activity")]
+            progress.journal.on_commit(model, &commit, progress.is_by_consumer(&commit), is_accepted);
+            if is_accepted {
                 self.readers.forget_lookups(group, log);
                 progress.on_commit_accepted(commit);
                 continue;

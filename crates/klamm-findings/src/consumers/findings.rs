@@ -4,16 +4,17 @@ use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::commits::{Commit, is_rebalance_error};
-use super::members::Eviction;
-use super::progress::{Gap, GapCause, Progress, RedeliveryCause};
+use super::members::Removal;
+use super::progress::{Gap, GapCause, Progress, Redelivery, RedeliveryCause};
 use super::{Consumers, Owner, failing_record};
+use crate::cause::{Cause, Departure};
 use crate::connections::KLAMM_CLIENT;
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::logs::{Entry, EntryId, LogId};
 use crate::observer::{Model, Moment};
-use crate::text::{count, offsets, printable};
+use crate::text::{count, offsets};
 
 /// The number of times that a record must be fetched again for its consumer to count as stuck.
 const STUCK_REPETITIONS: usize = 4;
@@ -32,7 +33,7 @@ struct Subject<'a> {
 struct Explanation<'a> {
     client: &'a StrBytes,
     severity: Severity,
-    cause: String,
+    cause: Cause,
     fault: Option<FaultRef>,
     fix: Option<Fix>,
 }
@@ -60,26 +61,10 @@ const fn severity_if(is_conclusive: bool, severity: Severity) -> Severity {
     if is_conclusive { severity } else { Severity::Note }
 }
 
-/// Describes a commit that was not accepted.
-fn failed_commit(commit: &Commit) -> String {
-    let outcome =
-        commit.error.map_or_else(|| "got no response".to_owned(), |it| format!("failed with {}", it.name()));
-    format!("the commit of offset {} by {} {outcome}", commit.offset, commit.client)
-}
-
-/// Describes a cause whose usual description names a client.
-fn anonymous_cause(cause: &RedeliveryCause) -> Option<String> {
-    match cause {
-        RedeliveryCause::CommitFailed(commit) => Some(failed_commit(&Commit {
-            client: StrBytes::from_static_str("the consumer"),
-            ..commit.clone()
-        })),
-        RedeliveryCause::Rewound(_) => Some("a client moved the committed offset back".to_owned()),
-        RedeliveryCause::Evicted(..) => {
-            Some("the consumer was evicted between its fetch and its commit".to_owned())
-        }
-        _ => None,
-    }
+/// Returns the cause for a commit that was not accepted.
+fn failed_commit(commit: &Commit, after: Option<Departure>) -> Cause {
+    let error = commit.error.map(|error| error.name().to_owned());
+    Cause::CommitFailed { client: commit.client.to_string(), offset: commit.offset, error, after }
 }
 
 impl<'a> Subject<'a> {
@@ -109,7 +94,7 @@ impl<'a> Subject<'a> {
             .with_client(client)
             .with_group(self.owner.group().map(|group| &**group))
             .with_partition(&self.model.logs[self.log].partition)
-            .with_cause(cause, self.model.faults.get(*fault))
+            .with_cause(cause.clone(), self.model.faults.get(*fault))
     }
 
     /// Returns one finding for the records of each distinct explanation.
@@ -145,32 +130,27 @@ impl<'a> Subject<'a> {
             let Commit { offset, at, fault, by_member, .. } = same[0];
             let keep_polling =
                 (self.progress.resumed < *at && self.has_stopped(group)).then_some(Fix::KeepPolling);
-            let (reason, fix) = match error {
-                ErrorCode::RebalanceInProgress if *by_member => ("the group was rebalancing", keep_polling),
+            let (cause, fix) = match error {
+                ErrorCode::RebalanceInProgress if *by_member => {
+                    (Cause::CommitDuringRebalance { is_covered }, keep_polling)
+                }
                 _ if is_rebalance_error(error) && *by_member => {
-                    ("the consumer's membership or assignment had changed", keep_polling)
+                    (Cause::CommitAfterMembershipChange { is_covered }, keep_polling)
                 }
                 ErrorCode::UnknownMemberId if fault.is_none() => {
-                    ("the client is not a member of the group", None)
+                    (Cause::CommitByNonMember { is_covered }, None)
                 }
                 _ => {
                     let is_temporary = error.is_retriable() || fault.is_some();
                     (
-                        "the coordinator rejected it",
+                        Cause::CommitRejected { is_covered },
                         (is_temporary && same.len() == 1).then_some(Fix::RetryCommit),
                     )
                 }
             };
             let fix = fix.filter(|_| !is_covered);
-            let effect = if is_covered { "another commit covers it" } else { "no later commit covers it" };
             let severity = severity_if(!is_covered && (*by_member || fault.is_some()), Severity::Warning);
-            let explanation = Explanation {
-                client,
-                severity,
-                cause: format!("{reason}, and {effect}"),
-                fault: *fault,
-                fix,
-            };
+            let explanation = Explanation { client, severity, cause, fault: *fault, fix };
             let partition = &self.model.logs[self.log].partition;
             let message = format!(
                 "{client} failed to commit offset {offset} of {partition} for group {group}: {}",
@@ -185,46 +165,18 @@ impl<'a> Subject<'a> {
     fn redelivered(&self, group: &StrBytes) -> Vec<Finding> {
         let is_transactional = self.consumers.transactional.contains(group);
         let mut records = Vec::new();
-        let mut general_causes = SortedMap::new();
         for redelivery in &self.progress.redeliveries {
+            let cause = self.redelivery_cause(redelivery, is_transactional);
             // `end` excludes the records that the previous consumer may only have prefetched.
-            let (is_conclusive, cause, fault, end) = match &redelivery.cause {
-                RedeliveryCause::CommitFailed(commit) => {
-                    (true, failed_commit(commit), commit.fault, commit.offset)
-                }
-                RedeliveryCause::CommitLost(commit) if is_transactional => (
-                    false,
-                    format!("the transaction with offset {} was not committed", commit.offset),
-                    None,
-                    commit.offset,
-                ),
-                RedeliveryCause::CommitLost(commit) => {
-                    let cause =
-                        format!("the committed offset {} was deleted, expired or lost", commit.offset);
-                    (false, cause, None, commit.offset)
-                }
-                RedeliveryCause::Rewound(Commit { client, offset, .. }) => {
-                    let cause = format!("{client} moved the committed offset back to {offset}");
-                    (&**client == KLAMM_CLIENT, cause, None, i64::MAX)
-                }
-                RedeliveryCause::Injected(fault) => {
-                    (true, "the group was rewound to an earlier offset".to_owned(), Some(*fault), i64::MAX)
-                }
-                RedeliveryCause::Evicted(client, fault) => {
-                    (true, format!("{client} was evicted between its fetch and its commit"), *fault, i64::MAX)
-                }
-                RedeliveryCause::Uncommitted(fault) => {
-                    let cause = "no commit covered the previous fetch, so the records were either processed twice or only prefetched";
-                    (false, cause.to_owned(), *fault, i64::MAX)
-                }
-                RedeliveryCause::Seek(committed) => (
-                    false,
-                    format!("the consumer moved its position below the committed offset {committed}"),
-                    None,
-                    *committed,
-                ),
+            let (is_conclusive, fault, end) = match &redelivery.cause {
+                RedeliveryCause::CommitFailed(commit) => (true, commit.fault, commit.offset),
+                RedeliveryCause::CommitLost(commit) => (false, None, commit.offset),
+                RedeliveryCause::Rewound(commit) => (&*commit.client == KLAMM_CLIENT, None, i64::MAX),
+                RedeliveryCause::Injected(fault) => (true, Some(*fault), i64::MAX),
+                RedeliveryCause::Evicted(_, fault) => (true, *fault, i64::MAX),
+                RedeliveryCause::Uncommitted(fault) => (false, *fault, i64::MAX),
+                RedeliveryCause::Seek(committed) => (false, None, *committed),
             };
-            general_causes.insert(Some(printable(&cause)), anonymous_cause(&redelivery.cause));
             let explanation = Explanation {
                 client: &redelivery.client,
                 // The results of a transactional consumer are discarded together with its offsets.
@@ -240,11 +192,32 @@ impl<'a> Subject<'a> {
             records.push((explanation, redelivery.at, entries.collect()));
         }
         let message = |client: &str, records| format!("{client} in group {group} fetched {records} again");
-        let mut findings = self.merge(FindingKind::RecordsRedelivered, records, message);
-        for finding in &mut findings {
-            finding.general_cause = general_causes.get(&finding.cause).cloned().flatten();
+        self.merge(FindingKind::RecordsRedelivered, records, message)
+    }
+
+    fn redelivery_cause(&self, redelivery: &Redelivery, is_transactional: bool) -> Cause {
+        let departure =
+            redelivery.handover.map_or(Departure::Unknown, |handover| handover.departure(self.model));
+        match &redelivery.cause {
+            RedeliveryCause::CommitFailed(commit) => {
+                let is_too_late = commit.error.is_some_and(is_rebalance_error)
+                    && redelivery.handover.is_some_and(|handover| handover.at < commit.ended);
+                failed_commit(commit, is_too_late.then_some(departure))
+            }
+            RedeliveryCause::CommitLost(commit) if is_transactional => {
+                Cause::TransactionNotCommitted { offset: commit.offset }
+            }
+            RedeliveryCause::CommitLost(commit) => Cause::CommitLost { offset: commit.offset },
+            RedeliveryCause::Rewound(commit) => {
+                Cause::CommitMovedBack { client: commit.client.to_string(), offset: commit.offset }
+            }
+            RedeliveryCause::Injected(_) => Cause::RewoundByFault,
+            RedeliveryCause::Evicted(client, _) => {
+                Cause::EvictedBeforeCommit { client: client.to_string(), departure }
+            }
+            RedeliveryCause::Uncommitted(_) => Cause::NotCommitted { departure },
+            RedeliveryCause::Seek(committed) => Cause::SeekBack { committed: *committed },
         }
-        findings
     }
 
     /// Returns the time at which the group first fetched from any partition of the topic.
@@ -285,31 +258,29 @@ impl<'a> Subject<'a> {
             if entries.is_empty() {
                 continue;
             }
-            let explain = |severity, cause: &str, fault, fix| Explanation {
+            let explain = |severity, cause, fault, fix| Explanation {
                 client: &gap.client,
                 severity,
-                cause: cause.to_owned(),
+                cause,
                 fault,
                 fix,
             };
-            let end = gap.offsets.end;
+            let offset = gap.offsets.end;
             let explanation = match gap.cause {
-                GapCause::NoCommit => {
-                    let cause = format!(
-                        "the group had no committed offset, and the consumer started at offset {end}"
-                    );
+                GapCause::NoCommit { had_committed } => {
+                    let cause = Cause::NoCommittedOffset { offset, had_committed };
                     let fix = self.reset_fix(gap);
                     // A new group is not expected to read the records from before its time.
                     let subscribed = self.subscribed();
                     let older = entries
                         .extract_if(.., |id| Some(self.model.logs[*id].appended) < subscribed)
                         .collect();
-                    records.push((explain(Severity::Note, &cause, None, fix), gap.at, older));
-                    explain(Severity::Error, &cause, None, fix)
+                    records.push((explain(Severity::Note, cause.clone(), None, fix), gap.at, older));
+                    explain(Severity::Error, cause, None, fix)
                 }
                 GapCause::Commit { by_consumer } => explain(
                     severity_if(by_consumer, Severity::Error),
-                    &format!("offset {end} was committed before the records were fetched"),
+                    Cause::CommittedAhead { offset },
                     None,
                     by_consumer.then_some(Fix::CommitNextOffset),
                 ),
@@ -319,32 +290,26 @@ impl<'a> Subject<'a> {
                         self.progress.committed.is_some() || !self.progress.delivered.is_empty(),
                         Severity::Error,
                     ),
-                    &format!(
-                        "the position was deleted from the log, and the consumer reset it to offset {end}"
-                    ),
+                    Cause::PositionDeleted {
+                        offset,
+                        by_retention: self.model.logs[self.log].expiry.is_some(),
+                    },
                     None,
                     self.reset_fix(gap),
                 ),
                 GapCause::Injected(fault) => explain(
                     Severity::Error,
-                    &format!(
-                        "a fetch failed with OFFSET_OUT_OF_RANGE, and the consumer reset its position to offset {end}"
-                    ),
+                    Cause::OutOfRangeByFault { offset },
                     Some(fault),
                     self.reset_fix(gap),
                 ),
                 GapCause::Truncated(fault) => explain(
                     Severity::Error,
-                    "the log was truncated below the consumer's position, and new records reused the offsets",
+                    Cause::LogTruncated,
                     fault,
                     self.model.logs[self.log].election.remedy,
                 ),
-                GapCause::Seek => explain(
-                    Severity::Note,
-                    &format!("the consumer moved its position to offset {end}"),
-                    None,
-                    None,
-                ),
+                GapCause::Seek => explain(Severity::Note, Cause::SeekForward { offset }, None, None),
             };
             records.push((explanation, gap.at, entries));
         }
@@ -395,18 +360,18 @@ impl<'a> Subject<'a> {
                     _ if is_last => Some(Fix::RetryCommit),
                     _ => Some(Fix::KeepPolling),
                 };
-                (Severity::Warning, failed_commit(commit), commit.fault, fix)
+                (Severity::Warning, failed_commit(commit, None), commit.fault, fix)
             }
             (None, _) if self.committed().is_none() => {
-                (Severity::Note, "it committed other partitions, but never this one".to_owned(), None, None)
+                (Severity::Note, Cause::PartitionNeverCommitted, None, None)
             }
             (None, Some(eviction)) => (
                 Severity::Warning,
-                format!("{client} was evicted, and has not fetched the partition since"),
+                Cause::StoppedAfterEviction { client: client.to_string() },
                 eviction.fault,
-                eviction.was_running().then_some(Fix::KeepPolling),
+                eviction.is_eviction_while_running().then_some(Fix::KeepPolling),
             ),
-            (None, None) => (Severity::Note, format!("its last commit was offset {start}"), None, None),
+            (None, None) => (Severity::Note, Cause::StoppedAfterCommit { offset: start }, None, None),
         };
         let message = format!("group {group} stopped without committing {}", self.describe(&records));
         let explanation = Explanation { client, severity, cause, fault, fix };
@@ -425,17 +390,20 @@ impl<'a> Subject<'a> {
         // A consumer that never commits, and that shuts down normally, may have used seek on
         // purpose.
         let is_conclusive = self.owner.group().is_some_and(|group| {
-            let was_evicted = self.consumers.members.group(group).is_some_and(|it| !it.evictions.is_empty());
+            let was_evicted = self.consumers.members.group(group).is_some_and(|members| {
+                members.removals.iter().any(|removal| removal.departure.is_eviction())
+            });
             self.committed().is_some() || was_evicted || !self.has_stopped(group)
         });
-        let (codec, fix) = failing_record(self.progress.doubtful_codec());
+        let codec = self.progress.doubtful_codec();
+        let (_, fix) = failing_record(codec);
         let members = self.owner.group().and_then(|group| self.consumers.members.group(group));
         let has_lost_partition = !self.progress.rejected.is_empty()
-            || members.is_some_and(|members| members.evictions.iter().any(Eviction::was_running));
+            || members.is_some_and(|members| members.removals.iter().any(Removal::is_eviction_while_running));
         let explanation = Explanation {
             client,
             severity: severity_if(is_conclusive, Severity::Warning),
-            cause: format!("the consumer keeps returning to this record, and no commit moves past it{codec}"),
+            cause: Cause::RecordRepeated { codec: codec.map(|codec| codec.name().to_owned()) },
             fault: None,
             // A consumer whose commits fail may handle the record each time.
             fix: (!has_lost_partition).then_some(fix),
@@ -460,7 +428,7 @@ impl<'a> Subject<'a> {
                     self.committed() > Some(self.model.logs[*id].offset),
                     Severity::Warning,
                 ),
-                cause: "the consumer uses isolation.level=read_uncommitted".to_owned(),
+                cause: Cause::ReadUncommitted,
                 fault: None,
                 fix: Some(Fix::ReadCommitted),
             };

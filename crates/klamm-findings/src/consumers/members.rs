@@ -1,20 +1,26 @@
 //! Tracks the members of groups, and reports their evictions.
 
+use std::time::Duration;
+
 use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{ConnectionId, GroupEvent};
-use klamm_sorted::SortedMap;
+use klamm_sim_client::rules::POLL_TIMEOUT_REASON;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Request, StrBytes};
 
+use super::handover::SilentLeave;
+use crate::cause::{Cause, Departure};
 use crate::connections::{ClosedBy, Sent};
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
+use crate::library::Library;
 use crate::observer::{Model, Moment};
 
 /// The reasons for leaving that the Java client (`AbstractCoordinator`) and a simulated consumer
 /// send after `max.poll.interval.ms`.
-const POLL_TIMEOUT_REASONS: [&str; 2] = ["poll timeout has expired", "the time between polls exceeded"];
+const POLL_TIMEOUT_REASONS: [&str; 2] = ["poll timeout has expired", POLL_TIMEOUT_REASON];
 
 #[derive(Debug)]
 struct Member {
@@ -24,56 +30,82 @@ struct Member {
     /// Whether the member leaves its group when it is closed. Static members and Kafka Streams
     /// clients let their sessions expire instead.
     leaves: bool,
-    /// Whether the member announced that it exceeded `max.poll.interval.ms`.
-    poll_timed_out: bool,
+    /// The time of the latest successful join.
+    joined: Moment,
+    rebalance_timeout: Duration,
+    /// The time of the latest request that extends the session.
+    last_heartbeat: Moment,
+    /// Whether that request has no response.
+    awaits_response: bool,
+    /// The reason that the member sent when it left.
+    announced: Option<Departure>,
 }
 
-/// The reason for an eviction.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Timeout {
-    Session,
-    /// A fault ended the session before its time.
-    Injected,
-    Rebalance,
-    Poll,
-    /// The session expired after the client had disconnected.
-    Disconnected,
-}
-
-impl Timeout {
-    /// Returns the timeout that a removal is due to, or `None` if it is not an eviction.
-    const fn of(cause: RemovalCause) -> Option<Self> {
-        match cause {
-            RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired => Some(Self::Session),
-            RemovalCause::SessionExpiredByFault => Some(Self::Injected),
-            RemovalCause::DisconnectedInFastMode => Some(Self::Disconnected),
+impl Member {
+    /// Returns the departure that a cause of removal stands for.
+    fn departure(&self, model: &Model, cause: RemovalCause) -> Departure {
+        let timeout = match cause {
+            RemovalCause::Left => return self.announced.unwrap_or(Departure::Left),
+            RemovalCause::LeftBeforeJoining => return Departure::Left,
+            RemovalCause::RemovedByInstanceId | RemovalCause::PendingIdExpired => {
+                return self.announced.unwrap_or(Departure::Unknown);
+            }
+            RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired if self.is_silent(model) => {
+                Departure::Frozen
+            }
+            RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired => Departure::SessionTimeout,
+            RemovalCause::SessionExpiredByFault => Departure::ExpiredByFault,
+            RemovalCause::DisconnectedInFastMode => Departure::Disconnected,
             RemovalCause::JoinTimeout
             | RemovalCause::SyncTimeout
             | RemovalCause::PartitionRevocationTimeout
-            | RemovalCause::TaskRevocationTimeout => Some(Self::Rebalance),
-            RemovalCause::Left
-            | RemovalCause::LeftBeforeJoining
-            | RemovalCause::RemovedByInstanceId
-            | RemovalCause::PendingIdExpired => None,
-        }
+            | RemovalCause::TaskRevocationTimeout => Departure::RebalanceTimeout,
+        };
+        if self.is_gone(model) { Departure::Disconnected } else { timeout }
+    }
+
+    fn is_gone(&self, model: &Model) -> bool {
+        model.connections.closed_by(self.connection) == Some(ClosedBy::Client)
+    }
+
+    /// Returns `true` if only the member itself can have stopped its heartbeats.
+    fn is_silent(&self, model: &Model) -> bool {
+        // A member that does not leave its group stops its heartbeats after a poll timeout.
+        let may_have_timed_out =
+            !self.leaves && model.now.time.since(self.joined.time) > self.rebalance_timeout;
+        !may_have_timed_out
+            && model.connections.closed_by(self.connection).is_none()
+            && !model.connections.is_waiting(self.connection)
+            && !model.faults.has_fired_since(self.last_heartbeat)
     }
 }
 
-/// The removal of a member because of a timeout.
+/// The removal of a member from its group.
 #[derive(Debug)]
-pub(super) struct Eviction {
+pub(super) struct Removal {
+    pub(super) member: StrBytes,
     pub(super) client: StrBytes,
     pub(super) at: Moment,
     pub(super) fault: Option<FaultRef>,
-    /// Whether the eviction is part of the member's normal shutdown.
-    pub(super) is_expected: bool,
-    timeout: Timeout,
+    pub(super) departure: Departure,
+    /// The time at which the client had closed its connection to the coordinator.
+    pub(super) disconnected: Option<Moment>,
+    /// Whether it had closed that connection after a fault had kept a heartbeat from completing.
+    pub(super) has_lost_heartbeat: bool,
+    /// Set if the member left without a reason, and its library may have a poll timer.
+    pub(super) leave: Option<SilentLeave>,
+    /// Whether an eviction is part of the member's normal shutdown.
+    is_expected: bool,
 }
 
-impl Eviction {
-    /// Returns `true` if the member had not disconnected.
-    pub(super) fn was_running(&self) -> bool {
-        self.timeout != Timeout::Disconnected
+impl Removal {
+    /// Returns `true` if the member was evicted although it had not disconnected.
+    pub(super) fn is_eviction_while_running(&self) -> bool {
+        self.departure.is_eviction() && self.departure != Departure::Disconnected
+    }
+
+    pub(super) const fn is_unexpected_eviction(&self) -> bool {
+        self.departure.is_eviction() && !self.is_expected
     }
 }
 
@@ -81,9 +113,11 @@ impl Eviction {
 #[derive(Debug, Default)]
 pub(super) struct Group {
     members: SortedMap<StrBytes, Member>,
-    pub(super) evictions: Vec<Eviction>,
-    #[cfg(feature = "activity")]
-    pub(super) departures: Vec<super::activity::Departure>,
+    pub(super) removals: Vec<Removal>,
+    /// The times at which rebalances started.
+    rebalances: Vec<Moment>,
+    /// The time at which a new member last joined.
+    pub(super) last_arrival: Moment,
     /// The fault that started the latest rebalance.
     pub(super) rebalance_fault: Option<FaultRef>,
     /// The time of the latest change of the group's state or epoch.
@@ -95,66 +129,104 @@ pub(super) struct Group {
 impl Group {
     /// Returns `true` if every member has left or disconnected.
     pub(super) fn has_stopped(&self, model: &Model) -> bool {
-        self.members
-            .values()
-            .all(|member| model.connections.closed_by(member.connection) == Some(ClosedBy::Client))
+        self.members.values().all(|member| member.is_gone(model))
+    }
+
+    pub(super) fn removals_since(&self, since: Moment) -> &[Removal] {
+        &self.removals[self.removals.partition_point(|removal| removal.at <= since)..]
+    }
+
+    pub(super) fn first_rebalance_since(&self, since: Moment) -> Option<Moment> {
+        self.rebalances.get(self.rebalances.partition_point(|at| *at <= since)).copied()
+    }
+
+    /// Returns the id of the only member that uses a connection, if there is one. Members can share
+    /// a `client.id`.
+    pub(super) fn member_id(&self, client: &StrBytes, connection: Option<ConnectionId>) -> Option<&StrBytes> {
+        let is_same = |member: &Member| member.client == *client && Some(member.connection) == connection;
+        let mut members = self.members.iter().filter(|(_, member)| is_same(member));
+        let (id, _) = members.next()?;
+        members.next().is_none().then_some(id)
     }
 }
 
 /// The membership of all groups that have had members.
 #[derive(Debug, Default)]
-pub(super) struct Members(SortedMap<StrBytes, Group>);
+pub(super) struct Members {
+    groups: SortedMap<StrBytes, Group>,
+    /// The clients that have sent the name of their library (KIP-511). Those that have a poll timer
+    /// use its interval as their rebalance timeout. aiokafka does neither.
+    named_clients: SortedSet<StrBytes>,
+}
 
 impl Members {
     pub(super) fn group(&self, id: &StrBytes) -> Option<&Group> {
-        self.0.get(id)
+        self.groups.get(id)
     }
 
     fn find(&mut self, group: &StrBytes, member: &StrBytes) -> Option<&mut Member> {
-        self.0.get_mut(group)?.members.get_mut(member)
+        self.groups.get_mut(group)?.members.get_mut(member)
     }
 
-    pub(super) fn on_request(&mut self, sent: &Sent) {
-        let (group, member) = match &sent.request {
-            Request::Heartbeat(request) => (&request.group_id, &request.member_id),
-            Request::JoinGroup(request) => (&request.group_id, &request.member_id),
-            Request::ConsumerGroupHeartbeat(request) => (&request.group_id, &request.member_id),
-            Request::StreamsGroupHeartbeat(request) => (&request.group_id, &request.member_id),
-            Request::LeaveGroup(request) => {
-                for leaving in &request.members {
-                    let timed_out = leaving
-                        .reason
-                        .as_ref()
-                        .is_some_and(|it| POLL_TIMEOUT_REASONS.iter().any(|reason| it.contains(reason)));
-                    if let Some(member) = self.find(&request.group_id, &leaving.member_id) {
-                        member.poll_timed_out = timed_out;
-                    }
-                }
-                return;
-            }
-            _ => return,
-        };
-        if let Some(member) = self.find(group, member) {
-            member.connection = sent.connection;
+    /// Returns the member that sent a request which extends its session.
+    fn sender_of_heartbeat(&mut self, request: &Request) -> Option<&mut Member> {
+        match request {
+            Request::Heartbeat(request) => self.find(&request.group_id, &request.member_id),
+            Request::JoinGroup(request) => self.find(&request.group_id, &request.member_id),
+            Request::ConsumerGroupHeartbeat(request) => self.find(&request.group_id, &request.member_id),
+            Request::StreamsGroupHeartbeat(request) => self.find(&request.group_id, &request.member_id),
+            _ => None,
         }
     }
 
-    pub(super) fn on_response(&mut self, sent: &Sent, response: &ResponseKind) {
-        let (group, member, leaves) = match (&sent.request, response) {
+    pub(super) fn on_request(&mut self, sent: &Sent) {
+        if let Some(member) = self.sender_of_heartbeat(&sent.request) {
+            (member.connection, member.last_heartbeat, member.awaits_response) =
+                (sent.connection, sent.at, true);
+        }
+        match &sent.request {
+            Request::LeaveGroup(request) => {
+                for leaving in &request.members {
+                    if let Some(reason) = leaving.reason.as_ref().filter(|reason| !reason.is_empty())
+                        && let Some(member) = self.find(&request.group_id, &leaving.member_id)
+                    {
+                        let timed_out = POLL_TIMEOUT_REASONS.iter().any(|known| reason.contains(known));
+                        member.announced =
+                            Some(if timed_out { Departure::PollTimeout } else { Departure::Left });
+                    }
+                }
+            }
+            Request::ApiVersions(request) if !request.client_software_name.is_empty() => {
+                self.named_clients.insert(sent.client.clone());
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn on_response(&mut self, model: &Model, sent: &Sent, response: &ResponseKind) {
+        if let Some(member) = self.sender_of_heartbeat(&sent.request) {
+            member.awaits_response = false;
+        }
+        let (group, member, leaves, timeout_ms) = match (&sent.request, response) {
             (Request::JoinGroup(request), ResponseKind::JoinGroup(response)) if response.error_code == 0 => {
                 let is_streams = request.protocols.iter().any(|protocol| &*protocol.name == "stream");
-                (&request.group_id, &response.member_id, request.group_instance_id.is_none() && !is_streams)
+                let leaves = request.group_instance_id.is_none() && !is_streams;
+                // Version 0 has only the session timeout.
+                let has_timeout = request.rebalance_timeout_ms >= 0;
+                let timeout_ms =
+                    if has_timeout { request.rebalance_timeout_ms } else { request.session_timeout_ms };
+                (&request.group_id, &response.member_id, leaves, timeout_ms)
             }
             (Request::ConsumerGroupHeartbeat(request), ResponseKind::ConsumerGroupHeartbeat(response))
                 if request.member_epoch == 0 && response.error_code == 0 =>
             {
                 let member = response.member_id.as_ref().unwrap_or(&request.member_id);
-                (&request.group_id, member, request.instance_id.is_none())
+                (&request.group_id, member, request.instance_id.is_none(), request.rebalance_timeout_ms)
             }
             (Request::StreamsGroupHeartbeat(request), ResponseKind::StreamsGroupHeartbeat(response))
                 if request.member_epoch == 0 && response.error_code == 0 =>
             {
-                (&request.group_id, &request.member_id, false)
+                (&request.group_id, &request.member_id, false, request.rebalance_timeout_ms)
             }
             _ => return,
         };
@@ -162,100 +234,109 @@ impl Members {
             client: sent.client.clone(),
             connection: sent.connection,
             leaves,
-            poll_timed_out: false,
+            joined: model.now,
+            rebalance_timeout: Duration::from_millis(timeout_ms.unsigned_abs().into()),
+            last_heartbeat: model.now,
+            awaits_response: false,
+            announced: None,
         };
-        let group = self.0.entry(group.0.clone()).or_default();
-        group.members.insert(member.clone(), joined);
+        let group = self.groups.entry(group.0.clone()).or_default();
+        if group.members.insert(member.clone(), joined).is_none() {
+            group.last_arrival = sent.at;
+        }
         group.emptied = None;
     }
 
     pub(super) fn on_event(&mut self, model: &Model, event: &GroupEvent, fault: Option<FaultRef>) {
         if let GroupEvent::GroupState { group, .. } | GroupEvent::GroupEpochBumped { group, .. } = event
-            && let Some(group) = self.0.get_mut(group)
+            && let Some(group) = self.groups.get_mut(group)
         {
             group.rebalanced = model.now;
         }
         match event {
             GroupEvent::GroupState { group, to: "PreparingRebalance", .. }
             | GroupEvent::GroupEpochBumped { group, .. } => {
-                if let Some(group) = self.0.get_mut(group) {
+                if let Some(group) = self.groups.get_mut(group) {
                     group.rebalance_fault = fault;
+                    group.rebalances.push(model.now);
                 }
             }
-            GroupEvent::MemberReplaced { group, from, .. } => {
-                self.0.get_mut(group).and_then(|group| group.members.remove(from));
-            }
+            GroupEvent::MemberReplaced { group, from, .. } => self.remove(model, group, from, None, fault),
             GroupEvent::MemberRemoved { group, member, cause } => {
-                let Some(group) = self.0.get_mut(group) else { return };
-                let Some(member) = group.members.remove(member) else { return };
-                group.emptied = group.members.is_empty().then_some(model.now);
-                #[cfg(feature = "activity")]
-                group.departures.push(super::activity::Departure {
-                    client: member.client.clone(),
-                    at: model.now,
-                    disconnected: model.connections.closed_by_client(member.connection),
-                    poll_timed_out: member.poll_timed_out,
-                });
-                let timeout = RemovalCause::from_text(cause).and_then(Timeout::of);
-                let Some(timeout) = member.poll_timed_out.then_some(Timeout::Poll).or(timeout) else {
-                    return;
-                };
-                let is_gone = model.connections.closed_by(member.connection) == Some(ClosedBy::Client);
-                group.evictions.push(Eviction {
-                    client: member.client,
-                    at: model.now,
-                    fault,
-                    is_expected: is_gone && !member.leaves,
-                    timeout: if is_gone { Timeout::Disconnected } else { timeout },
-                });
+                self.remove(model, group, member, RemovalCause::from_text(cause), fault);
+                if let Some(group) = self.groups.get_mut(group) {
+                    group.emptied = group.members.is_empty().then(|| group.emptied.unwrap_or(model.now));
+                }
             }
             _ => {}
         }
     }
 
+    /// Removes a member. One that is replaced has no cause.
+    fn remove(
+        &mut self,
+        model: &Model,
+        group: &StrBytes,
+        id: &StrBytes,
+        cause: Option<RemovalCause>,
+        fault: Option<FaultRef>,
+    ) {
+        let Some(group) = self.groups.get_mut(group) else { return };
+        let Some(member) = group.members.remove(id) else { return };
+        let departure = cause.map_or(Departure::Replaced, |cause| member.departure(model, cause));
+        let may_have_timed_out = departure == Departure::Left
+            && member.announced.is_none()
+            && model.connections.library(&member.client) != Library::KafkaJs;
+        let leave = SilentLeave {
+            connection: member.connection,
+            membership: model.now.time.since(member.joined.time),
+            rebalance_timeout: member.rebalance_timeout,
+            is_poll_interval: self.named_clients.contains(&member.client),
+        };
+        group.removals.push(Removal {
+            member: id.clone(),
+            at: model.now,
+            fault,
+            departure,
+            disconnected: model.connections.closed_by_client(member.connection),
+            has_lost_heartbeat: departure == Departure::Disconnected
+                && member.awaits_response
+                && model.faults.has_fired_since(member.last_heartbeat),
+            leave: may_have_timed_out.then_some(leave),
+            is_expected: member.is_gone(model) && !member.leaves,
+            client: member.client,
+        });
+    }
+
     pub(super) fn findings(&self, model: &Model) -> Vec<Finding> {
-        let mut merged: SortedMap<_, Vec<&Eviction>> = SortedMap::new();
-        for (id, group) in &self.0 {
-            for eviction in group.evictions.iter().filter(|eviction| !eviction.is_expected) {
-                merged.entry((id, &eviction.client, eviction.timeout)).or_default().push(eviction);
+        let mut merged: SortedMap<_, Vec<&Removal>> = SortedMap::new();
+        for (id, group) in &self.groups {
+            for eviction in group.removals.iter().filter(|removal| removal.is_unexpected_eviction()) {
+                merged.entry((id, &eviction.client, eviction.departure)).or_default().push(eviction);
             }
         }
-        let finding =
-            |((group, client, timeout), same): ((&StrBytes, &StrBytes, Timeout), Vec<&Eviction>)| {
-                let (severity, cause, fix) = match timeout {
-                    Timeout::Session => (
-                        Severity::Warning,
-                        "the coordinator received no heartbeat from it for session.timeout.ms",
-                        Some(Fix::SessionTimeout),
-                    ),
-                    Timeout::Injected => (
-                        Severity::Warning,
-                        "a fault ended its session, as a long pause or a network problem does",
-                        None,
-                    ),
-                    Timeout::Rebalance => (
-                        Severity::Warning,
-                        "it did not complete a rebalance in time",
-                        Some(Fix::PollInterval),
-                    ),
-                    Timeout::Poll => {
-                        (Severity::Warning, "it exceeded max.poll.interval.ms", Some(Fix::PollInterval))
-                    }
-                    Timeout::Disconnected => (
-                        Severity::Note,
-                        "it disconnected without leaving the group",
-                        Some(Fix::CloseConsumer),
-                    ),
-                };
+        let mut findings = Vec::new();
+        for ((group, client, departure), same) in merged {
+            let fix = match departure {
+                Departure::PollTimeout => Some(Fix::PollInterval),
                 // A fault can keep any request from the coordinator, but it cannot delay a poll.
-                let fix = fix.filter(|_| timeout == Timeout::Poll || !model.has_faults());
-                let message = format!("{client} was evicted from group {group}");
+                _ if model.has_faults() => None,
+                Departure::SessionTimeout | Departure::Frozen => Some(Fix::SessionTimeout),
+                Departure::RebalanceTimeout => Some(Fix::PollInterval),
+                Departure::Disconnected => Some(Fix::CloseConsumer),
+                _ => None,
+            };
+            let severity =
+                if departure == Departure::Disconnected { Severity::Note } else { Severity::Warning };
+            let message = format!("{client} was evicted from group {group}");
+            findings.push(
                 Finding::new(FindingKind::MemberEvicted, severity, same[0].at, &message, fix)
                     .with_client(client)
                     .with_group(Some(group))
                     .with_count(same.len())
-                    .with_cause(cause, model.faults.get(same[0].fault))
-            };
-        merged.into_iter().map(finding).collect()
+                    .with_cause(Cause::Evicted { departure }, model.faults.get(same[0].fault)),
+            );
+        }
+        findings
     }
 }

@@ -7,6 +7,7 @@
 mod activity;
 mod commits;
 mod findings;
+mod handover;
 mod members;
 mod progress;
 mod readers;
@@ -21,6 +22,7 @@ use self::members::Members;
 pub(crate) use self::progress::{AcceptedCommit, Received};
 use self::progress::{GapCause, Progress};
 use self::readers::Readers;
+use crate::cause::codec_clause;
 use crate::connections::Sent;
 use crate::faults::FaultRef;
 use crate::fix::Fix;
@@ -85,16 +87,8 @@ impl Read<'_> {
 
 /// Returns the end of a cause and the fix for a consumer that does not get past a record.
 pub(crate) fn failing_record(doubtful_codec: Option<Compression>) -> (String, Fix) {
-    match doubtful_codec {
-        Some(codec) => (
-            format!(
-                "; its batch is compressed with {}, which the consumer possibly cannot decompress",
-                codec.name()
-            ),
-            Fix::CodecOrSkipFailingRecord,
-        ),
-        None => (String::new(), Fix::SkipFailingRecord),
-    }
+    let fix = if doubtful_codec.is_some() { Fix::CodecOrSkipFailingRecord } else { Fix::SkipFailingRecord };
+    (codec_clause(doubtful_codec.map(Compression::name)), fix)
 }
 
 /// The state of all consumers and groups.
@@ -119,7 +113,7 @@ impl Consumers {
             else {
                 continue;
             };
-            let start = progress.gaps.iter().find(|gap| matches!(gap.cause, GapCause::NoCommit));
+            let start = progress.gaps.iter().find(|gap| matches!(gap.cause, GapCause::NoCommit { .. }));
             reads.push(Read {
                 group: owner.group(),
                 client,
@@ -181,7 +175,7 @@ impl Consumers {
             (Request::ListOffsets(request), Some(ResponseKind::ListOffsets(response))) => {
                 self.readers.on_list_offsets(model, sent, (request, response));
             }
-            (_, Some(response)) => self.members.on_response(sent, response),
+            (_, Some(response)) => self.members.on_response(model, sent, response),
             _ => {}
         }
     }

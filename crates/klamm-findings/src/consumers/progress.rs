@@ -2,13 +2,15 @@
 
 use std::ops::Range;
 
+use klamm_common::ConnectionId;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Compression, StrBytes};
 
 #[cfg(feature = "activity")]
 use super::activity::Journal;
 use super::commits::Commit;
-use super::members::{Eviction, Group};
+use super::handover::Handover;
+use super::members::{Group, Removal};
 use crate::connections::Sent;
 use crate::faults::FaultRef;
 use crate::logs::EntryId;
@@ -24,6 +26,8 @@ pub(super) enum Move {
     /// It starts on the partition, at the committed offset if there is one.
     Resume {
         has_commit: bool,
+        /// The connection on which it looked up the committed offset.
+        lookup: Option<ConnectionId>,
     },
     /// It applied `auto.offset.reset`, because its position was below the log start offset.
     Reset {
@@ -61,8 +65,10 @@ pub(super) struct Gap {
 
 #[derive(Debug)]
 pub(super) enum GapCause {
-    /// The group had no committed offset.
-    NoCommit,
+    /// The group had no committed offset. `had_committed` is set if it had one earlier.
+    NoCommit {
+        had_committed: bool,
+    },
     /// The committed offset is past the records. `by_consumer` is set if a member that had been
     /// reading the partition committed it.
     Commit {
@@ -82,6 +88,8 @@ pub(super) struct Redelivery {
     pub(super) client: StrBytes,
     pub(super) at: Moment,
     pub(super) cause: RedeliveryCause,
+    /// The end of the previous consumer's time, unless the consumer only moved its position.
+    pub(super) handover: Option<Handover>,
     /// The records that were returned again.
     pub(super) entries: Vec<EntryId>,
 }
@@ -133,6 +141,8 @@ pub(super) struct Progress {
     pub(super) last_fetch: Option<(StrBytes, Moment)>,
     /// The time at which a consumer last started on the partition.
     pub(super) resumed: Moment,
+    /// The member id of that consumer, if it is known.
+    member: Option<StrBytes>,
     /// The highest offset that a consumer has reached.
     pub(super) frontier: Option<i64>,
     /// Set if a truncation lowered `frontier`, with the fault that caused it.
@@ -216,15 +226,18 @@ impl Progress {
     /// Observes a fetch at `offset`. `is_in_log` is `false` if that is past the log end offset.
     pub(super) fn on_fetch(
         &mut self,
+        model: &Model,
         sent: &Sent,
         (offset, is_in_log): (i64, bool),
         kind: Move,
         group: Option<&Group>,
     ) {
+        let is_handover = matches!(kind, Move::Resume { .. }) && self.started.is_some();
+        let handover = is_handover.then(|| Handover::new(model, self, group));
         #[cfg(feature = "activity")]
-        self.journal.on_fetch(sent, offset, kind, group);
+        self.journal.on_fetch(sent, offset, kind, handover);
         match kind {
-            Move::Resume { has_commit } => {
+            Move::Resume { has_commit, lookup } => {
                 let injected = self.rewound_by.take().map(RedeliveryCause::Injected);
                 let cause = injected.unwrap_or_else(|| self.redelivery_cause(offset, group));
                 // Consumers that never commit, such as a test's own, start from the beginning.
@@ -232,9 +245,10 @@ impl Progress {
                 self.is_redelivering = self.frontier.is_some_and(|frontier| offset < frontier);
                 if self.is_redelivering {
                     let (client, entries) = (sent.client.clone(), Vec::new());
-                    self.redeliveries.push(Redelivery { client, at: sent.at, cause, entries });
+                    self.redeliveries.push(Redelivery { client, at: sent.at, cause, handover, entries });
                 }
                 self.resumed = sent.at;
+                self.member = group.and_then(|group| group.member_id(&sent.client, lookup)).cloned();
             }
             Move::Seek | Move::Retry => {
                 self.may_repeat = true;
@@ -243,7 +257,13 @@ impl Progress {
                     self.committed.as_ref().filter(|it| it.offset > offset && !self.is_redelivering)
                 {
                     let (client, cause) = (sent.client.clone(), RedeliveryCause::Seek(commit.offset));
-                    self.redeliveries.push(Redelivery { client, at: sent.at, cause, entries: Vec::new() });
+                    self.redeliveries.push(Redelivery {
+                        client,
+                        at: sent.at,
+                        cause,
+                        handover,
+                        entries: Vec::new(),
+                    });
                     self.is_redelivering = true;
                 }
             }
@@ -271,8 +291,10 @@ impl Progress {
     fn gap_cause(&self, kind: Move) -> GapCause {
         match (self.truncation, kind) {
             (Some(fault), _) => GapCause::Truncated(fault),
-            (None, Move::Resume { has_commit: false }) => GapCause::NoCommit,
-            (None, Move::Resume { has_commit: true }) => {
+            (None, Move::Resume { has_commit: false, .. }) => {
+                GapCause::NoCommit { had_committed: self.committed.is_some() }
+            }
+            (None, Move::Resume { has_commit: true, .. }) => {
                 let by_member = self.committed.as_ref().is_some_and(|commit| commit.by_member);
                 GapCause::Commit { by_consumer: by_member && self.frontier.is_some() }
             }
@@ -296,10 +318,17 @@ impl Progress {
     }
 
     /// Returns the unexpected eviction of the partition's latest consumer, if there was one.
-    pub(super) fn eviction<'a>(&self, group: Option<&'a Group>) -> Option<&'a Eviction> {
-        let (client, _) = self.last_fetch.as_ref()?;
-        let mut recent = group?.evictions.iter().rev().take_while(|eviction| eviction.at > self.resumed);
-        recent.find(|eviction| eviction.client == *client && !eviction.is_expected)
+    pub(super) fn eviction<'a>(&self, group: Option<&'a Group>) -> Option<&'a Removal> {
+        let mut recent = group?.removals_since(self.resumed).iter();
+        recent.rfind(|removal| removal.is_unexpected_eviction() && self.is_of_consumer(removal))
+    }
+
+    /// Returns `true` if a removed member was the partition's latest consumer.
+    pub(super) fn is_of_consumer(&self, removal: &Removal) -> bool {
+        match &self.member {
+            Some(member) => removal.member == *member,
+            None => self.last_fetch.as_ref().is_some_and(|(client, _)| removal.client == *client),
+        }
     }
 
     pub(super) fn on_delivery(&mut self, model: &Model, delivery: Delivery<'_>) {

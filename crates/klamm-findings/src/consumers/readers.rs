@@ -176,16 +176,19 @@ impl Readers {
                 moved.map(|(connection, _)| *connection).and_then(|connection| readers.remove(&connection));
         }
         let (owner, kind) = match (lookup, previous) {
-            (Some(lookup), _) => {
-                (Owner::Group(lookup.group), Move::Resume { has_commit: lookup.committed >= 0 })
-            }
+            (Some(lookup), _) => (
+                Owner::Group(lookup.group),
+                Move::Resume { has_commit: lookup.committed >= 0, lookup: Some(lookup.connection) },
+            ),
             (None, Some(reader)) if reader.next == offset => (reader.owner, Move::Continue),
             (None, Some(reader)) if reader.continues_at(offset) => (reader.owner, Move::Retry),
             (None, Some(reader)) if reader.is_below_start => {
                 (reader.owner, Move::Reset { injected: reader.injected })
             }
             (None, Some(reader)) => (reader.owner, Move::Seek),
-            (None, None) => (Owner::Client(sent.client.clone()), Move::Resume { has_commit: false }),
+            (None, None) => {
+                (Owner::Client(sent.client.clone()), Move::Resume { has_commit: false, lookup: None })
+            }
         };
         let client = sent.client.clone();
         let reader = Reader {
@@ -222,7 +225,13 @@ impl Consumers {
         let (owner, kind) = self.readers.move_to(model, sent, log, offset);
         let group = owner.group().and_then(|group| self.members.group(group));
         let is_in_log = offset <= model.logs[log].end;
-        self.progress.entry((owner, log)).or_default().on_fetch(sent, (offset, is_in_log), kind, group);
+        self.progress.entry((owner, log)).or_default().on_fetch(
+            model,
+            sent,
+            (offset, is_in_log),
+            kind,
+            group,
+        );
     }
 
     pub(super) fn on_fetch_response(

@@ -74,7 +74,7 @@ impl Rank {
 type Diagnosis = (Rank, Finding);
 
 fn note(kind: FindingKind, at: Moment, message: &str, cause: &str, fix: Option<Fix>) -> Finding {
-    Finding::new(kind, Severity::Note, at, message, fix).with_cause(cause, None)
+    Finding::new(kind, Severity::Note, at, message, fix).with_evidence(cause, None)
 }
 
 /// Returns `true` if `effect` is a consequence of `cause`.

@@ -8,9 +8,10 @@ use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::World;
 
 use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
+use crate::cause::Cause;
 use crate::connections::Sent;
 use crate::consumers::{Read, failing_record};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::library::Library;
 use crate::logs::{Entry, LogId};
@@ -147,22 +148,16 @@ impl<'a> Case<'a> {
                 if self.reads_of(Reader::Group(group), log).any(is_explained) {
                     continue;
                 }
-                let (alternatives, fix) = if model.has_faults() {
-                    ("the consumer has stopped polling, or it cannot reach the leader", None)
-                } else {
-                    ("or the consumer has stopped polling", Some(Fix::ResumeOrKeepPolling))
-                };
-                let finding = note(
-                    FindingKind::PartitionNotFetched,
-                    at,
-                    &format!(
-                        "{} has not fetched {}",
-                        consumer(&member.client, Some(group)),
-                        self.describe(log, &records)
-                    ),
-                    &format!("the partition is assigned to it, but possibly it is paused, {alternatives}"),
-                    fix,
+                let may_be_unreachable = model.has_faults();
+                let fix = (!may_be_unreachable).then_some(Fix::ResumeOrKeepPolling);
+                let message = format!(
+                    "{} has not fetched {}",
+                    consumer(&member.client, Some(group)),
+                    self.describe(log, &records)
                 );
+                let finding =
+                    Finding::new(FindingKind::PartitionNotFetched, Severity::Note, at, &message, fix)
+                        .with_cause(Cause::NotFetched { may_be_unreachable }, None);
                 let finding =
                     finding.with_client(&member.client).with_group(Some(group)).with_partition(partition);
                 findings.insert((group, log), finding.with_records(&records, &model.schemas));

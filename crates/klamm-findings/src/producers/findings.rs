@@ -7,6 +7,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::inputs::CommittedInput;
 use super::retries::{Try, link};
 use super::{Attempt, Outcome, Producers};
+use crate::cause::{Cause, FailedAttempt};
 use crate::connections::KLAMM_CLIENT;
 use crate::consumers::Read;
 use crate::faults::FaultRef;
@@ -26,8 +27,7 @@ struct Incident<'a> {
     content: &'a Content,
     entries: Vec<EntryId>,
     at: Moment,
-    cause: String,
-    general_cause: Option<String>,
+    cause: Cause,
     fault: Option<FaultRef>,
     fix: Option<Fix>,
     failed_send: Option<FailedSend>,
@@ -37,7 +37,7 @@ struct Incident<'a> {
 
 impl<'a> Incident<'a> {
     /// Creates a warning that is explained by the outcome of `tried`.
-    fn new(kind: FindingKind, tried: Try<'a>, cause: String, fix: Option<Fix>) -> Self {
+    fn new(kind: FindingKind, tried: Try<'a>, cause: Cause, fix: Option<Fix>) -> Self {
         let Try { attempt, content, .. } = tried;
         Self {
             kind,
@@ -47,7 +47,6 @@ impl<'a> Incident<'a> {
             entries: Vec::new(),
             at: attempt.ended,
             cause,
-            general_cause: None,
             fault: attempt.fault,
             fix,
             failed_send: None,
@@ -192,11 +191,7 @@ impl Producers {
         })?;
         let next = next.header.as_ref()?;
         (next.producer_epoch == header.producer_epoch && next.base_sequence > 0).then(|| {
-            let cause = format!(
-                "{} to the producer's first batch, and then accepted a later one, because Kafka does not \
-                 check the first sequence number; librdkafka reports such a record as delivered",
-                failure(first)
-            );
+            let cause = Cause::FirstBatchOvertaken { attempt: failure(first) };
             let fix = Some(Fix::OneRequestInFlight);
             let failed_send = Some(FailedSend { error: first.error(), is_final: true });
             Incident { failed_send, ..Incident::new(FindingKind::RecordNotRetried, last, cause, fix) }
@@ -238,12 +233,8 @@ fn surviving<'a>(model: &Model, tries: &[Try<'a>]) -> impl Iterator<Item = (Try<
     tries.iter().filter_map(|tried| Some((*tried, tried.entry.filter(|id| model.logs[*id].survives())?)))
 }
 
-/// Describes why a producer considered an attempt failed.
-fn failure(attempt: &Attempt) -> String {
-    match attempt.outcome {
-        Outcome::Rejected(error) => format!("broker {} responded with {}", attempt.broker, error.name()),
-        _ => format!("the producer received no response from broker {}", attempt.broker),
-    }
+fn failure(attempt: &Attempt) -> FailedAttempt {
+    FailedAttempt { broker: attempt.broker.0, error: attempt.error().map(|error| error.name().to_owned()) }
 }
 
 /// Returns `true` if the application sent a record again, as opposed to its client library.
@@ -268,35 +259,19 @@ pub(super) fn has_timed_out(model: &Model, failed: &Attempt, retry: &Attempt) ->
 fn duplicated<'a>(model: &Model, copies: &[(Try<'a>, EntryId)]) -> Incident<'a> {
     let ((first, _), (retry, entry)) = (copies[0], copies[1]);
     let library = model.connections.library(&retry.attempt.client);
-    let (how, fix) = match retry.attempt.producer_id() {
-        _ if is_resend(model, first, retry) => (
-            "the application sent the record again, which an idempotent producer does not prevent",
-            Fix::IdempotentProcessing,
-        ),
-        -1 => ("the retry was not idempotent", library.enable_idempotence()),
-        _ => (
-            "the record was sent again with a new producer id, epoch or sequence number",
-            Fix::IdempotentProcessing,
-        ),
+    let is_idempotent = retry.attempt.producer_id() >= 0;
+    let by_application = is_resend(model, first, retry);
+    let fix = if is_idempotent || by_application {
+        Fix::IdempotentProcessing
+    } else {
+        library.enable_idempotence()
     };
-    let cause = format!("the first attempt was written, but {}, and {how}", failure(first.attempt));
+    let timed_out = has_timed_out(model, first.attempt, retry.attempt);
+    let cause =
+        Cause::SentAgain { attempt: failure(first.attempt), timed_out, is_idempotent, by_application };
     let entries = copies.iter().map(|(_, entry)| *entry).collect();
     let at = model.logs[entry].appended;
-    let failed = match first.attempt.outcome {
-        Outcome::Rejected(error) => format!("the broker responded with {}", error.name()),
-        _ if has_timed_out(model, first.attempt, retry.attempt) => {
-            "the producer received no response in time".to_owned()
-        }
-        _ => "the connection was lost".to_owned(),
-    };
-    let producer = if retry.attempt.producer_id() < 0 { "without idempotence" } else { "as a new record" };
-    let general_cause = Some(format!("a record was written, but {failed}, and it was sent again {producer}"));
-    Incident {
-        entries,
-        at,
-        general_cause,
-        ..Incident::new(FindingKind::RecordDuplicated, first, cause, Some(fix))
-    }
+    Incident { entries, at, ..Incident::new(FindingKind::RecordDuplicated, first, cause, Some(fix)) }
 }
 
 /// Returns the incident for a record that the producer considers written and that has no copy.
@@ -308,20 +283,18 @@ fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<
         ..Incident::new(FindingKind::RecordLost, last, cause, fix)
     };
     let Some(id) = tries.iter().rev().find_map(|tried| tried.entry) else {
-        let cause = format!("broker {broker} did not write the request, and acks=0 reports no errors");
+        let cause = Cause::NotWritten { broker: broker.0 };
         // Without a fault, the record may be invalid.
         let fix = model.has_faults().then_some(acks_all);
         return (*acks == 0 && *outcome != Outcome::Pending).then(|| incident(cause, fix));
     };
     let record = &model.logs[id];
-    let Election { at, leader, fault, remedy, .. } = record.lost.filter(|_| !record.aborted)?;
-    let election = format!("broker {leader} became the leader without the data");
+    let Election { at, leader, leader_was_in_isr, fault, remedy, .. } =
+        record.lost.filter(|_| !record.aborted)?;
+    let (acks, leader) = (*acks, leader.0);
     let incident = match acks {
-        0 | 1 if record.readable.is_none() => {
-            incident(format!("acks={acks} does not wait for replication, and {election}"), Some(acks_all))
-        }
-        0 | 1 => incident(format!("{election}, although all in-sync replicas had it"), remedy),
-        _ => incident(format!("{election}, although the producer used acks=all"), remedy),
+        0 | 1 if record.readable.is_none() => incident(Cause::NotReplicated { acks, leader }, Some(acks_all)),
+        _ => incident(Cause::LeaderWithoutRecord { acks, leader, leader_was_in_isr }, remedy),
     };
     Some(Incident { entries: vec![id], at, fault, ..incident })
 }
@@ -336,8 +309,8 @@ fn not_retried<'a>(record: &Unwritten<'a>, input: Option<CommittedInput<'_>>) ->
     // Otherwise, the producer may be about to retry.
     let is_serious = !is_expected && (is_final || record.has_exited);
     let (cause, fix) = match input {
-        Some(input) => (format!("{}, and {}", failure(attempt), input.describe()), input.fix),
-        None => (failure(attempt), record.fix()),
+        Some(input) => (input.cause(failure(attempt)), input.fix),
+        None => (Cause::SendFailed { attempt: failure(attempt) }, record.fix()),
     };
     Incident {
         severity: if is_serious { Severity::Warning } else { Severity::Note },
@@ -361,16 +334,15 @@ fn reordered<'a>(model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Incident<'a>> {
             && let Some(later) =
                 keys.clone().filter_map(|key| earliest.get(&key)).min().filter(|it| **it < entry)
         {
-            let (failed, offset) = (failure(tries[0].attempt), model.logs[*later].offset);
-            let (cause, fix) = if is_resend(model, tries[0], written) {
-                let resend = "the application sent the record again after it had written a later one";
-                (format!("{failed}, and {resend} at offset {offset}"), Some(Fix::ResendInOrder))
+            let (attempt, offset) = (failure(tries[0].attempt), model.logs[*later].offset);
+            let by_application = is_resend(model, tries[0], written);
+            let fix = if by_application {
+                Some(Fix::ResendInOrder)
             } else {
-                let cause =
-                    format!("{failed}, and a later record was written at offset {offset} before the retry");
                 let fix = model.connections.library(&written.attempt.client).enable_idempotence();
-                (cause, (written.attempt.producer_id() < 0).then_some(fix))
+                (written.attempt.producer_id() < 0).then_some(fix)
             };
+            let cause = Cause::Overtaken { attempt, offset, by_application };
             let incident = Incident::new(FindingKind::RecordsReordered, tries[0], cause, fix);
             incidents.push(Incident { entries: vec![entry], at: model.logs[entry].appended, ..incident });
         }
@@ -410,14 +382,8 @@ fn finding(model: &Model, same: &[&Incident<'_>]) -> Finding {
         .with_partition(partition)
         .with_records(&entries, &model.schemas)
         .with_count(same.len())
-        .with_cause(cause, model.faults.get(*fault));
+        .with_cause(cause.clone(), model.faults.get(*fault));
     let failed_send =
         same.iter().filter_map(|incident| incident.failed_send).max_by_key(|send| send.is_final);
-    let general_cause = same[0].general_cause.clone();
-    Finding {
-        record: Some(content.excerpt(&model.schemas, &partition.topic)),
-        failed_send,
-        general_cause,
-        ..finding
-    }
+    Finding { record: Some(content.excerpt(&model.schemas, &partition.topic)), failed_send, ..finding }
 }

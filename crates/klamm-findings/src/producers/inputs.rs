@@ -11,6 +11,7 @@ use klamm_wire::StrBytes;
 
 use super::findings::Unwritten;
 use super::{Attempt, Producers};
+use crate::cause::{Cause, FailedAttempt};
 use crate::consumers::{AcceptedCommit, Read};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
@@ -50,10 +51,10 @@ pub(super) struct CommittedInput<'a> {
 }
 
 impl CommittedInput<'_> {
-    /// Returns a clause for the cause of the failed send.
-    pub(super) fn describe(&self) -> String {
-        let doubt = if self.link == Link::Client { "possibly " } else { "" };
-        format!("{doubt}group {} had committed the record's input", self.group)
+    /// Returns the cause of the failed send.
+    pub(super) fn cause(&self, attempt: FailedAttempt) -> Cause {
+        let is_certain = self.link != Link::Client;
+        Cause::SendFailedAfterCommit { attempt, group: self.group.to_string(), is_certain }
     }
 }
 
@@ -260,6 +261,6 @@ impl PrematureCommit<'_> {
             .with_group(Some(group))
             .with_partition(partition)
             .with_records(&records, &model.schemas)
-            .with_cause(&cause, model.faults.get(attempt.fault))
+            .with_evidence(&cause, model.faults.get(attempt.fault))
     }
 }

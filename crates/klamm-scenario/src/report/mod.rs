@@ -136,6 +136,8 @@ pub struct Failure {
     pub actual: String,
     /// An explanation of the actual value, one sentence per line, if klamm has one.
     pub explanation: Option<String>,
+    /// The name of the error, if the step's request failed with one that was not expected.
+    pub error: Option<String>,
 }
 
 /// A snapshot of the cluster.

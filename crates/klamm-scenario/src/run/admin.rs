@@ -2,7 +2,7 @@
 
 use klamm_common::NodeId;
 use klamm_sorted::DynSort as _;
-use klamm_wire::{ApiKey, ErrorCode, Request};
+use klamm_wire::{ApiKey, Request};
 
 use super::{ADMIN_CLIENT, Runner, requests, result_lines};
 use crate::backend::{Backend, RequestOutcome};
@@ -18,8 +18,10 @@ impl<T: Backend> Runner<T> {
         expected: &str,
     ) -> Option<Failure> {
         let result = result_lines::admin_result(&actual, message.as_deref());
-        let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
-        let failure = Failure::of_result("the result", expected, detailed);
+        let mut failure = Failure::of_result("the result", expected, &actual);
+        if failure.error.is_some() {
+            failure.actual.clone_from(&result.legacy_text);
+        }
         self.client_results.push(result);
         if actual != expected {
             return Some(failure);

@@ -298,13 +298,20 @@ impl Report {
 
 impl Failure {
     fn new(spec: impl Into<String>, expected: impl Into<String>, actual: impl Into<String>) -> Self {
-        Self { subject: spec.into(), expected: expected.into(), actual: actual.into(), explanation: None }
+        Self {
+            subject: spec.into(),
+            expected: expected.into(),
+            actual: actual.into(),
+            explanation: None,
+            error: None,
+        }
     }
 
     /// Creates a failure for a request whose result, an error name, is not the expected one.
     fn of_result(subject: impl Into<String>, expected: &str, actual: &str) -> Self {
         let describe = |error| if error == ErrorCode::None.name() { "success" } else { error };
-        Self::new(subject, describe(expected), describe(actual))
+        let error = (actual != ErrorCode::None.name() && actual != "PENDING").then(|| actual.to_owned());
+        Self { error, ..Self::new(subject, describe(expected), describe(actual)) }
     }
 }
 

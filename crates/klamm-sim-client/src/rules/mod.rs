@@ -21,6 +21,9 @@ use klamm_wire::messages::ResponseKind;
 pub use self::aborted::AbortedTxnFilter;
 pub use self::sequences::{ProducerIdAndEpoch, Sequences};
 
+/// The reason that a simulated consumer sends when it leaves its group after a poll timeout.
+pub const POLL_TIMEOUT_REASON: &str = "the time between polls exceeded max.poll.interval.ms";
+
 /// Returns the body of any response but Fetch, which has its own type.
 pub fn response_kind(response: &Response) -> Option<&ResponseKind> {
     match response {

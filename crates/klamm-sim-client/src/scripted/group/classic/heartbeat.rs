@@ -6,7 +6,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
 use super::{ClassicMember, MemberState};
 use crate::ctx::{ClientCtx, ClientResponse};
-use crate::rules::errors;
+use crate::rules::{POLL_TIMEOUT_REASON, errors};
 use crate::scripted::base::ClientBase;
 use crate::scripted::error::ClientError;
 use crate::scripted::group::group_id;
@@ -51,7 +51,7 @@ impl ClassicMember {
             self.heartbeat.session_deadline = ctx.now + self.settings.session_timeout;
         }
         if self.heartbeat.poll_deadline <= ctx.now {
-            self.leave(ctx, base, "the time between polls exceeded max.poll.interval.ms");
+            self.leave(ctx, base, POLL_TIMEOUT_REASON);
             self.rejoin();
             return;
         }

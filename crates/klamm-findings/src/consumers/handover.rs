@@ -1,0 +1,129 @@
+//! Determines how a consumer lost a partition.
+//!
+//! A consumer that exceeds `max.poll.interval.ms` leaves its group, as one does that unsubscribes.
+//! Few clients send the reason (KIP-800). For the others, only the timing distinguishes the two.
+
+use std::time::Duration;
+
+use klamm_common::ConnectionId;
+
+use super::members::Group;
+use super::progress::Progress;
+use crate::cause::Departure;
+use crate::observer::{Model, Moment};
+
+/// The maximum difference between the expiry of a poll interval and the resulting leave. librdkafka
+/// checks its timer twice a second, and kafka-python at each heartbeat.
+const POLL_TIMER_TOLERANCE: Duration = Duration::from_secs(1);
+/// The time in which a consumer that is being closed disconnects after it has left.
+const CLOSE_TIME: Duration = Duration::from_millis(500);
+
+/// The facts about a member that left its group without a reason.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct SilentLeave {
+    pub(super) connection: ConnectionId,
+    /// The time since the member last joined, which restarts its poll timer.
+    pub(super) membership: Duration,
+    pub(super) rebalance_timeout: Duration,
+    /// Whether the rebalance timeout is known to be `max.poll.interval.ms`.
+    pub(super) is_poll_interval: bool,
+}
+
+/// The end of one consumer's time on a partition.
+#[derive(Debug, Clone, Copy)]
+#[cfg_attr(not(feature = "activity"), expect(dead_code, reason = "that feature reads the other fields"))]
+pub(super) struct Handover {
+    /// The time at which the consumer was removed, or at which the rebalance started.
+    pub(super) at: Moment,
+    /// The time at which the consumer had disconnected.
+    pub(super) disconnected: Option<Moment>,
+    /// Whether a fault may have started the rebalance.
+    pub(super) may_be_injected: bool,
+    /// The departure, unless `leave` explains it better.
+    departure: Departure,
+    leave: Option<SilentLeave>,
+    /// Whether the consumer left one rebalance timeout after it had last been seen to work.
+    is_on_time: bool,
+}
+
+impl Handover {
+    /// Creates the handover from the partition's latest consumer to one that starts now.
+    pub(super) fn new(model: &Model, progress: &Progress, group: Option<&Group>) -> Self {
+        let unknown = Self {
+            at: model.now,
+            disconnected: None,
+            may_be_injected: false,
+            departure: Departure::Unknown,
+            leave: None,
+            is_on_time: false,
+        };
+        let Some(group) = group else { return Self { departure: Departure::Restarted, ..unknown } };
+        let removals = group.removals_since(progress.resumed);
+        if let Some(removal) = removals.iter().find(|removal| progress.is_of_consumer(removal)) {
+            let is_timeout = |leave: SilentLeave| has_stalled(model, progress, leave, removal.at);
+            return Self {
+                at: removal.at,
+                disconnected: removal.disconnected,
+                // It makes no difference whether the client also gave up its connection.
+                departure: if removal.has_lost_heartbeat {
+                    Departure::SessionTimeout
+                } else {
+                    removal.departure
+                },
+                leave: removal.leave,
+                is_on_time: removal.leave.is_some_and(is_timeout),
+                ..unknown
+            };
+        }
+        let Some(at) = group.first_rebalance_since(progress.resumed) else { return unknown };
+        let has_new_member = group.last_arrival > progress.resumed;
+        Self {
+            at,
+            may_be_injected: group.rebalance_fault.is_some()
+                || (removals.is_empty() && model.faults.has_fired_since(progress.resumed)),
+            departure: if has_new_member { Departure::OtherMemberJoined } else { Departure::Rebalance },
+            ..unknown
+        }
+    }
+
+    /// Returns the departure. It depends on what the consumer did after it had left.
+    pub(super) fn departure(&self, model: &Model) -> Departure {
+        let Some(leave) = self.leave else { return self.departure };
+        let closed = model.connections.closed_by_client(leave.connection);
+        let was_closed = closed.is_some_and(|closed| closed.time.since(self.at.time) <= CLOSE_TIME);
+        let is_too_early = leave.is_poll_interval && leave.is_before_timeout();
+        match (self.is_on_time, was_closed) {
+            (true, false) => Departure::LeftAtPollInterval,
+            (true, true) => Departure::LeftWithoutReason,
+            (false, false) if !is_too_early => Departure::LeftWithoutReason,
+            (false, _) => Departure::Left,
+        }
+    }
+}
+
+impl SilentLeave {
+    /// Returns `true` if the member left too soon after its join for any timer to have expired.
+    fn is_before_timeout(&self) -> bool {
+        self.membership + POLL_TIMER_TOLERANCE < self.rebalance_timeout
+    }
+}
+
+/// Returns `true` if a consumer left one rebalance timeout after it had started on the work that it
+/// did not finish: its oldest uncommitted record, its latest records, or those after its last commit.
+fn has_stalled(model: &Model, progress: &Progress, leave: SilentLeave, left: Moment) -> bool {
+    if leave.is_before_timeout() {
+        return false;
+    }
+    let committed = progress.committed.as_ref().map_or(0, |commit| commit.offset);
+    let oldest = progress.delivered.iter().find(|(id, _)| model.logs[**id].offset >= committed);
+    let last_commit = progress.commits.iter().rev().take_while(|commit| commit.offset == committed).last();
+    let starts = [
+        oldest.map(|(_, received)| received.last),
+        progress.deliveries.map(|(_, last)| last),
+        last_commit.map(|commit| commit.at),
+    ];
+    starts
+        .into_iter()
+        .flatten()
+        .any(|start| left.time.since(start.time).abs_diff(leave.rebalance_timeout) <= POLL_TIMER_TOLERANCE)
+}

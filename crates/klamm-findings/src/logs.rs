@@ -145,7 +145,7 @@ pub(crate) struct Election {
     pub(crate) at: Moment,
     pub(crate) leader: NodeId,
     pub(crate) epoch: i32,
-    /// Whether the leader was in the ISR before it was elected.
+    /// Whether the leader was in the ISR before it was elected, or was the previous leader.
     pub(crate) leader_was_in_isr: bool,
     pub(crate) fault: Option<FaultRef>,
     /// The setting that would have kept the committed records that this leader does not have.
@@ -288,7 +288,7 @@ impl Logs {
 
     pub(crate) fn on_isr_change(&mut self, partition: &TopicPartition, from: &[NodeId], to: &[NodeId]) {
         if let Some(log) = self.find(partition)
-            && to.iter().all(|broker| !from.contains(broker))
+            && to.iter().all(|broker| !from.contains(broker) && *broker != self[log].election.leader)
         {
             self.logs[log.0].joined_isr_as_leader = to.to_vec();
         }

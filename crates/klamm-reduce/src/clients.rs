@@ -1,5 +1,6 @@
 //! Translates the clients' operations into steps, and merges them with the cluster's.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use klamm_common::Timestamp;
@@ -28,8 +29,8 @@ pub(crate) struct Variant {
     /// The number of sends, fetches and commits to keep on each side of every other event.
     pub(crate) context: usize,
     pub(crate) resets_to_latest: bool,
-    /// Whether a consumer leaves at each rebalance that is not the cause, and whether pauses are
-    /// shortened if they count towards a poll interval.
+    /// Whether a consumer leaves at each rebalance that is not the cause, pauses are shortened if
+    /// they count towards a poll interval, and a fault lasts until a failed commit has timed out.
     pub(crate) is_simplified: bool,
 }
 
@@ -65,8 +66,16 @@ pub(crate) fn translate(cluster: &Cluster, operations: &[Operation], variant: Va
             .filter(|_| cluster.departure.is_some())
             .map(|last| last.at),
     };
+    let abandoned = abandoned_commits(cluster, operations).filter(|_| variant.is_simplified);
     for (index, operation) in select(cluster, operations, variant.context).into_iter().enumerate() {
-        translator.add(operation, index);
+        match (&operation.action, &abandoned) {
+            (Action::Commit { .. }, Some(commits)) if commits.contains(&operation.at) => {
+                if operation.at == *commits.end() {
+                    translator.abandon_commit(operation);
+                }
+            }
+            _ => translator.add(operation, index),
+        }
     }
     let Translator { steps: mut timed, producers, .. } = translator;
     timed.dyn_sort_by_key(|timed| position(timed.at));
@@ -119,6 +128,19 @@ pub(crate) fn translate(cluster: &Cluster, operations: &[Operation], variant: Va
     steps.push(Step::advance(whole_millis(cluster.end.since(now)) + SETTLE_TIME));
     steps.push(Line::new("expect").child(expectation).into());
     Draft { steps }
+}
+
+/// Returns the first and the last of the failed commits that no accepted one follows, unless the
+/// finding has another cause.
+fn abandoned_commits(cluster: &Cluster, operations: &[Operation]) -> Option<RangeInclusive<Moment>> {
+    let mut failed: Option<RangeInclusive<Moment>> = None;
+    for operation in operations {
+        if let Action::Commit { is_accepted, .. } = operation.action {
+            let first = failed.map_or(operation.at, |failed| *failed.start());
+            failed = (!is_accepted).then_some(first..=operation.at);
+        }
+    }
+    failed.filter(|_| cluster.departure.is_none())
 }
 
 pub(crate) fn whole_millis(time: Duration) -> Duration {
@@ -241,6 +263,28 @@ impl Translator<'_> {
                     }
                 }
             }
+        }
+    }
+
+    /// Adds a commit that fails until it times out. The scenario's consumer retries it that long,
+    /// whereas many applications give up after one attempt.
+    fn abandon_commit(&mut self, operation: &Operation) {
+        let at = operation.at;
+        if self.has_unread {
+            self.poll(at, Duration::from_secs(1));
+        }
+        let fault = operation.faults.first().and_then(|id| Some((*id, self.cluster.aimed.get(id)?)));
+        let mut heal = None;
+        if let Some((id, spec)) = fault
+            && let Some(fault) = spec.request_fault()
+        {
+            let line = with_action(Line::new("fault").arg("OffsetCommit"), spec, fault.action);
+            self.push(at, Step { fault: Some(id), ..line.prop("as", name_of(id)).into() });
+            heal = Some(Line::new("heal").arg(name_of(id)));
+        }
+        self.push(at, Line::new("commit").arg(&self.consumer));
+        if let Some(heal) = heal {
+            self.push(at, heal);
         }
     }
 

@@ -58,6 +58,8 @@ pub(crate) struct Cluster {
     now: Moment,
     /// The topic's configuration, once it exists.
     topic_config: Option<SortedMap<StrBytes, StrBytes>>,
+    /// The dynamic configuration of all brokers.
+    broker_config: SortedMap<StrBytes, StrBytes>,
     power_loss_policies: SortedMap<NodeId, PowerLossPolicy>,
 }
 
@@ -98,6 +100,7 @@ impl Cluster {
             omitted: SortedSet::new(),
             now: Moment { order: u64::MAX, ..Moment::default() },
             topic_config: None,
+            broker_config: SortedMap::new(),
             power_loss_policies: SortedMap::new(),
         };
         loop {
@@ -117,12 +120,30 @@ impl Cluster {
                 cluster.on_event(replay.world(), &event, operations);
                 cluster.now.event = event.id.0;
             }
+            cluster.read_broker_config(replay.world());
             cluster.read_topic(replay.world());
         }
     }
 
     fn push(&mut self, line: Option<Line>, fault: Option<u32>) {
         self.steps.extend(line.map(|line| TimedStep { at: self.now, step: Step { fault, ..line.into() } }));
+    }
+
+    /// Notes each change of the configuration of all brokers. Until the topic exists, it becomes
+    /// part of the header.
+    fn read_broker_config(&mut self, world: &World) {
+        let config =
+            world.metadata().and_then(|metadata| metadata.configs.get(&ConfigResource::broker_default()));
+        let Some(config) = config.filter(|config| **config != self.broker_config) else { return };
+        let changed = config.iter().filter(|(key, value)| self.broker_config.get(*key) != Some(value));
+        let line = with_config(Line::new("alter-config"), changed.map(|(key, value)| (&**key, &**value)));
+        self.broker_config.clone_from(config);
+        if self.topic_config.is_some() {
+            self.push(Some(line).filter(|line| !line.props.is_empty()), None);
+        } else if let Some(header) = self.header.iter_mut().find(|header| header.keyword == "config") {
+            header.props.retain(|(old, _)| line.props.iter().all(|(new, _)| new != old));
+            header.props.extend(line.props);
+        }
     }
 
     /// Notes the topic's creation, and each change of its configuration.

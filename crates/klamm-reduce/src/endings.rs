@@ -19,7 +19,7 @@ const MAX_SESSION_TIMEOUT: Duration = Duration::from_secs(60);
 const MARGIN: Duration = Duration::from_secs(1);
 
 const FROZEN: &str =
-    "`frozen` stands for a consumer that sent no heartbeats, for example during a long pause of its process.";
+    "`frozen` stands for a consumer that sent no heartbeats while its process paused or the clock advanced.";
 const BUSY: &str = "`busy` stands for a consumer that did not rejoin, for example during a slow handler.";
 const REBALANCE: &str = "`force-rebalance` stands for a member that rejoined, or another one that left.";
 

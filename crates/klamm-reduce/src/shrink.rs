@@ -158,7 +158,12 @@ impl Shrinker<'_> {
                 shrinker.try_edit(at, &|step| step.set_prop("retries", 1));
             }
             let Some(pause) = shrinker.steps()[at].pause() else { return };
+            // A shorter pause can suffice, but would not show which timeout it exceeds.
+            let is_timeout = shrinker.steps()[at - 1].stands_for.is_some();
             for round in ROUND_PAUSES.map(Duration::from_millis) {
+                if is_timeout && round < pause {
+                    continue;
+                }
                 if shrinker.try_edit(at, &|step| *step = Step::advance(round)) || round >= pause {
                     return;
                 }

@@ -18,10 +18,14 @@ fn run(text: &str) -> Option<i32> {
 
 /// Checks that a recording's scenario passes, and that it fails without the step that is its cause.
 fn assert_reduces(name: &str, cause: &str, expectation: &str) -> String {
+    assert_reduces_within(12, name, cause, expectation)
+}
+
+fn assert_reduces_within(max_lines: usize, name: &str, cause: &str, expectation: &str) -> String {
     assert!(String::from_utf8_lossy(&fs::read(recording(name)).unwrap()).contains("SECRET"));
     let (code, text, errors) = scenario(&["from", &recording(name)]);
     assert_eq!(code, Some(0), "{errors}");
-    assert!(text.lines().count() <= 12 && !text.contains("SECRET"), "{text}");
+    assert!(text.lines().count() <= max_lines && !text.contains("SECRET"), "{text}");
     assert!(text.lines().next().unwrap().contains("does not test the application"), "{text}");
     assert!(text.lines().last().unwrap().contains(expectation), "{text}");
     assert_eq!(run(&text), Some(0), "{text}");
@@ -57,6 +61,52 @@ fn redelivered_record_is_reduced() {
 }
 
 #[test]
+fn unclean_election_with_an_idempotent_producer_is_reduced() {
+    let text = assert_reduces("librdkafka-unclean_election", "crash", "lost a");
+    assert!(
+        text.contains("unclean.leader.election.enable=#true") && text.contains("\nproducer p\n"),
+        "{text}"
+    );
+}
+
+#[test]
+fn scenario_has_the_dynamic_configuration_of_the_brokers() {
+    assert_reduces_within(15, "sarama-dynamic_config", "config unclean.leader.election.enable", "lost a");
+}
+
+#[test]
+fn poll_timeout_without_a_reason_is_reduced_and_marked_as_inferred() {
+    let text = assert_reduces_within(15, "kafka-python-poll_interval", "advance", "redelivered");
+    assert!(text.contains("max-poll-interval=6s") && text.contains("inferred"), "{text}");
+    assert!(!text.contains("unsubscribe"), "{text}");
+}
+
+#[test]
+fn frozen_consumer_is_reduced() {
+    let text = assert_reduces_within(15, "aiokafka-blocked_loop", "advance", "redelivered");
+    assert!(text.contains("session-timeout=6s") && text.contains("as=frozen"), "{text}");
+}
+
+#[test]
+fn rebalance_for_a_new_member_is_reduced() {
+    let text = assert_reduces("aiokafka-second_member", "subscribe c2", "redelivered");
+    assert!(!text.contains("unsubscribe"), "{text}");
+}
+
+#[test]
+fn commit_that_the_application_does_not_retry_is_reduced() {
+    assert_reduces_within(15, "aiokafka-abandoned_commit", "fault OffsetCommit", "redelivered");
+}
+
+/// With the consumer protocol, librdkafka leaves at its next poll instead of at the poll timeout.
+#[test]
+fn leave_that_may_be_a_poll_timeout_exits_with_1_and_the_reason() {
+    let (code, text, errors) = scenario(&["from", &recording("librdkafka-late_leave")]);
+    assert_eq!((code, &*text), (Some(1), ""));
+    assert!(errors.contains("does not show why the consumer lost its partition"), "{errors}");
+}
+
+#[test]
 fn scenario_of_a_secured_cluster_has_no_credentials() {
     assert_reduces("librdkafka-sasl", "produce ", "lost a");
 }
@@ -71,7 +121,7 @@ fn report_gives_the_same_scenario_as_its_recording() {
 
 #[test]
 fn finding_that_does_not_recur_exits_with_1_and_the_reason() {
-    let (code, text, errors) = scenario(&["from", &recording("franz-abandoned_commit")]);
+    let (code, text, errors) = scenario(&["from", &recording("kafkajs-deleted_group")]);
     assert_eq!((code, &*text), (Some(1), ""));
     assert!(errors.contains("reason: in the scenario, it has another cause"), "{errors}");
 }

@@ -44,6 +44,8 @@ pub(super) struct Handover {
     leave: Option<SilentLeave>,
     /// Whether the consumer left one rebalance timeout after it had last been seen to work.
     is_on_time: bool,
+    /// Whether the consumer has joined again on the connection on which it left.
+    has_rejoined: bool,
 }
 
 impl Handover {
@@ -56,6 +58,7 @@ impl Handover {
             departure: Departure::Unknown,
             leave: None,
             is_on_time: false,
+            has_rejoined: false,
         };
         let Some(group) = group else { return Self { departure: Departure::Restarted, ..unknown } };
         let removals = group.removals_since(progress.resumed);
@@ -72,6 +75,7 @@ impl Handover {
                 },
                 leave: removal.leave,
                 is_on_time: removal.leave.is_some_and(is_timeout),
+                has_rejoined: removal.leave.is_some_and(|leave| group.has_member_on(leave.connection)),
                 ..unknown
             };
         }
@@ -90,7 +94,8 @@ impl Handover {
     pub(super) fn departure(&self, model: &Model) -> Departure {
         let Some(leave) = self.leave else { return self.departure };
         let closed = model.connections.closed_by_client(leave.connection);
-        let was_closed = closed.is_some_and(|closed| closed.time.since(self.at.time) <= CLOSE_TIME);
+        let was_closed =
+            !self.has_rejoined && closed.is_some_and(|closed| closed.time.since(self.at.time) <= CLOSE_TIME);
         let is_too_early = leave.is_poll_interval && leave.is_before_timeout();
         match (self.is_on_time, was_closed) {
             (true, false) => Departure::LeftAtPollInterval,
@@ -109,7 +114,8 @@ impl SilentLeave {
 }
 
 /// Returns `true` if a consumer left one rebalance timeout after it had started on the work that it
-/// did not finish: its oldest uncommitted record, its latest records, or those after its last commit.
+/// did not finish: its oldest uncommitted record, its latest records, or the records after its last
+/// commit.
 fn has_stalled(model: &Model, progress: &Progress, leave: SilentLeave, left: Moment) -> bool {
     if leave.is_before_timeout() {
         return false;

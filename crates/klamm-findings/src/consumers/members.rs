@@ -140,6 +140,10 @@ impl Group {
         self.rebalances.get(self.rebalances.partition_point(|at| *at <= since)).copied()
     }
 
+    pub(super) fn has_member_on(&self, connection: ConnectionId) -> bool {
+        self.members.values().any(|member| member.connection == connection)
+    }
+
     /// Returns the id of the only member that uses a connection, if there is one. Members can share
     /// a `client.id`.
     pub(super) fn member_id(&self, client: &StrBytes, connection: Option<ConnectionId>) -> Option<&StrBytes> {

@@ -3,7 +3,7 @@
 //! A Fetch request does not name a group, and consumers can share a `client.id`. But a group's
 //! consumer looks up the committed offset before it starts on a partition. A fetch therefore
 //! belongs to a group if the same client id looked up the partition for that group, and the fetch
-//! starts at the committed offset, or at any offset if there is none.
+//! starts at the committed offset, or at any offset if there is none or it has been deleted.
 
 use klamm_common::{ConnectionId, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
@@ -22,6 +22,8 @@ use crate::observer::{Model, Moment, partition_of};
 
 /// The timestamp with which ListOffsets requests the end of a log.
 const LATEST_TIMESTAMP: i64 = -1;
+/// The same for the start of a log.
+const EARLIEST_TIMESTAMP: i64 = -2;
 
 /// An OffsetFetch result that no fetch has followed yet.
 #[derive(Debug)]
@@ -61,6 +63,8 @@ pub(super) struct Readers {
     lookups: SortedMap<LogId, Vec<Lookup>>,
     /// The offsets that each client has received as the end of a log.
     latest_offsets: SortedSet<(StrBytes, LogId, i64)>,
+    /// The offset that each client has last received as the start of a log.
+    earliest_offsets: SortedMap<(StrBytes, LogId), i64>,
 }
 
 impl Readers {
@@ -111,16 +115,38 @@ impl Readers {
         for topic in &response.topics {
             let requested = request.topics.iter().filter(|requested| requested.name == topic.name);
             let requested = requested.flat_map(|requested| &requested.partitions);
-            let latest = requested.filter(|data| data.timestamp == LATEST_TIMESTAMP);
-            let latest: SortedSet<_> = latest.map(|data| data.partition_index).collect();
-            for data in topic.partitions.iter().filter(|data| latest.contains(&data.partition_index)) {
-                if let Some(log) =
-                    model.logs.find(&TopicPartition::new(topic.name.0.clone(), data.partition_index))
-                {
-                    self.latest_offsets.insert((sent.client.clone(), log, data.offset));
+            let timestamps: SortedMap<i32, i64> =
+                requested.map(|data| (data.partition_index, data.timestamp)).collect();
+            for data in &topic.partitions {
+                let partition = TopicPartition::new(topic.name.0.clone(), data.partition_index);
+                let Some(log) = model.logs.find(&partition) else { continue };
+                match timestamps.get(&data.partition_index) {
+                    Some(&LATEST_TIMESTAMP) => {
+                        self.latest_offsets.insert((sent.client.clone(), log, data.offset));
+                    }
+                    Some(&EARLIEST_TIMESTAMP) => {
+                        self.earliest_offsets.insert((sent.client.clone(), log), data.offset);
+                    }
+                    _ => {}
                 }
             }
         }
+    }
+
+    /// Returns the committed offset of a consumer that starts at `offset` instead, because it has
+    /// seen that the log starts later. sarama checks that before its first fetch.
+    fn deleted_commit(&self, sent: &Sent, log: LogId, offset: i64) -> Option<i64> {
+        let start = *self.earliest_offsets.get(&(sent.client.clone(), log))?;
+        let is_reset = offset == start || self.is_latest_offset(&sent.client, log, offset);
+        let is_reading = self.readers.get(&log).and_then(|readers| readers.get(&sent.connection));
+        if !is_reset || is_reading.is_some_and(|reader| reader.continues_at(offset)) {
+            return None;
+        }
+        let own = self.lookups.get(&log)?.iter().filter(|lookup| lookup.client == sent.client);
+        // A lookup that explains the offset by itself belongs to another consumer.
+        own.map(|lookup| (0..start).contains(&lookup.committed).then_some(lookup.committed))
+            .collect::<Option<Vec<i64>>>()?
+            .pop()
     }
 
     pub(super) fn is_latest_offset(&self, client: &StrBytes, log: LogId, offset: i64) -> bool {
@@ -222,6 +248,16 @@ impl Consumers {
     }
 
     fn on_fetch(&mut self, model: &Model, sent: &Sent, log: LogId, offset: i64) {
+        if let Some(committed) = self.readers.deleted_commit(sent, log, offset) {
+            self.move_to(model, sent, log, committed);
+            if let Some(reader) = self.readers.readers.entry(log).or_default().get_mut(&sent.connection) {
+                reader.is_below_start = true;
+            }
+        }
+        self.move_to(model, sent, log, offset);
+    }
+
+    fn move_to(&mut self, model: &Model, sent: &Sent, log: LogId, offset: i64) {
         let (owner, kind) = self.readers.move_to(model, sent, log, offset);
         let group = owner.group().and_then(|group| self.members.group(group));
         let is_in_log = offset <= model.logs[log].end;

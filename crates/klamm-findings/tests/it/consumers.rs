@@ -7,7 +7,8 @@ use klamm_findings::FindingKind::{
 use klamm_findings::Severity::{Error, Note, Warning};
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
-use klamm_wire::messages::{DeleteRecordsRequest, FetchRequest};
+use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use klamm_wire::messages::{DeleteRecordsRequest, FetchRequest, ListOffsetsRequest};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 use klamm_world::fault::{ClusterFault, RequestAction};
 
@@ -202,8 +203,8 @@ fn commit_past_the_fetched_records_skips_one() {
     assert_eq!(finding.message, "billing-1 in group billing skipped 1 record of orders-0 at offset 3");
 }
 
-#[test]
-fn records_deleted_before_they_were_fetched_are_skipped() {
+/// Returns a cluster whose log starts at offset 4, and a member of a group that committed 3.
+fn deleted_before_fetch() -> (Harness, Member) {
     let (mut cluster, first) = fetched();
     cluster.commit(&first, 3);
     cluster.leave(&first);
@@ -213,10 +214,30 @@ fn records_deleted_before_they_were_fetched_are_skipped() {
     let admin = cluster.connect("admin", 1);
     cluster.call(admin, 1, Request::DeleteRecords(DeleteRecordsRequest::default().with_topics(topics)));
     let second = cluster.join("billing-1", "billing");
-    let reader = cluster.resume(&second, 0);
+    (cluster, second)
+}
+
+#[test]
+fn records_deleted_before_they_were_fetched_are_skipped() {
+    let (mut cluster, member) = deleted_before_fetch();
+    let reader = cluster.resume(&member, 0);
     cluster.fetch(reader, 4);
     let [finding] = cluster.expect([(RecordsSkipped, Error)]);
     assert_eq!((finding.offsets, finding.record.as_deref()), (vec![3], Some("value=d")));
+}
+
+#[test]
+fn deleted_records_are_skipped_by_a_consumer_that_checks_the_log_start_before_it_fetches() {
+    let (mut cluster, member) = deleted_before_fetch();
+    cluster.look_up(&member);
+    let reader = cluster.connect("billing-1", 1);
+    let partitions = vec![ListOffsetsPartition::default().with_timestamp(-2)];
+    let topics = vec![ListOffsetsTopic::default().with_name(topic()).with_partitions(partitions)];
+    let request = ListOffsetsRequest::default().with_replica_id((-1).into()).with_topics(topics);
+    cluster.call(reader, 4, Request::ListOffsets(request));
+    cluster.fetch(reader, 4);
+    let [finding] = cluster.expect([(RecordsSkipped, Error)]);
+    assert_eq!(finding.offsets, [3]);
 }
 
 #[test]

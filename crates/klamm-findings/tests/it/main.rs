@@ -2,6 +2,7 @@
 
 mod analysis;
 mod consumers;
+mod departures;
 mod diagnoses;
 mod excerpts;
 mod harness;

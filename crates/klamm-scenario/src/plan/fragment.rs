@@ -68,8 +68,8 @@ impl Symbols {
         self.down.clone_from(&live.down);
         self.maybe_down.clear();
         self.paused.clone_from(&live.paused);
-        // Internal topics do not count when a step omits the partition.
-        let is_internal = klamm_common::is_internal_topic;
+        // Topics that start with `__` do not count when a step omits the partition.
+        let is_internal = |topic: &str| topic.starts_with("__");
         self.topics = live
             .topics
             .iter()

@@ -8,7 +8,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
-use klamm_world::World;
+use klamm_world::{GroupLookup, World};
 
 use crate::connections::Sent;
 use crate::faults::FaultRef;
@@ -228,8 +228,10 @@ impl Groups {
             error => member.on_failed_join(sent, error, world.offsets_partition_below_min_isr(group)),
         }
         if is_assigned {
-            let assigned =
-                world.groups().remove(group).and_then(|mut it| it.group.assigned.remove(&member.id));
+            let assigned = match world.look_up_group(group) {
+                GroupLookup::Found(mut found) => found.view.assigned.remove(&member.id),
+                GroupLookup::NotFound | GroupLookup::NoCoordinator => None,
+            };
             member.assignments.push((model.now, assigned.unwrap_or_default()));
         }
     }

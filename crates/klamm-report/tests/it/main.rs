@@ -1,6 +1,7 @@
 //! Tests the history of a recording through the JSON that a report reads.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
+mod groups;
 mod recorder;
 mod request_counts;
 mod request_list;
@@ -122,13 +123,12 @@ fn requests_have_their_error_codes_and_fields() {
     assert!(response.contains("\n        error_code: 6 (NOT_LEADER_OR_FOLLOWER)\n"), "{response}");
 }
 
-/// Records `a`, an open transaction of `tx` with `b` and `c`, and `d`. It times out after 10 s.
-fn open_transaction() -> Recorder {
-    let mut recorder = Recorder::start();
+/// Gives the transactional id `tx` the producer id 0 with epoch 0, and a timeout of 10 s.
+fn init_transactions(recorder: &mut Recorder) {
     let id = Some(TransactionalId("tx".into()));
     let find = FindCoordinatorRequest::default().with_key("tx".into()).with_key_type(1);
     recorder.send(1, ApiKey::FindCoordinator, 3, find);
-    let init = InitProducerIdRequest::default().with_transactional_id(id.clone());
+    let init = InitProducerIdRequest::default().with_transactional_id(id);
     // The first request can fail while the coordinator gets its producer ids.
     let has_id = |request: &&Value| request["response"] == "producer id 0, epoch 0";
     let is_initialized = (0..5).any(|_| {
@@ -141,9 +141,16 @@ fn open_transaction() -> Recorder {
             );
         }
         recorder.advance_secs(1);
-        export(&recorder).requests("InitProducerId").iter().any(has_id)
+        export(recorder).requests("InitProducerId").iter().any(has_id)
     });
     assert!(is_initialized);
+}
+
+/// Records `a`, an open transaction of `tx` with `b` and `c`, and `d`. It times out after 10 s.
+fn open_transaction() -> Recorder {
+    let mut recorder = Recorder::start();
+    init_transactions(&mut recorder);
+    let id = Some(TransactionalId("tx".into()));
     recorder.produce(1, &[b"a"]);
     recorder.advance_secs(1);
     let produce = ProduceRequest::default().with_acks(-1).with_transactional_id(id);

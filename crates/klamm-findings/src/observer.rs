@@ -11,7 +11,7 @@ use klamm_common::{
 use klamm_sorted::DynSort as _;
 use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
-use klamm_world::{Command, FaultId, FaultSpec, Input, Output, World, WorldSettings};
+use klamm_world::{Command, FaultId, FaultSpec, Input, Output, ResponseCorruption, World, WorldSettings};
 
 use crate::analysis::Analysis;
 use crate::connections::{ClosedBy, Connections, Sent};
@@ -255,6 +255,10 @@ impl Observer {
             _ => return,
         };
         self.on_response(world, *connection, *correlation_id, response);
+        // The broker closes the connection after a truncated response, with no other output.
+        if let Output::Damaged { damage: ResponseCorruption::Truncate { .. }, .. } = output {
+            self.on_close(world, *connection, ClosedBy::Broker, fired);
+        }
     }
 
     pub(crate) fn on_response(

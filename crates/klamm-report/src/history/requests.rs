@@ -9,7 +9,7 @@ use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::fault::FiredRequest;
 use klamm_world::request_list::{FetchSessions, RequestFilter, Resources};
-use klamm_world::{ClientRequest, Input, Output};
+use klamm_world::{ClientRequest, Input, Output, ResponseCorruption};
 use serde::Serialize;
 
 use super::attribution::ended_unaffected;
@@ -319,6 +319,10 @@ impl Requests {
                 && let Some(id) = pending.remove(index).id
             {
                 self.end(instant, id, outcome, response);
+            }
+            // The broker closes the connection after a truncated response, with no other output.
+            if let Output::Damaged { damage: ResponseCorruption::Truncate { .. }, .. } = output {
+                self.close(instant, *connection, Outcome::ClosedByBroker);
             }
         }
         if let Some(Input::Disconnect { connection }) = instant.input {

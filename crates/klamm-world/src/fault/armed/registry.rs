@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec, FiredRequest};
 
@@ -11,6 +11,7 @@ use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec, FiredRequest};
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Registry {
     all: SortedMap<FaultId, Entry>,
+    armed: SortedSet<FaultId>,
     /// The requests of the `FaultFired` events that the trace still has, in order.
     fired_requests: VecDeque<(EventId, FiredRequest)>,
 }
@@ -18,19 +19,19 @@ pub(crate) struct Registry {
 #[derive(Debug, Clone)]
 struct Entry {
     spec: FaultSpec,
-    armed: bool,
     fired: u64,
 }
 
 impl Registry {
     /// Registers a fault as armed.
     pub(crate) fn arm(&mut self, id: FaultId, spec: FaultSpec) {
-        self.all.insert(id, Entry { spec, armed: true, fired: 0 });
+        self.all.insert(id, Entry { spec, fired: 0 });
+        self.armed.insert(id);
     }
 
     /// Disarms a fault. Returns `false` if it was not armed.
     pub(crate) fn disarm(&mut self, id: FaultId) -> bool {
-        self.all.get_mut(&id).is_some_and(|entry| std::mem::take(&mut entry.armed))
+        self.armed.remove(&id)
     }
 
     /// Increments the fault's fire count and records a `FaultFired` trace event.
@@ -77,11 +78,11 @@ impl Registry {
     }
 
     pub(crate) fn is_armed(&self, id: FaultId) -> bool {
-        self.all.get(&id).is_some_and(|entry| entry.armed)
+        self.armed.contains(&id)
     }
 
     pub(crate) fn armed_specs(&self) -> impl Iterator<Item = (FaultId, &FaultSpec)> {
-        self.all.iter().filter(|(_, entry)| entry.armed).map(|(id, entry)| (*id, &entry.spec))
+        self.armed.iter().filter_map(|id| Some((*id, self.spec(*id)?)))
     }
 
     /// Iterates over the armed faults that are [`FaultSpec::Basic`].
@@ -99,10 +100,10 @@ impl Registry {
     }
 
     pub(crate) fn infos(&self) -> impl Iterator<Item = FaultInfo> {
-        self.all.iter().map(|(id, Entry { spec, armed, fired })| FaultInfo {
+        self.all.iter().map(|(id, Entry { spec, fired })| FaultInfo {
             id: *id,
             spec: spec.clone(),
-            armed: *armed,
+            armed: self.is_armed(*id),
             fired: *fired,
             held: 0,
         })

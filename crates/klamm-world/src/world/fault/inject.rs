@@ -71,6 +71,12 @@ impl World {
         self.faults.registry.infos().map(|info| self.with_held(info)).collect()
     }
 
+    /// Returns the faults that are neither healed nor exhausted, without visiting the others.
+    #[doc(hidden)]
+    pub fn armed_faults(&self) -> impl Iterator<Item = (FaultId, &FaultSpec)> {
+        self.faults.registry.armed_specs()
+    }
+
     /// Returns the status of one fault.
     pub fn fault_info(&self, id: FaultId) -> Option<FaultInfo> {
         let info = self.faults.registry.infos().find(|info| info.id == id)?;

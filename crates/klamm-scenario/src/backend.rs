@@ -62,6 +62,20 @@ pub trait Transport {
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64>;
     /// Returns the brokers in the clients' `bootstrap.servers`.
     fn brokers(&self) -> Vec<NodeId>;
+    /// Returns what is known about a request that a client would send to a broker now.
+    fn send_conditions(&mut self, _client: u32, _broker: NodeId) -> SendConditions {
+        SendConditions::Normal
+    }
+}
+
+/// The conditions that decide whether a failed request can have had an effect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SendConditions {
+    Normal,
+    /// The client cannot connect to the broker, so the request is never sent.
+    ConnectionRefused,
+    /// A fault can replace the response with an error after the broker has handled the request.
+    ErrorAfterHandling,
 }
 
 fn state(world: &World, node: NodeId) -> Option<NodeState> {

@@ -49,6 +49,7 @@ fn timeline_entry(text: &str, at: Timestamp, entries: &[Entry]) -> Value {
             "at_ms": millis(entry.at),
             "node": entry.node,
             "kind": entry.kind,
+            "topic": entry.topic,
             "text": entry.text,
             "sentence": sentence(entry),
         })
@@ -63,9 +64,10 @@ fn timeline_entry(text: &str, at: Timestamp, entries: &[Entry]) -> Value {
         "passed": true,
         "told": [],
         "client_results": [],
+        "client_outcomes": [],
         "failures": [],
         "trace": entries.iter().map(event).collect::<Vec<_>>(),
-        "state": { "brokers": [], "controllers": [], "partitions": [] },
+        "state": { "brokers": [], "controllers": [], "partitions": [], "faults": [], "omitted_faults": 0 },
     })
 }
 

@@ -47,6 +47,43 @@ pub(super) struct TimelineEntry {
     blocked: Vec<String>,
     /// The records that the steps' producers have queued, or whose status has changed, in the step.
     record_results: Vec<RecordResult>,
+    /// The lines of `client_results` that are about a client, as fields.
+    client_outcomes: Vec<ClientOutcome>,
+}
+
+/// A result that a client received.
+#[derive(JsonSchema)]
+struct ClientOutcome {
+    /// The index of its line in `client_results`.
+    index: usize,
+    /// The client's name, or null for the admin client of the steps.
+    client: Option<String>,
+    /// `send`, `load`, `read`, `transaction` or `other`.
+    operation: String,
+    /// `succeeded`, `failed`, or `info` if it is neither.
+    status: String,
+    /// The error's name, if the status is `failed`.
+    error: Option<String>,
+    /// A human-readable description, without the client's name.
+    summary: String,
+    /// The number of records of a read.
+    count: Option<usize>,
+    /// The latest 20 records of a read, if they are known.
+    records: Option<Vec<ReadRecord>>,
+    /// The producer id of a transaction.
+    producer_id: Option<i64>,
+    /// The producer epoch of a transaction.
+    producer_epoch: Option<i16>,
+}
+
+/// A record that a consumer has read.
+#[derive(JsonSchema)]
+struct ReadRecord {
+    /// The partition, such as `orders-0`.
+    partition: String,
+    offset: i64,
+    /// The leader epoch, if the consumer knows it.
+    epoch: Option<i32>,
 }
 
 /// Consecutive records of one producer and partition that have the same new status after a step.
@@ -155,6 +192,8 @@ struct Event {
     node: Option<i32>,
     /// The event kind, such as `LeaderElected`.
     kind: String,
+    /// The topic that the event is about.
+    topic: Option<String>,
     text: String,
     /// A human-readable description of the event.
     sentence: String,
@@ -168,6 +207,41 @@ struct State {
     controllers: Vec<Controller>,
     /// All partitions, except those of Kafka's internal topics.
     partitions: Vec<Partition>,
+    /// The latest 100 faults that are neither healed nor exhausted.
+    faults: Vec<ActiveFault>,
+    /// The number of earlier active faults.
+    omitted_faults: usize,
+}
+
+/// A fault that is neither healed nor exhausted.
+#[derive(JsonSchema)]
+struct ActiveFault {
+    id: u32,
+    /// A human-readable description of the fault.
+    text: String,
+    /// `cut`, `hold-fetches`, `pause`, `wall-clock` or `other`. Later releases can add kinds.
+    kind: String,
+    /// For `cut`, the links between nodes that are cut.
+    links: Option<Vec<CutLink>>,
+    /// For `hold-fetches`, the broker that sends the Fetch requests.
+    follower: Option<i32>,
+    /// For `hold-fetches`, the broker that receives them.
+    leader: Option<i32>,
+    /// For `hold-fetches`, `requests` or `responses`.
+    holds: Option<String>,
+    /// For `pause` and `wall-clock`, the node.
+    node: Option<i32>,
+    /// For `wall-clock`, the clock's offset in milliseconds.
+    offset_ms: Option<i64>,
+}
+
+/// A cut link between two nodes.
+#[derive(JsonSchema)]
+struct CutLink {
+    from: i32,
+    to: i32,
+    /// Whether only this direction is cut.
+    one_way: bool,
 }
 
 /// The state of a broker.

@@ -89,9 +89,21 @@ fn entry(entry: &TimelineEntry) -> Value {
         TimelineEntry { is_expectation: true, .. } => "expectation",
         _ => "step",
     };
-    let failures = entry.failures.iter().map(
-        |failure| json!({ "what": failure.subject, "expected": failure.expected, "actual": failure.actual, "why": failure.explanation }),
-    );
+    let failures = entry.failures.iter().map(|failure| {
+        let unfired = failure.unfired.as_ref();
+        json!({
+            "what": failure.subject,
+            "expected": failure.expected,
+            "actual": failure.actual,
+            "why": failure.explanation,
+            "line": unfired.map(|fault| fault.line).or((entry.line > 0).then_some(entry.line)),
+            "fault_id": unfired.map(|fault| fault.id.0),
+            "error": failure.result.as_ref().map(|result| &result.error),
+            "error_message": failure.result.as_ref().map(|result| &result.message),
+        })
+    });
+    let results = entry.client_results.iter().enumerate();
+    let outcomes = results.filter_map(|(index, result)| Some(result.outcome.as_ref()?.to_json(index)));
     let changes = entry.changes.iter().map(|change| {
         let at_ms = millis(change.at.since(entry.started_at));
         let partition = change.of_partition.as_ref().map(|change| change.partition.to_string());
@@ -107,6 +119,7 @@ fn entry(entry: &TimelineEntry) -> Value {
         "passed": entry.failures.is_empty(),
         "told": entry.client_results.iter().map(|result| &result.legacy_text).collect::<Vec<_>>(),
         "client_results": entry.client_results.iter().map(|result| &result.text).collect::<Vec<_>>(),
+        "client_outcomes": outcomes.collect::<Vec<_>>(),
         "record_changes": entry.record_changes.iter().map(record_change).collect::<Vec<_>>(),
         "record_results": entry.record_results.iter().map(record_result).collect::<Vec<_>>(),
         "changes": changes.collect::<Vec<_>>(),
@@ -158,6 +171,7 @@ fn trace(event: &TraceEvent, started_at: Timestamp) -> Value {
         "at_ms": millis(event.at.since(started_at)),
         "node": event.node.map(|node| node.0),
         "kind": event.kind.name(),
+        "topic": topic(&event.kind),
         "text": event.kind.to_string(),
         "sentence": event.sentence(),
     });
@@ -165,6 +179,13 @@ fn trace(event: &TraceEvent, started_at: Timestamp) -> Value {
         rendered["replication"] = change;
     }
     rendered
+}
+
+fn topic(kind: &TraceKind) -> Option<&str> {
+    match kind {
+        TraceKind::ConfigChanged { resource, .. } => klamm_common::trace::resource::topic(resource),
+        _ => kind.topic(),
+    }
 }
 
 /// Renders the new value of the offset, leader or ISR that an event changes.
@@ -208,6 +229,8 @@ pub fn state(state: &State) -> Value {
     let fields = json!({
         "brokers": brokers.collect::<Vec<_>>(),
         "controllers": controllers.collect::<Vec<_>>(),
+        "faults": state.faults.to_json(),
+        "omitted_faults": state.faults.omitted,
     });
     with_field(fields, "partitions", partitions.collect())
 }

@@ -1,5 +1,7 @@
 //! The results of a scenario run, and their rendering as text or JSON.
 
+mod active_fault;
+mod client_outcome;
 pub(crate) mod indexed_log;
 pub mod json;
 mod log;
@@ -16,6 +18,9 @@ use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::ExplainedChange;
 
+pub use self::active_fault::ActiveFaults;
+pub use self::client_outcome::ClientOutcome;
+pub(crate) use self::client_outcome::{Operation, ReadRecord};
 pub use self::log::{LogDifference, LogState, Marker, Record, ReplicaRecord};
 pub use self::record_change::{ChangedRecord, RecordChange, RecordStatus};
 pub use self::record_result::{RecordResult, SendStatus};
@@ -117,11 +122,25 @@ pub struct ClientResult {
     pub text: String,
     /// The line in the format of the JSON field `told`, which programs parse.
     pub legacy_text: String,
+    /// The result as data, unless the line is not about a client.
+    pub outcome: Option<ClientOutcome>,
+}
+
+impl ClientResult {
+    /// Creates a line that has only one format.
+    pub(crate) fn new(text: String, outcome: ClientOutcome) -> Self {
+        Self { outcome: Some(outcome), ..text.into() }
+    }
+
+    /// Creates a line that is neither a success nor an error, such as `p is throttled for 5 ms`.
+    pub(crate) fn info(client: &str, predicate: String) -> Self {
+        Self::new(format!("{client} {predicate}"), ClientOutcome::new(client, Operation::Other, predicate))
+    }
 }
 
 impl From<String> for ClientResult {
     fn from(text: String) -> Self {
-        Self { legacy_text: text.clone(), text }
+        Self { legacy_text: text.clone(), text, outcome: None }
     }
 }
 
@@ -136,8 +155,40 @@ pub struct Failure {
     pub actual: String,
     /// An explanation of the actual value, one sentence per line, if klamm has one.
     pub explanation: Option<String>,
-    /// The name of the error, if the step's request failed with one that was not expected.
-    pub error: Option<String>,
+    /// The actual result, if the check is about the result of a request.
+    pub result: Option<Box<RequestResult>>,
+    /// The fault, if the failure is that it never fired.
+    pub unfired: Option<UnfiredFault>,
+}
+
+impl Failure {
+    /// Returns the name of the error, if the step's request failed with one that was not expected.
+    pub fn error(&self) -> Option<&str> {
+        let error = self.result.as_ref()?.error.as_str();
+        (error != klamm_wire::ErrorCode::None.name() && error != "PENDING").then_some(error)
+    }
+}
+
+/// A fault that had to fire, and did not.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnfiredFault {
+    /// The id of the fault.
+    pub id: klamm_world::FaultId,
+    /// The line number of the step that injected it.
+    pub line: usize,
+    /// Its name and its description, without the line.
+    pub description: String,
+    /// The reason why no request matched it, if klamm knows one.
+    pub reason: Option<String>,
+}
+
+/// The result of a request.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RequestResult {
+    /// The error's name, or `NONE` for a success.
+    pub error: String,
+    /// The broker's message for the error.
+    pub message: Option<String>,
 }
 
 /// A snapshot of the cluster.
@@ -153,6 +204,8 @@ pub struct State {
     pub durability: SortedMap<TopicPartition, Durability>,
     /// Whether `partitions` omits those that have not changed since the previous entry.
     pub omits_unchanged: bool,
+    /// The active faults. Empty if the backend has no world.
+    pub faults: ActiveFaults,
 }
 
 /// The topic configs that decide whether acknowledged records can be lost. A default value is

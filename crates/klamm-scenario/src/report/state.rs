@@ -7,7 +7,9 @@ use klamm_metadata::ConfigResource;
 use klamm_world::{NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus, World};
 
 use super::PartitionSelection;
-use super::{BrokerState, ControllerState, Durability, LogState, PartitionState, Record, State};
+use super::{
+    ActiveFaults, BrokerState, ControllerState, Durability, LogState, PartitionState, Record, State,
+};
 
 /// Maximum number of characters shown of a value, unless the whole log is shown.
 const MAX_VALUE_CHARS: usize = 200;
@@ -55,6 +57,7 @@ impl State {
         Self {
             brokers: of(NodeRole::Broker).map(broker).collect(),
             controllers: of(NodeRole::Controller).map(controller).collect(),
+            faults: ActiveFaults::of(world),
             ..Self::default()
         }
     }

@@ -6,7 +6,7 @@ use klamm_wire::{ApiKey, Request};
 
 use super::{ADMIN_CLIENT, Runner, requests, result_lines};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::Failure;
+use crate::report::{Failure, RequestResult};
 use crate::step::{AdminOp, Resource};
 
 impl<T: Backend> Runner<T> {
@@ -18,10 +18,9 @@ impl<T: Backend> Runner<T> {
         expected: &str,
     ) -> Option<Failure> {
         let result = result_lines::admin_result(&actual, message.as_deref());
-        let mut failure = Failure::of_result("the result", expected, &actual);
-        if failure.error.is_some() {
-            failure.actual.clone_from(&result.legacy_text);
-        }
+        let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
+        let mut failure = Failure::of_result("the result", expected, detailed);
+        failure.result = Some(Box::new(RequestResult { error: actual.clone(), message }));
         self.client_results.push(result);
         if actual != expected {
             return Some(failure);

@@ -11,7 +11,7 @@ use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response};
 use super::requests;
 use super::result_lines::count_records;
 use crate::backend::{RequestOutcome, Ticket, Transport};
-use crate::report::ClientResult;
+use crate::report::{ClientOutcome, ClientResult, Operation, ReadRecord};
 use crate::step::{Consume, ConsumerSpec};
 
 #[derive(Debug, Clone)]
@@ -181,7 +181,8 @@ impl Consumer {
             return match (broker, response.throttle_time_ms) {
                 // The broker delays the next fetch by the throttle time.
                 (Some(broker), by) if by > 0 => {
-                    self.results.push(format!("{} is throttled for {by} ms", self.spec.name).into());
+                    self.results
+                        .push(ClientResult::info(&self.spec.name, format!("is throttled for {by} ms")));
                     self.fetch(broker, transport)
                 }
                 _ => self.finish(response.error_code.name()),
@@ -191,16 +192,18 @@ impl Consumer {
             return self.finish(partition.error_code.name());
         }
         if let Some(end) = partition.diverging_epoch.as_ref().filter(|end| end.epoch >= 0) {
-            self.results.push(
-                format!("{}: epoch {} ends at offset {}", self.spec.name, end.epoch, end.end_offset).into(),
-            );
+            let (name, summary) =
+                (&self.spec.name, format!("epoch {} ends at offset {}", end.epoch, end.end_offset));
+            let text = format!("{name}: {summary}");
+            self.results.push(ClientResult::new(text, ClientOutcome::new(name, Operation::Other, summary)));
             return self.finish("DIVERGING_EPOCH");
         }
         let preferred = NodeId(partition.preferred_read_replica.0);
         if preferred.0 >= 0
             && self.reading.as_ref().is_some_and(|reading| reading.step_spec.broker != Some(preferred))
         {
-            self.results.push(format!("{} is redirected to broker {preferred}", self.spec.name).into());
+            self.results
+                .push(ClientResult::info(&self.spec.name, format!("is redirected to broker {preferred}")));
             return self.fetch(preferred, transport);
         }
         if let Some(result) = self.read(&partition) {
@@ -244,15 +247,24 @@ impl Consumer {
             reading.step_spec.broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
         let (name, read, next) = (&self.spec.name, reading.read, position.next);
         let on = reading.step_spec.broker.map(|broker| format!(" on broker {broker}")).unwrap_or_default();
-        let outcome = match (error == ErrorCode::None.name(), read) {
+        let outcome = |request: &str| match (error == ErrorCode::None.name(), read) {
             (true, _) => format!("read {} from {partition}{on}", count_records(read)),
-            (false, 0) => format!("fetch from {partition}{on} failed with {error}"),
+            (false, 0) => format!("{request} from {partition}{on} failed with {error}"),
             (false, _) => {
-                format!("fetch from {partition}{on} failed with {error} after {}", count_records(read))
+                format!("{request} from {partition}{on} failed with {error} after {}", count_records(read))
             }
         };
+        let records = position.records[position.records.len() - read..].iter();
+        let records = records.map(|(offset, _)| ReadRecord {
+            partition: partition.clone(),
+            offset: *offset,
+            epoch: None,
+        });
+        // The course shows the summary before it has introduced fetches.
+        let summary = format!("{}, next offset {next}", outcome("read"));
         self.results.push(ClientResult {
-            text: format!("{name}: {outcome}, next offset {next}"),
+            text: format!("{name}: {}, next offset {next}", outcome("fetch")),
+            outcome: Some(ClientOutcome::new(name, Operation::read(records), summary).with_error(error)),
             legacy_text: format!(
                 "{name} reads {partition}{from}: {error}, {read} records, next offset {next}"
             ),

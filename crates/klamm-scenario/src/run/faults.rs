@@ -1,13 +1,13 @@
 //! Injects and heals faults, and reports those that never fired.
 
 use klamm_common::NodeId;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::fault::{ClusterFault, NetworkFault, NodeFault};
 use klamm_world::{Command, Fault, FaultId, FaultInfo, FaultSpec};
 
 use super::Runner;
 use crate::backend::Backend;
-use crate::report::Failure;
+use crate::report::{Failure, UnfiredFault};
 use crate::step::Inject;
 use crate::syntax::nearest;
 
@@ -170,6 +170,7 @@ impl<T: Backend> Runner<T> {
     pub(super) fn unfired(&self) -> Vec<Failure> {
         let unfired = self.faults.iter().filter(|fault| !fault.may_not_fire && !self.any_fired(fault));
         let mut failures: Vec<Failure> = Vec::new();
+        let mut reported_names: SortedSet<&str> = SortedSet::new();
         for fault in unfired {
             let Some(status) = self.status(fault.id) else { continue };
             // An immediate fault always takes effect. In a file, a lasting node or cluster fault
@@ -188,29 +189,33 @@ impl<T: Backend> Runner<T> {
             {
                 continue;
             }
-            let subject = match &fault.name {
-                Some(name) => format!("fault `{name}` ({}) of line {}", status.spec.describe(), fault.line),
-                None => format!("fault ({}) of line {}", status.spec.describe(), fault.line),
-            };
-            let reason = self.missing_topic_hint(&status.spec).or_else(|| {
-                let matches = self.backend.with_world(|world| world.unfired_reason(fault.id))??;
-                Some(format!(": {matches}"))
-            });
-            if fault.name.is_none()
-                || failures.iter().all(|failure| {
-                    !failure
-                        .subject
-                        .starts_with(&format!("fault `{}`", fault.name.as_deref().unwrap_or_default()))
-                })
-            {
-                failures.push(Failure::new(
-                    subject,
-                    "it fires at least once, or has `may-not-fire=#true`",
-                    format!("it never fired{}", reason.unwrap_or_default()),
-                ));
+            // Faults with the same name are reported once.
+            if fault.name.as_deref().is_none_or(|name| reported_names.insert(name)) {
+                failures.push(self.unfired_failure(fault, &status.spec));
             }
         }
         failures
+    }
+
+    fn unfired_failure(&self, fault: &InjectedFault, spec: &FaultSpec) -> Failure {
+        let description = match &fault.name {
+            Some(name) => format!("fault `{name}` ({})", spec.describe()),
+            None => format!("fault ({})", spec.describe()),
+        };
+        let missing_topic = self.missing_topic_hint(spec);
+        let separator = if missing_topic.is_some() { ", and " } else { ": " };
+        let reason =
+            missing_topic.or_else(|| self.backend.with_world(|world| world.unfired_reason(fault.id))?);
+        let mut failure = Failure::new(
+            format!("{description} of line {}", fault.line),
+            "it fires at least once, or has `may-not-fire=#true`",
+            "it never fired",
+        );
+        if let Some(reason) = &reason {
+            failure.actual.extend([separator, reason]);
+        }
+        failure.unfired = Some(UnfiredFault { id: fault.id, line: fault.line, description, reason });
+        failure
     }
 
     /// Returns a hint if a request fault names a topic that does not exist, as after a typo.
@@ -223,7 +228,7 @@ impl<T: Backend> Runner<T> {
         }
         let suggestion = nearest(topic, topics.keys().map(|name| &**name));
         let suggestion = suggestion.map(|name| format!("; did you mean `{name}`?")).unwrap_or_default();
-        Some(format!(", and topic `{topic}` does not exist{suggestion}"))
+        Some(format!("topic `{topic}` does not exist{suggestion}"))
     }
 
     /// Returns `true` if the fault, another with the same name, or another link of the same `cut`

@@ -12,7 +12,7 @@ use klamm_world::{ClientId, ClientSpec};
 use super::Runner;
 use super::result_lines::count_records;
 use crate::backend::Backend;
-use crate::report::{ClientResult, Failure};
+use crate::report::{ClientOutcome, ClientResult, Failure, Operation, ReadRecord};
 use crate::step::ConsumerSpec;
 
 /// The declared consumers, and the simulated client of each one that has needed it.
@@ -119,8 +119,9 @@ impl<T: Backend> Runner<T> {
                     && entry.client == client
                     && entry.op == Some(id)
                 {
-                    let line = format!("{name}: position in {partition} moved from {from} to {to} ({cause})");
-                    self.client_results.push(line.into());
+                    let summary = format!("position in {partition} moved from {from} to {to} ({cause})");
+                    let outcome = ClientOutcome::new(name, Operation::Other, &summary);
+                    self.client_results.push(ClientResult::new(format!("{name}: {summary}"), outcome));
                 }
                 if let HistoryEvent::Positioned { partition, from: None, to: to @ 1.., cause: HistoryEvent::RESET_TO_LATEST } = &entry.event
                     && entry.client == client
@@ -142,14 +143,25 @@ impl<T: Backend> Runner<T> {
                 });
                 let values = values.collect::<Vec<_>>().join(" ");
                 let separator = if records.is_empty() { "" } else { ": " };
+                let summary = format!("read {}{separator}{values}", count_records(records.len()));
+                let read = Operation::read(records.iter().map(|record| ReadRecord {
+                    partition: record.partition.clone(),
+                    offset: record.offset,
+                    epoch: (record.leader_epoch >= 0).then_some(record.leader_epoch),
+                }));
                 ClientResult {
-                    text: format!("{name}: read {}{separator}{values}", count_records(records.len())),
+                    text: format!("{name}: {summary}"),
+                    outcome: Some(ClientOutcome::new(name, read, summary).succeeded()),
                     legacy_text: format!("{name} reads {} records: {values}", records.len()),
                 }
             }
             Ok(_) => return,
             Err(error) => ClientResult {
                 text: format!("{name}: {}", describe_error(&error)),
+                outcome: Some(
+                    ClientOutcome::new(name, Operation::Other, describe_error(&error))
+                        .with_error(error.name()),
+                ),
                 legacy_text: format!("{name}: {error}"),
             },
         };

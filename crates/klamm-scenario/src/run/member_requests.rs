@@ -12,15 +12,17 @@ use super::txn::find_coordinator;
 use super::wait::Timeouts;
 use super::{ADMIN_CLIENT, Runner};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::{ClientResult, Failure};
+use crate::report::{ClientOutcome, ClientResult, Failure, Operation};
 use crate::step::MemberRequest;
 
 impl<T: Backend> Runner<T> {
     pub(super) fn member_request(&mut self, step: &MemberRequest) -> Vec<Failure> {
         let Some(actual) = self.send_member_request(step) else { return Vec::new() };
         let request = if step.offset.is_some() { "offset commit" } else { "heartbeat" };
+        let summary = format!("{request} {}", outcome(&actual));
         self.client_results.push(ClientResult {
-            text: format!("{}: {request} {}", step.client, outcome(&actual)),
+            text: format!("{}: {summary}", step.client),
+            outcome: Some(ClientOutcome::new(&step.client, Operation::Other, summary).with_error(&actual)),
             legacy_text: format!("{} received {actual}", step.client),
         });
         if actual == step.error {

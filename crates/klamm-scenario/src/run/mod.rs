@@ -62,7 +62,7 @@ use self::tracked_state::TrackedState;
 use crate::backend::Backend;
 use crate::error::{ScenarioError, ScenarioErrors};
 use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
-use crate::report::{ClientResult, Failure, Report, Summary, TimelineEntry, json};
+use crate::report::{ClientResult, Failure, Report, RequestResult, Summary, TimelineEntry, json};
 use crate::step::{AdminOp, Step, When};
 
 pub use self::incremental::{IncrementalRunner, PartialReports};
@@ -303,15 +303,16 @@ impl Failure {
             expected: expected.into(),
             actual: actual.into(),
             explanation: None,
-            error: None,
+            unfired: None,
+            result: None,
         }
     }
 
     /// Creates a failure for a request whose result, an error name, is not the expected one.
     fn of_result(subject: impl Into<String>, expected: &str, actual: &str) -> Self {
         let describe = |error| if error == ErrorCode::None.name() { "success" } else { error };
-        let error = (actual != ErrorCode::None.name() && actual != "PENDING").then(|| actual.to_owned());
-        Self { error, ..Self::new(subject, describe(expected), describe(actual)) }
+        let result = RequestResult { error: actual.to_owned(), message: None };
+        Self { result: Some(Box::new(result)), ..Self::new(subject, describe(expected), describe(actual)) }
     }
 }
 

@@ -7,7 +7,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request};
 use super::wait::Timeouts;
 use super::{Runner, requests};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::Failure;
+use crate::report::{ClientOutcome, ClientResult, Failure, Operation};
 use crate::step::{ListOffsets, OffsetSpec};
 
 /// The ListOffsets version that added the max-timestamp lookup (KIP-734). Later versions are not
@@ -29,7 +29,9 @@ impl<T: Backend> Runner<T> {
             Err(error) => (error.as_str(), None),
         };
         let actual = offset.map_or_else(|| error.to_owned(), |offset| offset.to_string());
-        self.client_results.push(format!("{} looks up {partition} {lookup}: {actual}", spec.client).into());
+        let summary = format!("looks up {partition} {lookup}: {actual}");
+        let outcome = ClientOutcome::new(&spec.client, Operation::Other, &summary).with_error(error);
+        self.client_results.push(ClientResult::new(format!("{} {summary}", spec.client), outcome));
         let name = format!("offset lookup for {partition} ({lookup})");
         if error != spec.error {
             return vec![Failure::of_result(name, &spec.error, error)];

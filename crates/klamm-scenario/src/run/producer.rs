@@ -531,6 +531,7 @@ impl Producer {
             Some(transactional) => txn::produce_version(transactional),
             None => requests::PRODUCE,
         };
+        self.batches[at].progress.on_send(transport.send_conditions(self.client, broker));
         let ticket = transport.send(self.client, broker, key, version, request);
         self.on_attempt(at, timestamp);
         if self.batches[at].acks == 0 {
@@ -551,7 +552,8 @@ impl Producer {
         };
         let (code, offset, throttle_ms) = requests::produced(response);
         self.throttle_ms = throttle_ms;
-        self.batches[at].progress.on_response(code);
+        let acks = self.batches[at].acks;
+        self.batches[at].progress.on_response(code, acks);
         match ErrorCode::from_code(code) {
             Some(ErrorCode::None) => {
                 self.on_acknowledged(at, offset);

@@ -2,7 +2,7 @@
 
 use klamm_wire::ErrorCode;
 
-use crate::report::ClientResult;
+use crate::report::{ClientOutcome, ClientResult, Operation};
 
 /// Describes the result of a request: `succeeded`, or `failed with` and the error name.
 pub(super) fn outcome(error: &str) -> String {
@@ -18,8 +18,10 @@ pub(super) fn count_records(count: usize) -> String {
 pub(super) fn admin_result(error: &str, message: Option<&str>) -> ClientResult {
     let suffix = message.map(|message| format!(": {message}")).unwrap_or_default();
     let shown_suffix = if message == Some("") { "" } else { &suffix };
+    let text = format!("{}{shown_suffix}", outcome(error));
     ClientResult {
-        text: format!("{}{shown_suffix}", outcome(error)),
+        outcome: Some(ClientOutcome::of_admin(text.clone()).with_error(error)),
+        text,
         legacy_text: format!("{error}{suffix}"),
     }
 }
@@ -45,7 +47,7 @@ struct ResultRange {
 impl ResultLines {
     /// Adds a line that is not a result.
     pub(crate) fn line(&mut self, client: &str, text: String) {
-        self.push(client, format!("{client} {text}").into());
+        self.push(client, ClientResult::info(client, text));
     }
 
     /// Adds a complete line.
@@ -58,8 +60,10 @@ impl ResultLines {
     pub(crate) fn retry(&mut self, client: &str, records: &[String], error: &str) {
         self.close_range(client);
         let quoted: Vec<_> = records.iter().map(|record| format!("\"{record}\"")).collect();
+        let summary = format!("{} failed with {error}, retrying", quoted.join(", "));
         self.lines.push(ClientResult {
-            text: format!("{client}: {} failed with {error}, retrying", quoted.join(", ")),
+            text: format!("{client}: {summary}"),
+            outcome: Some(ClientOutcome::new(client, Operation::Send, summary).with_error(error)),
             legacy_text: format!("{client} {}: {error}, retrying", records.join(" ")),
         });
     }
@@ -108,8 +112,15 @@ impl ResultLines {
             (true, true) => "sent without acknowledgment".to_owned(),
             (false, _) => format!("failed with {}", range.error),
         };
+        let summary = format!("{quoted} {outcome}{offsets}");
+        let mut outcome = ClientOutcome::new(client, Operation::Send, &summary);
+        // With `acks=0`, the producer does not know the result.
+        if range.from >= 0 || range.error != ErrorCode::None.name() {
+            outcome = outcome.with_error(&range.error);
+        }
         self.lines.push(ClientResult {
-            text: format!("{client}: {quoted} {outcome}{offsets}"),
+            text: format!("{client}: {summary}"),
+            outcome: Some(outcome),
             legacy_text: format!("{client} {names}: {}{offsets}", range.error),
         });
     }

@@ -7,10 +7,11 @@ use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateResponse};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
+use klamm_world::FaultSpec;
 use klamm_world::sasl::{Authenticator, Credentials, Progress, VersionedRequest, renew_after};
 
 use super::ADMIN_CLIENT;
-use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
+use crate::backend::{Backend, RequestOutcome, SendConditions, Ticket, Transport};
 
 /// The first ticket for requests of authenticating clients. They need their own tickets because a
 /// request may be queued before it reaches the backend.
@@ -319,5 +320,23 @@ impl<T: Backend> Transport for SaslBackend<T> {
 
     fn brokers(&self) -> Vec<NodeId> {
         self.inner_backend.brokers()
+    }
+
+    fn send_conditions(&mut self, client: u32, broker: NodeId) -> SendConditions {
+        let is_connected = self.inner_backend.connection(client, broker).is_some();
+        let fails_after_handling = |spec: &FaultSpec| match spec {
+            FaultSpec::Request { options, .. } => options.errors_after_handling,
+            _ => false,
+        };
+        let conditions = self.inner_backend.with_world(|world| {
+            if !is_connected && !world.is_up(broker) {
+                SendConditions::ConnectionRefused
+            } else if world.armed_faults().any(|(_, spec)| fails_after_handling(spec)) {
+                SendConditions::ErrorAfterHandling
+            } else {
+                SendConditions::Normal
+            }
+        });
+        conditions.unwrap_or(SendConditions::Normal)
     }
 }

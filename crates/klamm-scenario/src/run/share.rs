@@ -22,7 +22,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 use super::wait::{DEFAULT_REQUEST_TIMEOUT, Timeouts};
 use super::{Runner, requests, txn};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::Failure;
+use crate::report::{ClientOutcome, ClientResult, Failure, Operation, ReadRecord};
 use crate::step::{RENEW, ShareAction, ShareStep};
 
 const HEARTBEAT: (ApiKey, i16) = (ApiKey::ShareGroupHeartbeat, 1);
@@ -275,12 +275,13 @@ impl<T: Backend> Runner<T> {
             }
             result => result,
         }?;
-        let mut values = Vec::new();
+        let (mut values, mut records) = (Vec::new(), Vec::new());
         for data in response.responses.iter().flat_map(|topic| &topic.partitions) {
             check_error(data.error_code)?;
             let Some(member) = self.share.get_mut(name) else { continue };
             for (offset, value, deliveries) in acquired(data) {
                 values.push(value.clone());
+                records.push(ReadRecord { partition: partition.clone(), offset, epoch: None });
                 member.acquired.insert(
                     (partition.clone(), offset),
                     AcquiredRecord { value, deliveries, broker: leader },
@@ -288,7 +289,9 @@ impl<T: Backend> Runner<T> {
             }
         }
         let values = if values.is_empty() { "nothing".to_owned() } else { values.join(" ") };
-        self.client_results.push(format!("{name} acquires {values}").into());
+        let outcome =
+            ClientOutcome::new(name, Operation::read(records.into_iter()), format!("acquires {values}"));
+        self.client_results.push(ClientResult::new(format!("{name} acquires {values}"), outcome.succeeded()));
         Ok(())
     }
 

@@ -14,7 +14,7 @@ use klamm_wire::{Api, ApiKey, ErrorCode, KafkaVersion, Request, Response, StrByt
 use super::wait::Timeouts;
 use super::{Runner, requests, result_lines, time};
 use crate::backend::{Backend, RequestOutcome};
-use crate::report::{ClientResult, Failure};
+use crate::report::{ClientOutcome, ClientResult, Failure, Operation};
 use crate::step::{GroupMetadata, Transaction, TransactionStep, TransactionalSpec};
 
 /// The backoff before a coordinator request is retried
@@ -108,7 +108,10 @@ impl<T: Backend> Runner<T> {
                 producer.on_transaction_committed();
             }
             let outcome = if is_in_flight { "sent".to_owned() } else { result_lines::outcome(&actual) };
+            let data =
+                ClientOutcome::new(client, Operation::Transaction(id_and_epoch), format!("{text} {outcome}"));
             producer.report(ClientResult {
+                outcome: Some(if is_in_flight { data } else { data.with_error(&actual) }),
                 text: format!("{client}: {text} {outcome}{label}"),
                 legacy_text: format!("{client} {text}: {actual}{label}"),
             });

@@ -8,6 +8,8 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, Uuid};
 use klamm_world::{ClientRequest, Output, World};
 
+use crate::report::{ClientOutcome, ClientResult, Operation};
+
 /// Maximum number of lines about clients per entry.
 const MAX_LINES: usize = 20;
 
@@ -27,11 +29,30 @@ struct InFlightRequest {
     records: SortedMap<(Uuid, String, i32), u64>,
 }
 
+/// An error that a client has received for one activity and partition.
+#[derive(Debug)]
+struct RepeatedError {
+    client: String,
+    /// The description, without the client's name.
+    predicate: String,
+    error: ErrorCode,
+    times: u64,
+}
+
+impl RepeatedError {
+    fn result(&self) -> ClientResult {
+        let Self { client, predicate, error, times } = self;
+        let summary = if *times == 1 { predicate.clone() } else { format!("{predicate} ({times} times)") };
+        let outcome = ClientOutcome::new(client, Operation::Other, &summary).with_error(error.name());
+        ClientResult::new(format!("{client} {summary}"), outcome)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct ClientActivity {
     open: SortedMap<(ConnectionId, i32), InFlightRequest>,
     activity: SortedMap<ActivityKey, u64>,
-    errors: SortedMap<String, u64>,
+    errors: SortedMap<String, RepeatedError>,
     /// The errors that the previous entry reported.
     reported_errors: SortedSet<String>,
     last_activity_at: Timestamp,
@@ -141,11 +162,13 @@ impl ClientActivity {
         let now = world.now();
         let mut record_error = |clients: &mut Self, activity: &str, partition: &str, code: i16| {
             let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
-            let line = format!("{client} {activity} {partition}: {}", error.name());
+            let predicate = format!("{activity} {partition}: {}", error.name());
+            let line = format!("{client} {predicate}");
             if !clients.reported_errors.contains(&line) && !clients.errors.contains_key(&line) {
                 new_errors.push(line.clone());
             }
-            *clients.errors.entry(line).or_insert(0) += 1;
+            let first = || RepeatedError { client: client.clone(), predicate, error, times: 0 };
+            clients.errors.entry(line).or_insert_with(first).times += 1;
             clients.last_activity_at = now;
         };
         match response {
@@ -195,7 +218,7 @@ impl ClientActivity {
 
     /// Returns a one-line summary of the client activity, or `None` if there was none.
     pub(super) fn summary(&self) -> Option<String> {
-        let mut parts = Vec::from_iter(self.errors.iter().take(1).map(error_line));
+        let mut parts = Vec::from_iter(self.errors.values().take(1).map(|error| error.result().text));
         if self.errors.len() > 1 {
             parts.push(phrases::count(self.errors.len() - 1, "other error"));
         }
@@ -219,41 +242,46 @@ impl ClientActivity {
             1 => names.iter().next().map(ToString::to_string),
             number => (number > 0).then(|| phrases::count(number, noun)),
         };
-        Some(activity_line(&name(&clients, "client")?, wanted, &name(&partitions, "partition")?, records))
+        Some(
+            activity_line(&name(&clients, "client")?, wanted, &name(&partitions, "partition")?, records).text,
+        )
     }
 
     /// Takes the client activity since the last call, one line per item.
-    pub(super) fn take(&mut self) -> Vec<String> {
+    pub(super) fn take(&mut self) -> Vec<ClientResult> {
         let mut lines = self.lines();
         let more = lines.len().saturating_sub(MAX_LINES);
         if more > 0 {
             lines.truncate(MAX_LINES);
-            lines.push(format!("{more} more lines of client activity omitted"));
+            lines.push(format!("{more} more lines of client activity omitted").into());
         }
         self.activity.clear();
         self.reported_errors = std::mem::take(&mut self.errors).into_keys().collect();
         lines
     }
 
-    fn lines(&self) -> Vec<String> {
+    fn lines(&self) -> Vec<ClientResult> {
         let activity = self.activity.iter();
         let activity = activity.map(|((client, activity, partition), count)| {
             activity_line(client, *activity, partition, *count)
         });
-        self.errors.iter().map(error_line).chain(activity).collect()
+        self.errors.values().map(RepeatedError::result).chain(activity).collect()
     }
 }
 
-fn error_line((line, times): (&String, &u64)) -> String {
-    if *times == 1 { line.clone() } else { format!("{line} ({times} times)") }
-}
-
-fn activity_line(client: &str, activity: Activity, partition: &str, records: u64) -> String {
-    let records = phrases::count(records as usize, "record");
-    match activity {
-        Activity::Produced => format!("{client} produced {records} to {partition}"),
-        Activity::Read => format!("{client} read {records} from {partition}"),
-    }
+fn activity_line(client: &str, activity: Activity, partition: &str, records: u64) -> ClientResult {
+    let count = records as usize;
+    let records = phrases::count(count, "record");
+    let (operation, summary) = match activity {
+        Activity::Produced => (Operation::Send, format!("produced {records} to {partition}")),
+        Activity::Read => {
+            (Operation::Read { count, records: Vec::new() }, format!("read {records} from {partition}"))
+        }
+    };
+    ClientResult::new(
+        format!("{client} {summary}"),
+        ClientOutcome::new(client, operation, summary).succeeded(),
+    )
 }
 
 /// Returns a partition's name. Newer request versions identify the topic by id.

@@ -200,7 +200,7 @@ impl Timeline {
         self.entry_count += 1;
         let mut client_lines = self.clients.take();
         if self.dropped_events > 0 {
-            client_lines.push(format!("{} earlier events omitted", self.dropped_events));
+            client_lines.push(format!("{} earlier events omitted", self.dropped_events).into());
             self.dropped_events = 0;
         }
         let partitions = self.selection.partitions(world);
@@ -214,7 +214,7 @@ impl Timeline {
             is_event: true,
             is_note: false,
             is_expectation: false,
-            client_results: client_lines.into_iter().map(Into::into).collect(),
+            client_results: client_lines,
             record_changes: Vec::new(),
             record_results: Vec::new(),
             changes: Vec::new(),

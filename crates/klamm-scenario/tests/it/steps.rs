@@ -65,7 +65,10 @@ fn share_consumer_waits_for_a_loading_coordinator() {
 fn list_offsets_checks_leader_response() {
     let head = "topic t\nproducer p\nconsumer c\nproduce p a b\n";
     let report = assert_passes(&format!("{head}list-offsets c t-0 offset=2"));
-    assert_eq!(report.entries.last().unwrap().client_results, ["c looks up t-0 latest: 2".to_owned().into()]);
+    assert_eq!(
+        report.entries.last().unwrap().client_results.iter().map(|result| &result.text).collect::<Vec<_>>(),
+        ["c looks up t-0 latest: 2"]
+    );
     assert_eq!(
         failure_of(&format!("{head}list-offsets c time=earliest offset=1")),
         "offset lookup for t-0 (earliest): expected offset 1, actual offset 0"

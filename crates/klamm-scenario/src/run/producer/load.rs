@@ -6,7 +6,7 @@ use klamm_wire::{ErrorCode, Uuid};
 
 use super::stalls::Stalls;
 use super::{Batch, Producer, State};
-use crate::report::{ClientResult, Failure, LoadSummary};
+use crate::report::{ClientOutcome, ClientResult, Failure, LoadSummary, Operation};
 use crate::run::result_lines::count_records;
 use crate::run::time;
 use crate::step::LoadSpec;
@@ -114,7 +114,14 @@ impl Load {
         };
         let (parts, legacy_parts): (Vec<_>, Vec<_>) = results.iter().map(describe).unzip();
         let line = |parts: &[String]| format!("{client}'s load: {}", parts.join(", "));
-        (!results.is_empty()).then(|| ClientResult { text: line(&parts), legacy_text: line(&legacy_parts) })
+        let error = results.keys().map(String::as_str).find(|error| *error != ErrorCode::None.name());
+        let outcome = ClientOutcome::new(client, Operation::Load, parts.join(", "));
+        let outcome = Some(outcome.with_error(error.unwrap_or_else(|| ErrorCode::None.name())));
+        (!results.is_empty()).then(|| ClientResult {
+            text: line(&parts),
+            legacy_text: line(&legacy_parts),
+            outcome,
+        })
     }
 
     /// Takes a line about the longest stall and the unsent records since the last call.

@@ -6,7 +6,7 @@ use klamm_wire::ErrorCode;
 use klamm_world::{NodeState, World};
 
 use super::{Batch, Producer, RecordPosition, State};
-use crate::backend::Backend;
+use crate::backend::{Backend, SendConditions};
 use crate::report::{RecordResult, SendStatus};
 
 /// The errors that a broker returns only before it appends a batch.
@@ -20,15 +20,28 @@ const REJECTIONS: &[ErrorCode] = &[
     ErrorCode::OutOfOrderSequenceNumber,
     ErrorCode::InvalidProducerEpoch,
     ErrorCode::InvalidTxnState,
+    ErrorCode::CorruptMessage,
+    ErrorCode::InvalidTopicException,
+    ErrorCode::InvalidRequiredAcks,
+    ErrorCode::InvalidProducerIdMapping,
+    ErrorCode::UnknownProducerId,
+    ErrorCode::TransactionalIdAuthorizationFailed,
 ];
+
+/// The errors that can also follow the append, but only while a request with `acks=all` waits in
+/// the purgatory (`Partition.checkEnoughReplicasReachOffset`).
+const LEADERSHIP_ERRORS: &[ErrorCode] = &[ErrorCode::NotLeaderOrFollower, ErrorCode::UnknownTopicOrPartition];
 
 /// What the report needs to know about a batch.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Progress {
     /// The number of records that the producer had queued before the batch.
     pub(super) index: usize,
-    /// The number of attempts that a broker has rejected without appending the batch.
+    /// The number of attempts that were not sent, or that a broker has rejected before the append.
     rejections: usize,
+    /// Whether an error in the response to the latest attempt can be that of a fault that fires
+    /// after the append.
+    may_fail_after_append: bool,
     /// The error of the latest attempt that is being retried.
     pub(super) last_error: Option<String>,
     /// The latest status that was reported while the batch was pending.
@@ -36,9 +49,19 @@ pub(super) struct Progress {
 }
 
 impl Progress {
+    /// Notes the conditions under which a Produce request is sent.
+    pub(super) fn on_send(&mut self, conditions: SendConditions) {
+        self.may_fail_after_append = conditions == SendConditions::ErrorAfterHandling;
+        if conditions == SendConditions::ConnectionRefused {
+            self.rejections += 1;
+        }
+    }
+
     /// Notes the error code of a Produce response.
-    pub(super) fn on_response(&mut self, code: i16) {
-        if ErrorCode::from_code(code).is_some_and(|error| REJECTIONS.contains(&error)) {
+    pub(super) fn on_response(&mut self, code: i16, acks: i16) {
+        let Some(error) = ErrorCode::from_code(code) else { return };
+        let is_rejection = REJECTIONS.contains(&error) || (acks != -1 && LEADERSHIP_ERRORS.contains(&error));
+        if is_rejection && !self.may_fail_after_append {
             self.rejections += 1;
         }
     }

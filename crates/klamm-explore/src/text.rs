@@ -23,6 +23,11 @@ const MAX_MESSAGE: usize = 300;
 
 /// Returns the first line, which states the verdict and the coverage.
 pub fn headline(summary: &Summary<'_>) -> String {
+    format!("{} ({})", verdict_phrase(summary), coverage_phrase(summary))
+}
+
+/// Returns the part of the first line that states the verdict.
+pub fn verdict_phrase(summary: &Summary<'_>) -> String {
     let (coverage, fired) = (&summary.coverage, count(summary.coverage.fired, "fault"));
     let undecided = summary.count(Verdict::is_undecided);
     let flaky = summary.count(|verdict| verdict == Verdict::Flaky);
@@ -41,6 +46,12 @@ pub fn headline(summary: &Summary<'_>) -> String {
     if !tolerated.is_empty() && summary.exit_code() == 0 {
         line += &format!(", with {}", tolerated.join(", "));
     }
+    line
+}
+
+/// Returns the part of the first line that states the coverage and the duration.
+pub fn coverage_phrase(summary: &Summary<'_>) -> String {
+    let coverage = &summary.coverage;
     let tests = match coverage.tests {
         0 => String::new(),
         tests => format!(", in {} of {tests} tests with Kafka traffic", coverage.reached),
@@ -49,7 +60,7 @@ pub fn headline(summary: &Summary<'_>) -> String {
     if let Some(duration) = summary.virtual_duration {
         time = format!("{:.0} s of virtual time in {time}", duration.as_secs_f64());
     }
-    format!("{line} ({} of {} planned faults fired{tests}; {time})", coverage.fired, coverage.planned)
+    format!("{} of {} planned faults fired{tests}; {time}", coverage.fired, coverage.planned)
 }
 
 /// Returns a noun phrase for the accepted failures, and one for each kind of side effect.

@@ -34,8 +34,16 @@ pub(crate) fn position(server: &Server) -> Option<RunPosition> {
     })
 }
 
+/// A request as a report shows it.
+pub(crate) enum Action {
+    /// The text of scenario steps.
+    Steps(String),
+    /// Any other request. Its label is the last segment of a POST request's path, or the method.
+    Request { label: String, description: String },
+}
+
 /// Describes a request, or returns `None` if it is not an action of a test.
-pub(crate) fn describe(route: &Route, request: &ApiRequest) -> Option<String> {
+pub(crate) fn describe(route: &Route, request: &ApiRequest) -> Option<Action> {
     let path = route.path.strip_prefix("/v1/")?;
     let is_control =
         CONTROLS.contains(&path.split('/').next()?) && path != "steps/end" && !path.ends_with("/search");
@@ -45,13 +53,16 @@ pub(crate) fn describe(route: &Route, request: &ApiRequest) -> Option<String> {
     if let Ok(Steps { steps }) = request.body(Some("steps"))
         && route.text_field == Some("steps")
     {
-        return Some(steps.text());
+        return Some(Action::Steps(steps.text()));
     }
     let mut params = request.path_params.iter();
     let segments = path.split('/').map(|segment| match segment.starts_with('{') {
         true => params.next().map_or(segment, String::as_str),
         false => segment,
     });
-    let path = segments.collect::<Vec<_>>().join("/");
-    Some(format!("{} /v1/{path} {}", route.method, String::from_utf8_lossy(&request.body)))
+    let segments: Vec<_> = segments.collect();
+    let label = if route.method == "POST" { segments.last()? } else { &route.method };
+    let body = String::from_utf8_lossy(&request.body);
+    let description = format!("{} /v1/{} {body}", route.method, segments.join("/"));
+    Some(Action::Request { label: (*label).to_owned(), description })
 }

@@ -85,13 +85,19 @@ impl HostedCluster {
 
     /// Runs a route's handler, and logs the request if a report may need it.
     fn run(&self, route: &Route, request: &ApiRequest) -> Result<Reply, ApiError> {
-        let description = self.settings.keep_recording.then(|| actions::describe(route, request)).flatten();
-        let Some(description) = description else { return (route.run)(self, request) };
+        let action = self.settings.keep_recording.then(|| actions::describe(route, request)).flatten();
+        let Some(action) = action else { return (route.run)(self, request) };
         let instance = self.instance.read().clone();
         let start = actions::position(&instance.server);
         let reply = (route.run)(self, request);
         if let Some((start, end)) = start.zip(actions::position(&instance.server)) {
-            instance.actions.lock().push(&description, request.source.clone(), start, end);
+            let (mut log, source) = (instance.actions.lock(), request.source.clone());
+            match action {
+                actions::Action::Steps(steps) => log.push(&steps, source, start, end),
+                actions::Action::Request { label, description } => {
+                    log.push_labeled(&label, &description, source, start, end);
+                }
+            }
         }
         reply
     }

@@ -50,6 +50,8 @@ pub struct ActionLog {
 #[derive(Debug, Clone, Serialize)]
 struct Action {
     text: String,
+    /// One word for a timeline that has no room for the text.
+    label: String,
     source: Option<SourceLine>,
     /// The time in milliseconds, and the number of trace events so far.
     start: (f64, u64),
@@ -57,10 +59,23 @@ struct Action {
 }
 
 impl ActionLog {
-    /// Adds an action that ran from `start` to `end`. A password in the description is removed,
-    /// and so is the code that set it.
+    /// Adds an action whose description starts with its verb, such as `crash 1`.
     pub fn push(
         &mut self,
+        description: &str,
+        source: Option<SourceLine>,
+        start: RunPosition,
+        end: RunPosition,
+    ) {
+        let verb = description.split_whitespace().next().unwrap_or_default();
+        self.push_labeled(verb, description, source, start, end);
+    }
+
+    /// Adds an action that ran from `start` to `end`, with a label of one word. A password in the
+    /// description is removed, and so is the code that set it.
+    pub fn push_labeled(
+        &mut self,
+        label: &str,
         description: &str,
         mut source: Option<SourceLine>,
         start: RunPosition,
@@ -80,6 +95,7 @@ impl ActionLog {
         let position = |(time, event): RunPosition| (time.as_secs_f64() * 1e3, event);
         self.actions.push_back(Action {
             text: description,
+            label: shorten(label),
             source,
             start: position(start),
             end: position(end),
@@ -236,7 +252,7 @@ mod tests {
         let mut actions = ActionLog::default();
         actions.push("crash 1", Some(SourceLine::new("a.py", 3, Some("  crash(1)\n"))), START, START);
         let source = json!({ "file": "a.py", "line": 3, "code": "crash(1)" });
-        let action = json!({ "text": "crash 1", "source": source, "start": [1500.0, 7], "end": [1500.0, 7] });
+        let action = json!({ "text": "crash 1", "label": "crash", "source": source, "start": [1500.0, 7], "end": [1500.0, 7] });
         assert_eq!(json!(actions), json!({ "actions": [action], "omitted_actions": 0 }));
     }
 

@@ -86,16 +86,16 @@ impl<'a> Instance<'a> {
         }
     }
 
-    /// Adds an event to the report of the run.
-    fn record(&self, predicate: &str) {
+    /// Adds an event to the report of the run. `label` names it in one word.
+    fn record(&self, label: &str, predicate: &str) {
         let subject = self.title.replacen("the ", "The ", 1);
-        service_log::append(self.run_dir, &format!("{subject} {predicate}"));
+        service_log::append(self.run_dir, label, &format!("{subject} {predicate}"));
     }
 
     /// Kills the processes, if there are any, and schedules a start.
     pub(super) fn restart(&mut self) {
         if matches!(self.state, State::Running(_)) {
-            self.record("was killed");
+            self.record("killed", "was killed");
         }
         (self.state, self.is_wanted) = (State::Starting(Instant::now()), true);
     }
@@ -105,7 +105,7 @@ impl<'a> Instance<'a> {
         self.state = match std::mem::replace(&mut self.state, State::Stopped) {
             State::Running(tree) => {
                 signal(&tree);
-                self.record("was signaled to shut down");
+                self.record("signaled", "was signaled to shut down");
                 State::Stopping(tree, Instant::now() + GRACE_PERIOD)
             }
             state => state,
@@ -119,12 +119,14 @@ impl<'a> Instance<'a> {
     pub(super) fn set_suspended(&self, is_suspended: bool) {
         if let State::Running(tree) = &self.state {
             tree.set_suspended(is_suspended);
-            self.record(if is_suspended { "was suspended" } else { "was resumed" });
+            let verb = if is_suspended { "suspended" } else { "resumed" };
+            self.record(verb, &format!("was {verb}"));
         }
     }
 
     pub(super) fn spawn(&mut self, guard: &'a Guard, wakeup: &Wakeup) -> anyhow::Result<()> {
-        self.record(if self.started_ms == 0 { "was started" } else { "was restarted" });
+        let verb = if self.started_ms == 0 { "started" } else { "restarted" };
+        self.record(verb, &format!("was {verb}"));
         (self.started, self.started_ms) = (Instant::now(), now().unsigned_abs());
         (self.cpu_time, self.sampled) = (Duration::ZERO, self.started);
         self.log_start = std::fs::metadata(&self.log).map_or(0, |metadata| metadata.len());
@@ -157,7 +159,7 @@ impl<'a> Instance<'a> {
                 Some(Exit::Code(0)) if may_finish => self.state = State::Stopped,
                 Some(exit) => {
                     let backoff = RESTART_BACKOFF * (1 << (self.exits.len() / 2).min(8));
-                    self.record(&exit.to_string());
+                    self.record("exited", &exit.to_string());
                     let output = read_tail_after(&self.log, self.log_start).unwrap_or_default();
                     self.last_error = excerpt::last_error(&output);
                     if self.exits.is_empty() {

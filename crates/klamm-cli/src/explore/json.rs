@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use klamm_explore::{
-    Class, Ending, Failure, SideEffect, SideEffectGroup, Summary, Test, Trial, Unexplored, Verdict, Warning,
-    text,
+    Class, Ending, Failure, SideEffect, SideEffectGroup, Style, Summary, Test, Trial, Unexplored, Verdict,
+    Warning, text,
 };
 use klamm_findings::Finding;
 use serde_json::{Value, json};
@@ -100,10 +100,18 @@ fn failure(failure: &Failure<'_>) -> Value {
         "reproduce": failure.command,
         "snippet": failure.snippet,
         "baseline": failure.baseline_entries,
+        "fix": fix(failure),
         "replaces": failure.replaced_entries,
         "report": path(failure.files.report.as_ref()),
         "output": path(failure.files.output.as_ref()),
     })
+}
+
+/// Renders the usual fix without its label, and the index of its sentence in `explanation`.
+fn fix(failure: &Failure<'_>) -> Option<Value> {
+    let lines = text::sentences(&failure.explanation);
+    let index = lines.iter().position(|line| line.style == Style::Fix)?;
+    Some(json!({ "index": index, "text": lines[index].text }))
 }
 
 fn flaky(flaky: &Failure<'_>) -> Value {

@@ -57,7 +57,8 @@ pub(super) fn write(
     warnings.extend(data["warnings"].as_array().into_iter().flatten().cloned());
     data["warnings"] = json!(warnings);
     data["command"] = json!(title);
-    data["headline"] = json!(text::headline(summary));
+    data["headline"] =
+        json!({ "verdict": text::verdict_phrase(summary), "coverage": text::coverage_phrase(summary) });
     let page = Page::load()?.render(&StartData::Exploration { exploration: &data });
     report::named(&reports.prefix, |report| Ok(Some(report.write_file("html", page.as_bytes())?)))
 }

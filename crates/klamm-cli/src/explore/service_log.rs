@@ -9,15 +9,16 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use klamm_report::ActionLog;
 use klamm_world::recording::RecordingReader;
 
-/// The file in a run's directory. Each line has milliseconds since the Unix epoch, and a sentence.
+/// The file in a run's directory. Each line has milliseconds since the Unix epoch, a label of one
+/// word, and a sentence.
 const FILE: &str = "service-log";
 
 /// Adds what has just happened to a process.
-pub(super) fn append(dir: &Path, sentence: &str) {
+pub(super) fn append(dir: &Path, label: &str, sentence: &str) {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     // A report without this step is still useful.
     let file = OpenOptions::new().create(true).append(true).open(dir.join(FILE));
-    let _ = file.and_then(|mut file| writeln!(file, "{now} {sentence}"));
+    let _ = file.and_then(|mut file| writeln!(file, "{now} {label} {sentence}"));
 }
 
 /// Returns the log of a run at the times of a cluster's recording.
@@ -26,13 +27,10 @@ pub(super) fn read(dir: &Path, recording: &[u8]) -> ActionLog {
     let Ok(reader) = RecordingReader::start(recording) else { return actions };
     let cluster_start = reader.settings().wall_epoch.millis();
     for line in fs::read_to_string(dir.join(FILE)).unwrap_or_default().lines() {
-        let Some((Ok(millis), sentence)) =
-            line.split_once(' ').map(|(time, rest)| (time.parse::<i64>(), rest))
-        else {
-            continue;
-        };
+        let [time, label, sentence] = line.splitn(3, ' ').collect::<Vec<_>>()[..] else { continue };
+        let Ok(millis) = time.parse::<i64>() else { continue };
         let position = (Duration::from_millis((millis - cluster_start).try_into().unwrap_or(0)), u64::MAX);
-        actions.push(sentence, None, position, position);
+        actions.push_labeled(label, sentence, None, position, position);
     }
     actions
 }

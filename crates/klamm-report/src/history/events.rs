@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use klamm_common::TraceKind;
+use klamm_common::trace::cause::StopCause;
 use klamm_common::trace::importance::importance;
 use klamm_sorted::{DynSort as _, SortedMap};
 use serde::Serialize;
@@ -21,13 +22,40 @@ pub(super) struct Event {
     kind: &'static str,
     /// Whether the event is a fault that fired, or a node that stopped.
     fault: bool,
+    fired: Option<Fired>,
     topic: Option<String>,
     partition: Option<i32>,
     sentence: String,
 }
 
-/// For each node id, the changes of the reason that the node is down, such as `crash`.
-type Outages = SortedMap<i32, Vec<(u32, Option<&'static str>)>>;
+/// The fault of a `FaultFired` event, and what it did.
+#[derive(Debug, Serialize)]
+struct Fired {
+    id: u32,
+    effect: String,
+}
+
+/// The way in which a node stopped.
+#[derive(Debug, PartialEq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Outage {
+    Shutdown,
+    Crash,
+    PowerLoss,
+}
+
+impl Outage {
+    fn of(cause: &str) -> Self {
+        match StopCause::from_text(cause) {
+            Some(StopCause::Shutdown) | None => Self::Shutdown,
+            Some(StopCause::Crash) => Self::Crash,
+            Some(StopCause::PowerLoss) => Self::PowerLoss,
+        }
+    }
+}
+
+/// For each node id, the changes of the reason that the node is down.
+type Outages = SortedMap<i32, Vec<(u32, Option<Outage>)>>;
 
 /// The latest notable events.
 #[derive(Debug, Default)]
@@ -52,7 +80,7 @@ impl Events {
         for event in instant.events {
             let outage = match event.kind {
                 TraceKind::NodeStarted => Some(None),
-                TraceKind::NodeStopped { cause } => Some(Some(cause)),
+                TraceKind::NodeStopped { cause } => Some(Some(Outage::of(cause))),
                 _ => None,
             };
             if let (Some(node), Some(outage)) = (event.node, outage) {
@@ -76,6 +104,10 @@ impl Events {
                 at_ms: millis(event.at),
                 kind: event.kind.name(),
                 fault,
+                fired: match &event.kind {
+                    TraceKind::FaultFired { fault, text } => Some(Fired { id: *fault, effect: text.clone() }),
+                    _ => None,
+                },
                 topic: topic(&event.kind).map(str::to_owned),
                 partition: event.kind.partition().map(|partition| partition.partition),
                 sentence: event.sentence(),

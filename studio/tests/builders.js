@@ -18,7 +18,14 @@ export function partition(logs = [log(), log()], fields = {}) {
   return { name: "t-0", leader: 1, leader_epoch: 0, partition_epoch: 0, isr, elr: [], replicas, ...fields };
 }
 
-export const state = (partitions = [], fields = {}) => ({ brokers: [], controllers: [], partitions, ...fields });
+export const state = (partitions = [], fields = {}) => ({
+  brokers: [],
+  controllers: [],
+  partitions,
+  faults: [],
+  omitted_faults: 0,
+  ...fields,
+});
 
 export const broker = (id, words = "up") => ({ id, up: words !== "down", words });
 
@@ -30,13 +37,27 @@ export const step = (text, fields = {}) => ({
   text,
   block: [],
   passed: !fields.failures?.length,
-  told: [],
   client_results: [],
+  client_outcomes: [],
   failures: [],
   trace: [],
   state: state(),
   ...fields,
 });
+
+/** Builds a client's successful result. */
+export const outcome = (client, operation, fields = {}) => ({
+  index: 0,
+  client,
+  operation,
+  status: "succeeded",
+  error: null,
+  summary: "",
+  ...fields,
+});
+
+/** Builds a fault that cuts the link between two nodes. */
+export const cut = (from, to, one_way = false) => ({ kind: "cut", text: "cut", links: [{ from, to, one_way }] });
 
 export const note = (text, fields = {}) => step(text, { kind: "note", ...fields });
 
@@ -54,7 +75,14 @@ export function run(entries, fields = {}) {
 
 export const reports = (...runs) => ({ passed: runs.every(({ passed }) => passed), runs });
 
-export const traceEvent = (kind, text = "", fields = {}) => ({ id: 1, cause: null, kind, text, ...fields });
+export const traceEvent = (kind, text = "", fields = {}) => ({
+  id: 1,
+  cause: null,
+  kind,
+  topic: null,
+  text,
+  ...fields,
+});
 
 /** Builds a Fetch request that takes 1 ms. A number is a node, and a string is a client. */
 export function message(from, to, sent_ms, fields = {}) {
@@ -104,6 +132,7 @@ export const clusterEvent = (kind, moment, fields = {}) => ({
   ...point(moment),
   kind,
   fault: false,
+  fired: null,
   topic: null,
   partition: null,
   sentence: `${kind}.`,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clients, externalClients, freshRecord, SHARED_BOX } from "../src/model/clients.ts";
-import { note, run, step } from "./builders.js";
+import { note, outcome, run, step } from "./builders.js";
 
 const ids = (count) => Array.from({ length: count }, (_, index) => `c${index}`);
 const boxes = (clients, declared = []) => externalClients(run([], { clients }), declared);
@@ -13,7 +13,7 @@ test("a client appears at the step that declares it", () => {
 });
 
 test("a result belongs to its client, and stays visible only while time advances", () => {
-  const send = step("send p2 a", { told: ["p2 a: NONE at offset 0"], client_results: ["acknowledged"] });
+  const send = step("send p2 a", { client_outcomes: [outcome("p2", "send")], client_results: ["acknowledged"] });
   const results = (next, at) =>
     clients(run(["producer p", "producer p2", send, next]), at).map(({ results }) => results);
   assert.deepEqual(results("crash 1", 2), [[], ["acknowledged"]]);
@@ -45,6 +45,6 @@ test("a fresh record has the first name that the scenario does not use", () => {
 });
 
 test("a result is not shown before its step", () => {
-  const send = step("send p a", { told: ["p a: NONE at offset 0"], client_results: ["acknowledged"] });
+  const send = step("send p a", { client_outcomes: [outcome("p", "send")], client_results: ["acknowledged"] });
   assert.deepEqual(clients(run(["producer p", send]), 0)[0].results, []);
 });

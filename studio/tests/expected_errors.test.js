@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { runWithExpectedErrors, withExpectedErrors } from "../src/model/expected_errors.ts";
 import { reports, run, step } from "./builders.js";
 
-const result = (actual, expected = "NONE") => ({ what: "the result", expected, actual });
-const unfired = (line) => ({ what: `fault "drop" of line ${line}`, expected: "fires", actual: "never fired" });
+const result = (actual, expected = "NONE") => ({ what: "the result", expected, actual, line: 1, error: actual });
+const other = (fields) => ({ what: "the result", expected: "NONE", actual: "PAID", ...fields });
+const unfired = (line) => ({ what: "a fault", fault_id: 0, line, expected: "fires", actual: "never fired" });
 const failedAt = (line, ...failures) => run([step("", { line, failures })]);
 
 test("a run that passed needs no annotation", () => {
@@ -13,16 +14,14 @@ test("a run that passed needs no annotation", () => {
 });
 
 test("the error of the last line becomes its expected error", () => {
-  for (const failure of [result("NOT_ENOUGH_REPLICAS"), result("error NOT_ENOUGH_REPLICAS", "success")]) {
-    assert.equal(
-      withExpectedErrors("crash 2\nproduce p a\n\n", failedAt(2, failure)),
-      "crash 2\nproduce p a error=NOT_ENOUGH_REPLICAS\n",
-    );
-  }
+  assert.equal(
+    withExpectedErrors("crash 2\nproduce p a\n\n", failedAt(2, result("NOT_ENOUGH_REPLICAS"))),
+    "crash 2\nproduce p a error=NOT_ENOUGH_REPLICAS\n",
+  );
 });
 
 test("an expected error that did not occur is replaced", () => {
-  const failed = failedAt(1, result("success", "REQUEST_TIMED_OUT"));
+  const failed = failedAt(1, result("NONE", "REQUEST_TIMED_OUT"));
   assert.equal(
     withExpectedErrors("produce p a error=REQUEST_TIMED_OUT to=t-0", failed),
     "produce p a to=t-0 error=NONE\n",
@@ -42,7 +41,11 @@ test("an error before the last line is not hidden", () => {
 });
 
 test("a failure that is not a Kafka error is not hidden", () => {
-  for (const failures of [[result("2", "1")], [result("PENDING", "offset 1")], [unfired(1), result("no leader")]]) {
+  for (const failures of [
+    [other()],
+    [other({ error: "INVALID_CONFIG", error_message: "Unknown" })],
+    [unfired(1), other()],
+  ]) {
     assert.equal(withExpectedErrors("produce p a\n", failedAt(1, ...failures)), null);
   }
 });

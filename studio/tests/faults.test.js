@@ -1,46 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cuts, faults } from "../src/model/faults.ts";
-import { run, step, traceEvent } from "./builders.js";
+import { troubles } from "../src/course/troubles.ts";
+import { faultLines } from "../src/model/faults.ts";
+import { controller, cut, run, state, step } from "./builders.js";
 
-const armed = (id, text) => traceEvent("FaultArmed", `fault #${id} armed: ${text}`);
-const cut = (from, to, one_way = false) => ({ from: `node ${from}`, to: `node ${to}`, one_way });
+const lines = (fields) => faultLines(run([step("", { state: state([], fields) })]), 0);
 
-test("a fault is active from when it is armed until it is healed", () => {
-  const history = run([
-    "settle",
-    step("cut", { trace: [armed(1, "cut 1 <-> 2"), armed(10, "cut 1 -> 3")] }),
-    step("send", { trace: [traceEvent("FaultFired", "fault #1 fired: held")] }),
-    step("heal", { trace: [traceEvent("FaultHealed", "fault #1 healed")] }),
-  ]);
-  const both = ["cut 1 <-> 2", "cut 1 -> 3"];
+test("a pause is not listed, and omitted faults are counted", () => {
+  const faults = [cut(1, 2), { kind: "pause", text: "node 1: pause", node: 1 }];
+  assert.deepEqual(lines({ faults }), ["cut"]);
+  assert.deepEqual(lines({ faults, omitted_faults: 2 }), ["cut", "2 more that were injected earlier"]);
+});
+
+test("a broker has a badge for each cut link and for a skewed clock", () => {
+  const faults = [cut(1, 100), cut(2, 3, true), { kind: "wall-clock", node: 3, offset_ms: -1500 }];
+  const cluster = state([], { faults, controllers: [controller(100)] });
   assert.deepEqual(
-    [0, 1, 2, 3].map((at) => faults(history, at)),
-    [[], both, both, ["cut 1 -> 3"]],
+    [1, 2, 3].map((id) => troubles(id, cluster)),
+    [["Cut off from the controller"], [], ["Unreachable for broker 2", "Wall clock -1.5 s"]],
   );
-});
-
-test("pauses and one-time actions are not listed as active faults", () => {
-  const trace = ["node 1: pause", "node 1: restart", "compact t-0", "rebalance group g"].map((text, id) =>
-    armed(id, text),
-  );
-  assert.deepEqual(faults(run([step("a", { trace })]), 0), []);
-});
-
-test("a cut has one direction or both", () => {
-  assert.deepEqual(cuts(["cut 1 <-> 100", "cut 2 -> 3, messages are lost"]), [cut(1, 100), cut(2, 3, true)]);
-});
-
-test("a network partition cuts the links between its groups, but not within them", () => {
-  assert.deepEqual(cuts(["partition 1, 2 | 3 | 100, messages are lost"]), [
-    cut(1, 3),
-    cut(1, 100),
-    cut(2, 3),
-    cut(2, 100),
-    cut(3, 100),
-  ]);
-});
-
-test("other faults cut no link between nodes", () => {
-  assert.deepEqual(cuts(["latency 1 <-> 2 +5ms", "cut clients <-> 1", "cut 1 -> client 2"]), []);
 });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { fetches, laggingFollowers, lagOf } from "../src/course/followers.ts";
-import { broker, log, partition, state } from "./builders.js";
+import { broker, cut, log, partition, state } from "./builders.js";
 
 const BEHIND = partition([log("a b"), log("a b"), log("a")]);
 const UP = [broker(1), broker(2), broker(3)];
 const requests = (brokers, faults = [], shown = BEHIND) =>
-  fetches(shown, state([shown], { brokers }), faults).map(
+  fetches(shown, state([shown], { brokers, faults })).map(
     ({ follower, leader, offset, problem }) => `${follower}>${leader} @${offset} ${problem ?? "ok"}`,
   );
 
@@ -16,19 +16,15 @@ test("each follower fetches from the leader at its own log end offset", () => {
 });
 
 test("a fetch is blocked by a hold or by a cut link to the leader, and by no other fault", () => {
-  for (const fault of [
-    "hold every Fetch request from node 3 to node 1",
-    "hold the response to every Fetch request from node 3 to node 1",
-    "cut 1 <-> 3",
-    "cut 1 -> 3",
-    "partition 1, 2 | 3",
-  ]) {
-    assert.deepEqual(requests(UP, [fault]), ["2>1 @2 ok", "3>1 @1 blocked"], fault);
+  const hold = (leader, holds) => ({ kind: "hold-fetches", follower: 3, leader, holds });
+  for (const fault of [hold(1, "requests"), hold(1, "responses"), cut(1, 3), cut(1, 3, true)]) {
+    assert.deepEqual(requests(UP, [fault]), ["2>1 @2 ok", "3>1 @1 blocked"], JSON.stringify(fault));
   }
-  assert.deepEqual(
-    requests(UP, ["cut 2 <-> 3", "delay every Fetch request from node 3 to node 1 by 5ms"]),
-    requests(UP),
-  );
+  assert.deepEqual(requests(UP, [cut(2, 3), hold(2, "requests"), { kind: "other" }]), requests(UP));
+});
+
+test("a leader that has restarted does not respond before the controller admits it", () => {
+  assert.deepEqual(requests(UP.with(0, { ...broker(1), waiting: true })), ["2>1 @2 no response", "3>1 @1 no response"]);
 });
 
 test("a leader that is down does not respond, and a follower that is down or paused sends nothing", () => {
@@ -43,10 +39,12 @@ test("a follower lags only while it is in the ISR", () => {
 
 test("the lag and the countdown are those of the engine's explanation", () => {
   const explanation = [
-    "Replica 3 was last caught up 12 s ago.",
-    "Unless replica 3 catches up, the leader will remove it from the ISR in 30.5 s, because it will have lagged for longer than replica.lag.time.max.ms (30 s).",
-    "Replica 4 was last caught up 50 ms ago.",
-    "Replica 5 was last caught up just now.",
+    { text: "A sentence without a fact." },
+    { fact: { kind: "lagging", replica: 3, for_ms: 12_000 } },
+    { fact: { kind: "leaves-isr", replica: 3, in_ms: 30_500 } },
+    { fact: { kind: "lagging", replica: 4, for_ms: 50 } },
+    { fact: { kind: "unknown", replica: 4, in_ms: 9_000 } },
+    { fact: { kind: "lagging", replica: 5, for_ms: 0 } },
   ];
   assert.deepEqual(
     [2, 3, 4, 5].map((follower) => lagOf(follower, explanation)),

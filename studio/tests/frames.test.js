@@ -4,7 +4,7 @@ import { frames } from "../src/course/frames.ts";
 import { log, partition, run, state, step } from "./builders.js";
 
 const open = (values) => log(values, { high_watermark: 0 });
-const ACKNOWLEDGED = { told: ["p a: NONE at offset 0"], client_results: ['p: "a" acknowledged at offset 0'] };
+const ACKNOWLEDGED = { client_results: ['p: "a" acknowledged at offset 0'] };
 
 /** Returns each frame of a write as the log end offsets, the leader's high watermark and any acknowledgement. */
 function write(producer, send, logs) {

@@ -32,7 +32,7 @@ test("a record stays lost until a leader restores it", () => {
 
 test("a loss is explained by the last election of its partition", () => {
   const election = (partition) => ({
-    ...traceEvent("LeaderElected", `${partition} leader 2`),
+    ...traceEvent("LeaderElected", "", { replication: { partition, leader: 2 } }),
     sentence: `${partition}.`,
   });
   const history = run([changing("lost", [4], {}, [election("t-1"), election("t-10")])]);

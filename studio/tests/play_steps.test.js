@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { troubles } from "../src/course/troubles.ts";
 import { readSteps, sendSteps, stepText } from "../src/play/steps.ts";
-import { controller, run, state } from "./builders.js";
+import { controller, cut, run, state } from "./builders.js";
 
 const end = (steps, fields) => ({ run: run(steps, fields), at: steps.length - 1, text: steps.join("\n") });
 const withControllers = (...ids) => state([], { controllers: ids.map((id) => controller(id)) });
@@ -44,7 +44,9 @@ test("a step is described only if the description omits nothing", () => {
 });
 
 test("a broker's badge names the controller that it is cut off from, and the direction of a cut", () => {
-  assert.deepEqual(troubles(1, withControllers(100), ["cut 100 <-> 1"]), ["Cut off from the controller"]);
-  assert.deepEqual(troubles(1, withControllers(100, 101), ["cut 1 <-> 101"]), ["Cut off from controller 101"]);
-  assert.deepEqual(troubles(1, withControllers(100), ["cut 2 -> 1"]), ["Unreachable for broker 2"]);
+  assert.deepEqual(troubles(1, { ...withControllers(100), faults: [cut(100, 1)] }), ["Cut off from the controller"]);
+  assert.deepEqual(troubles(1, { ...withControllers(100, 101), faults: [cut(1, 101)] }), [
+    "Cut off from controller 101",
+  ]);
+  assert.deepEqual(troubles(1, { ...withControllers(100), faults: [cut(2, 1, true)] }), ["Unreachable for broker 2"]);
 });

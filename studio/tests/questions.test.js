@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { quiz, sorted } from "../src/model/questions.ts";
-import { expectation, log, note, partition, run, state, step } from "./builders.js";
+import { expectation, log, note, outcome, partition, run, state, step } from "./builders.js";
 
 const cluster = state([partition([log("a"), log("a"), log("a")]), partition([log()], { name: "u-0" })]);
-const start = (told = []) => step("settle", { state: cluster, told });
+const read = (client, count) => outcome(client, "read", { count, records: [] });
+const sent = (producer, names, status) => ({ producer, names, status });
+const start = (results = {}) => step("settle", { state: cluster, ...results });
 const expect = (block, at_ms = 0) => expectation(block, { state: cluster, at_ms });
-const questions = (block, told) => quiz(run([start(told), "crash 1", expect(block)]), 0)?.questions ?? [];
-const answers = (block, told) => questions(block, told).map(({ answer }) => answer);
+const questions = (block, results) => quiz(run([start(results), "crash 1", expect(block)]), 0)?.questions ?? [];
+const answers = (block, results) => questions(block, results).map(({ answer }) => answer);
 const ELECTION = ["partition t-0 leader=2"];
 
 test("a quiz lists the coming steps and takes its answers from the next expectation", () => {
@@ -73,15 +75,16 @@ test("a high watermark that stays while the log grows is asked for", () => {
 test("a producer's result is among the choices, and is not asked for once it was shown", () => {
   const block = ["result p a error=INVALID_RECORD"];
   assert.ok(questions(block)[0].choices.includes("INVALID_RECORD"));
-  assert.deepEqual(answers(block, ["p b a: INVALID_RECORD"]), []);
-  assert.deepEqual(answers(block, ["p a1: NONE at offset 0", "p2 a: NONE at offset 1"]), ["INVALID_RECORD"]);
+  assert.deepEqual(answers(block, { record_results: [sent("p", ["b", "a"], "failed")] }), []);
+  const record_results = [sent("p", ["a1"], "failed"), sent("p2", ["a"], "failed"), sent("p", ["a"], "waiting")];
+  assert.deepEqual(answers(block, { record_results }), ["INVALID_RECORD"]);
 });
 
 test("consumed records include ranges, and exclude what the consumer has already read", () => {
-  const told = ["c reads 2 records: r0 r1", "c reads t-0: NONE, 1 records, next offset 3", "c2 reads 1 records: r0"];
-  assert.deepEqual(answers(["consumed c r0..r9 x"], told), ["8"]);
+  const results = { client_outcomes: [read("c", 2), read("c", 1), read("c2", 1)] };
+  assert.deepEqual(answers(["consumed c r0..r9 x"], results), ["8"]);
   assert.deepEqual(answers(["consumed c r8..r12"]), ["5"]);
-  assert.deepEqual(answers(["consumed c x"], told), []);
+  assert.deepEqual(answers(["consumed c x"], results), []);
 });
 
 test("questions about groups have numbers as answers", () => {
@@ -94,7 +97,7 @@ test("questions about groups have numbers as answers", () => {
 });
 
 test("a consumer that reads nothing new has the answer 0", () => {
-  assert.deepEqual(answers(["consumed c a"], ["c reads 1 records: a"]), ["0"]);
+  assert.deepEqual(answers(["consumed c a"], { client_outcomes: [read("c", 1)] }), ["0"]);
 });
 
 test("a group without a committed offset is not asked about", () => {

@@ -46,8 +46,8 @@ test("a record whose key is the search comes first", async () => {
 });
 
 test("internal topics are searched only if they are selected", async () => {
-  const run = history([{ topic: "__x", records: keyed("a") }]);
-  assert.deepEqual([await found(run, "a"), await found(run, "a", true)], [[], ["__x-0:0"]]);
+  const run = history([{ topic: "__consumer_offsets", records: keyed("a") }]);
+  assert.deepEqual([await found(run, "a"), await found(run, "a", true)], [[], ["__consumer_offsets-0:0"]]);
 });
 
 test("a record that was not written is found in its request", async () => {

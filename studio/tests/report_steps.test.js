@@ -107,14 +107,14 @@ test("events of empty partitions and internal topics are hidden until selected, 
   const partitions = [
     { topic: "t", partition: 0, records: 1 },
     { topic: "t", partition: 1, records: 0 },
-    { topic: "__x", partition: 0, records: 1 },
+    { topic: "__consumer_offsets", partition: 0, records: 1 },
   ];
   const events = [
     clusterEvent("Used", 1, { topic: "t", partition: 0 }),
     clusterEvent("Empty", 2, { topic: "t", partition: 1 }),
-    clusterEvent("Internal", 3, { topic: "__x", partition: 0 }),
-    clusterEvent("Created", 4, { topic: "__x" }),
-    clusterEvent("Fault", 5, { topic: "__x", partition: 0, fault: true }),
+    clusterEvent("Internal", 3, { topic: "__consumer_offsets", partition: 0 }),
+    clusterEvent("Created", 4, { topic: "__consumer_offsets" }),
+    clusterEvent("Fault", 5, { topic: "__consumer_offsets", partition: 0, fault: true }),
   ];
   const visible = (shown) => labels({ partitions, events }, { shown });
   assert.deepEqual(visible({}), ["Used", "Fault"]);
@@ -133,9 +133,9 @@ test("faults that are injected within milliseconds share a step", () => {
   assert.equal(labels({ events }).length, 2);
 });
 
-test("an event's label omits the common start of its sentence", () => {
+test("an event's label is its sentence", () => {
   assert.deepEqual(labels({ events: [clusterEvent("Fenced", 1, { sentence: "The controller fenced broker 1." })] }), [
-    "Fenced broker 1",
+    "The controller fenced broker 1",
   ]);
 });
 
@@ -203,11 +203,8 @@ test("a repeated rejection is one step until a request of that kind succeeds", (
   assert.match(steps({ requests })[0].text, /2 more Produce requests failed like this/);
 });
 
-test("an action's short label is its verb, also for a call of the control API", () => {
-  const actions = ["crash 1", "POST /v1/nodes/1/crash", "POST /v1/clock/advance?by=1s"].map((text) => action(text));
-  const shown = steps({}, { start: { actions } }).filter(({ kind }) => kind === "action");
-  assert.deepEqual(
-    shown.map(({ shortLabel }) => shortLabel),
-    ["crash", "crash", "advance"],
-  );
+test("the firings of one fault share a step, whose label is the fault's effect", () => {
+  const fired = (moment, id) =>
+    clusterEvent("FaultFired", moment, { fault: true, fired: { id, effect: `held ${id}` } });
+  assert.deepEqual(labels({ events: [fired(1, 7), fired(2, 7), fired(3, 8)] }), ["Held 7", "Held 8"]);
 });

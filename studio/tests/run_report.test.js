@@ -42,11 +42,12 @@ test("a run is named after its Kafka version and variant", () => {
   );
 });
 
-test("an event is internal if its topic starts with two underscores", () => {
-  const texts = ["__consumer_offsets-0 leader 1", "topic __transaction_state created", "a__b-0 leader 1"];
+test("an event is internal only if Kafka itself writes its topic", () => {
   assert.deepEqual(
-    texts.map((text) => isInternal(traceEvent("", text))),
-    [true, true, false],
+    ["__consumer_offsets", "__transaction_state", "__audit", null].map((topic) =>
+      isInternal(traceEvent("", "", { topic })),
+    ),
+    [true, true, false, false],
   );
 });
 

@@ -23,6 +23,8 @@ await browse(executablePath, SERVED, async (open, errors) => {
   await a_send_survives_the_crash_of_the_leader(page);
   await a_blocked_follower_with_every_record_is_explained(page);
   await a_missing_controller_is_explained(page);
+  await a_restarted_leader_is_not_serving(page);
+  await markers_do_not_depend_on_names(page);
   await fates_outlast_their_chips(page);
   await the_latest_partition_is_shown(page);
   await creates_a_topic(page);
@@ -190,6 +192,27 @@ async function a_missing_controller_is_explained(page) {
   const isr = page.locator(".why section", { has: page.getByRole("heading", { name: "ISR" }) });
   await isr.getByText("There is no active controller.").waitFor();
   await open_details(page, "Steps");
+}
+
+async function a_restarted_leader_is_not_serving(page) {
+  await play(page, 'topic orders replicas="1,2,3"\nproducer p\nproduce p a b\nsettle\ncrash 1\nstart 1\nadvance 1s');
+  await page.getByText("Not serving yet.").waitFor();
+  const { who, high_watermark, follower } = await broker(page, 1);
+  assert.deepEqual([who, high_watermark], ["Starting, Leader, In ISR", "0"]);
+  assert.equal(follower, "Not serving yet. The high watermark restarts from its last checkpoint.");
+  assert.deepEqual(await arrows(page), ["Broker 2 to Broker 1, stalled", "Broker 3 to Broker 1, stalled"]);
+  await assertQuality(page, "a restarted leader");
+}
+
+async function markers_do_not_depend_on_names(page) {
+  await play(page, `topic __audit replicas="1,2,3"
+producer p
+produce p "status: PAID" to=__audit-0
+expire-session 1
+advance 1s`);
+  await page.locator(".steps [title='a leader was elected']").first().waitFor();
+  assert.equal(await page.locator(".steps [title='a client got an error']").count(), 0);
+  assert.equal(await page.getByText("Active faults").count(), 0);
 }
 
 async function fates_outlast_their_chips(page) {

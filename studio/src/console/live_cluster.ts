@@ -120,6 +120,6 @@ export function useRun(live: LiveCluster): Run {
 
 /** Explains the cluster's current state, with one explanation per query. */
 export async function explain(queries: ExplainQuery[]): Promise<Explanation[]> {
-  const responses = queries.map((one) => request<{ sentences: { text: string }[] }>("GET", `/v1/why${query(one)}`));
-  return (await Promise.all(responses)).map(({ sentences }) => sentences.map(({ text }) => text));
+  const responses = queries.map((one) => request<{ sentences: Explanation }>("GET", `/v1/why${query(one)}`));
+  return (await Promise.all(responses)).map(({ sentences }) => sentences);
 }

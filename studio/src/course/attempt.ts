@@ -5,7 +5,7 @@ import { RejectedError } from "../engine/error";
 import type { ScenarioSource } from "../engine/scenario_source";
 import { freshRecord } from "../model/clients";
 import { runWithExpectedErrors } from "../model/expected_errors";
-import { faults } from "../model/faults";
+import { faultLines } from "../model/faults";
 import { line } from "../model/kdl";
 import type { Run } from "../model/report";
 import type { Action, Condition, Hint, Task } from "./chapters";
@@ -124,9 +124,9 @@ function isStepPossible(step: string, run: Run): boolean {
       return !isUp;
     case "hold-fetches":
     case "cut":
-      return faults(run, at).length === 0;
+      return faultLines(run, at).length === 0;
     case "release-fetches":
-      return faults(run, at).length > 0;
+      return faultLines(run, at).length > 0;
     case "elect":
       return subject !== "unclean" || partitions.some(({ name, leader }) => name === argument && leader === null);
     case "send":

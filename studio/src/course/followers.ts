@@ -2,7 +2,7 @@
 
 import type { Explanation } from "../engine/step_details";
 import { cuts } from "../model/faults";
-import type { Partition, State } from "../model/report";
+import type { ActiveFault, Partition, State } from "../model/report";
 
 /** The fetch request that a follower keeps sending to the leader. */
 export interface Fetch {
@@ -15,22 +15,23 @@ export interface Fetch {
 }
 
 /** Returns whether a fault holds the replica fetches of a broker. */
-export const holdsFetches = (faults: string[], broker: number): boolean =>
-  faults.some((text) => text.startsWith(`hold every Fetch request from node ${broker} `));
+export const holdsFetches = (faults: ActiveFault[], broker: number): boolean =>
+  faults.some((fault) => fault.kind === "hold-fetches" && fault.follower === broker && fault.holds === "requests");
 
-export function fetches({ leader, replicas }: Partition, { brokers }: State, faults: string[]): Fetch[] {
+export function fetches({ leader, replicas }: Partition, { brokers, faults }: State): Fetch[] {
   const source = brokers.find(({ id }) => id === leader);
   if (!source) return [];
   return replicas.flatMap(({ broker: follower, log }): Fetch[] => {
     const broker = brokers.find(({ id }) => id === follower);
     // A fenced broker may not know which broker is the leader.
     if (broker === source || !log || !broker?.up || broker.paused || broker.waiting || broker.fenced) return [];
-    const ends = [`node ${follower}`, `node ${source.id}`];
+    const ends = [follower, source.id];
     const isCut = cuts(faults).some(({ from, to }) => ends.includes(from) && ends.includes(to));
-    // A fault holds either the request or its response.
-    const request = ` every Fetch request from ${ends.join(" to ")}`;
-    const isBlocked = isCut || faults.some((text) => text.startsWith("hold ") && text.endsWith(request));
-    const problem = isBlocked ? "blocked" : !source.up || source.paused ? "no response" : null;
+    const isHeld = faults.some(
+      (fault) => fault.kind === "hold-fetches" && fault.follower === follower && fault.leader === source.id,
+    );
+    const isSilent = !source.up || source.paused || source.waiting;
+    const problem = isCut || isHeld ? "blocked" : isSilent ? "no response" : null;
     return [{ follower, leader: source.id, offset: log.end, problem }];
   });
 }
@@ -44,18 +45,16 @@ export function laggingFollowers({ leader, isr, replicas }: Partition): number[]
 export interface Lag {
   /** The time since the follower was last caught up, in seconds. */
   behind: number;
-  /** The time until the leader removes it from the ISR, in seconds. Null if it is fenced before that. */
+  /** The time until the leader removes it from the ISR, in seconds. Null unless the engine predicts that. */
   left: number | null;
 }
 
 /** Returns a follower's lag from the engine's explanation of the high watermark, which names the slowest ones. */
 export function lagOf(follower: number, explanation: Explanation): Lag | null {
-  const seconds = (prefix: string) => {
-    const sentence = explanation.find((text) => text.startsWith(prefix));
-    const [, amount, unit] = sentence?.slice(prefix.length).match(/^([\d.]+) (ms|s)\b/) ?? [];
-    return sentence ? Number(amount ?? 0) / (unit === "ms" ? 1000 : 1) : null;
-  };
-  const behind = seconds(`Replica ${follower} was last caught up `);
-  const left = seconds(`Unless replica ${follower} catches up, the leader will remove it from the ISR in `);
+  let [behind, left]: [number | null, number | null] = [null, null];
+  for (const { fact } of explanation) {
+    if (fact?.kind === "lagging" && fact.replica === follower) behind = fact.for_ms / 1000;
+    if (fact?.kind === "leaves-isr" && fact.replica === follower) left = fact.in_ms / 1000;
+  }
   return behind === null ? null : { behind, left };
 }

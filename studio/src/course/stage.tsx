@@ -7,7 +7,6 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ExplainQuery, Explanation, Group } from "../engine/step_details";
 import { clients } from "../model/clients";
-import { faults } from "../model/faults";
 import { withLastKnownLogs } from "../model/last_known";
 import { losses } from "../model/losses";
 import { controllerStatus, list, type Partition, type Run, time } from "../model/report";
@@ -91,9 +90,8 @@ export function Stage({ run, inspector, from, to, isAnimated, terms, hidesLosses
   useTravel(root, (isAnimated || isReplay) && from < to);
   if (!frame || !before) return null;
   const state = { ...frame.state, partitions: frame.state.partitions.filter(isShown) };
-  const activeFaults = faults(run, frame.at);
   const partition = state.partitions.find(({ name }) => name === replicated?.name);
-  const requests = partition && terms.has("fetch") ? fetches(partition, state, activeFaults) : [];
+  const requests = partition && terms.has("fetch") ? fetches(partition, state) : [];
   const lagging = partition ? laggingFollowers(partition) : [];
   const isBusy = isLoading || lags.isLoading || index < all.length - 1;
   return (
@@ -131,7 +129,6 @@ export function Stage({ run, inspector, from, to, isAnimated, terms, hidesLosses
                 broker={broker}
                 state={state}
                 before={before}
-                faults={activeFaults}
                 fetch={requests.find(({ follower }) => follower === broker.id)}
                 lag={lagging.includes(broker.id) ? lagOf(broker.id, lags.value?.[0] ?? []) : null}
                 terms={terms}

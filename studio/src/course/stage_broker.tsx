@@ -5,6 +5,7 @@ import type { Broker, Log, Partition, State } from "../model/report";
 import { Badge, Icon } from "../ui";
 import { Lane, type Scale } from "../view/lane";
 import { type Fetch, holdsFetches, type Lag } from "./followers";
+import { restartNote } from "./restart";
 import type { Controls, Terms } from "./stage";
 import { NodeButtons } from "./stage_buttons";
 import { FetchStatus } from "./stage_fetch";
@@ -30,7 +31,6 @@ interface Props {
   broker: Broker;
   state: State;
   before: State;
-  faults: string[];
   fetch: Fetch | undefined;
   lag: Lag | null;
   terms: Terms;
@@ -39,9 +39,9 @@ interface Props {
   controls: Controls | undefined;
 }
 
-export function StageBroker({ broker, state, before, faults, fetch, lag, terms, width, controls }: Props) {
+export function StageBroker({ broker, state, before, fetch, lag, terms, width, controls }: Props) {
   const { id, up, fenced, paused, waiting } = broker;
-  const isHeld = holdsFetches(faults, id);
+  const isHeld = holdsFetches(state.faults, id);
   const hosted = state.partitions.filter(({ replicas }) => replicas.some((replica) => replica.broker === id));
   const logOf = (state: State, name: string) =>
     state.partitions.find((one) => one.name === name)?.replicas.find((replica) => replica.broker === id)?.log;
@@ -57,12 +57,12 @@ export function StageBroker({ broker, state, before, faults, fetch, lag, terms, 
         <p class="row">
           {!up && <Badge tone="bad">Down</Badge>}
           {up && paused && <Badge tone="warn">Paused</Badge>}
-          {up && waiting && controls && <Badge tone="warn">Starting</Badge>}
+          {up && waiting && <Badge tone="warn">Starting</Badge>}
           {fenced && terms.has("fences") && <Badge tone="warn">Fenced</Badge>}
           {partition && partition.replicas.length > 1 && <Role partition={partition} broker={broker} terms={terms} />}
           {up && !fetch && isHeld && <Badge tone="bad">Fetches blocked</Badge>}
           {up &&
-            troubles(id, state, faults).map((text) => (
+            troubles(id, state).map((text) => (
               <Badge key={text} tone="bad">
                 {text}
               </Badge>
@@ -91,7 +91,12 @@ export function StageBroker({ broker, state, before, faults, fetch, lag, terms, 
           );
         })}
       </div>
-      <FetchStatus fetch={fetch} lag={lag} terms={terms} />
+      <FetchStatus
+        fetch={fetch}
+        lag={lag}
+        restartNote={restartNote(broker, state, before, terms.has("high watermark"))}
+        terms={terms}
+      />
     </li>
   );
 }

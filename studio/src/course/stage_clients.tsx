@@ -1,15 +1,15 @@
 /** The producers and consumers on the stage, with what they have sent and received. */
 
 import type { Group } from "../engine/step_details";
-import { type Client, clientName, clients, externalIds } from "../model/clients";
+import { type Client, clientName, clients, externalIds, outcomesOf } from "../model/clients";
 import { type Fate, fateText, problems, type SentRecord, sentRecords } from "../model/fates";
 import { line } from "../model/kdl";
 import type { Loss } from "../model/losses";
 import { recordLabel } from "../model/record_label";
 import { recordKey } from "../model/replication";
-import type { Run } from "../model/report";
+import type { ClientOutcome, Run } from "../model/report";
 import { Badge, Icon } from "../ui";
-import { type Activity, activity, outcome, resultsOf } from "./activity";
+import { type Activity, activity } from "./activity";
 import type { Frame } from "./frames";
 import type { Terms } from "./stage";
 
@@ -78,7 +78,7 @@ export function StageClients({ run, from, frame, groups, terms, losses }: Props)
 /** Shows the clients of a recording. If there are many, those that are active in the step come first. */
 function RecordedClients({ run, ids, frame }: Pick<Props, "run" | "frame"> & { ids: string[] }) {
   const entry = run.steps[frame.at];
-  const all = ids.map((id) => ({ id, results: entry ? resultsOf(entry, id) : [] }));
+  const all = ids.map((id) => ({ id, results: entry ? outcomesOf(entry, id) : [] }));
   const isMany = all.length > MAX_RECORDED + 1;
   const shown = isMany
     ? all.toSorted((a, b) => Number(!a.results[0]) - Number(!b.results[0])).slice(0, MAX_RECORDED)
@@ -87,10 +87,17 @@ function RecordedClients({ run, ids, frame }: Pick<Props, "run" | "frame"> & { i
     <>
       {shown.map(({ id, results }) => (
         <li key={id} class="stage-client" aria-label={clientName(id)}>
-          <p data-sender={results.some((result) => result.startsWith("produced ")) || undefined}>
+          <p
+            data-sender={
+              results.some(({ operation, status }) => operation === "send" && status === "succeeded") || undefined
+            }
+          >
             <span class="quiet">Client</span> <b>{id || "without an id"}</b>
           </p>
-          {frame.finished === frame.at && results.slice(0, 2).map((text) => <Result key={text} text={text} />)}
+          {frame.finished === frame.at &&
+            results
+              .slice(0, 2)
+              .map(({ index, summary, status }) => <Result key={index} text={summary} status={status} />)}
         </li>
       ))}
       {isMany && <li class="stage-client quiet">{all.length - MAX_RECORDED} more clients</li>}
@@ -165,14 +172,12 @@ function Omitted({ count, isAll }: { count: number; isAll: boolean }) {
 }
 
 function Results({ done: { results }, sent, terms }: { done: Activity; sent: SentRecord[]; terms: Terms }) {
-  // The first chapter has not introduced fetches.
-  const latest = results.at(-1)?.replace(/^fetch from/, "read from");
-  const text = terms.has("producer epoch") ? latest : latest?.replace(/ \(producer \d+, epoch \d+\)/, "");
+  const latest = results.at(-1);
   // The errors of records have their own lines, which stay in later steps.
-  const isRecordError = text?.startsWith('"') && outcome(text) === "bad";
+  const isRecordError = latest?.operation === "send" && latest.status === "failed";
   return (
     <>
-      {text && !isRecordError && <Result text={text} />}
+      {latest && !isRecordError && <Result text={describe(latest, terms)} status={latest.status} />}
       {problems(sent).map((group, index) => (
         <p key={index} class={`stage-result stage-fate tone-${FATES[group.fate].tone}`}>
           <Icon name={FATES[group.fate].icon} /> {fateText(group)}
@@ -182,13 +187,22 @@ function Results({ done: { results }, sent, terms }: { done: Activity; sent: Sen
   );
 }
 
-const ICONS = { good: "check", bad: "cross", neutral: "info" } as const;
+function describe(outcome: ClientOutcome, terms: Terms): string {
+  const hasEpoch = outcome.operation === "transaction" && outcome.producer_id !== null && terms.has("producer epoch");
+  return outcome.summary + (hasEpoch ? ` (producer ${outcome.producer_id}, epoch ${outcome.producer_epoch})` : "");
+}
 
-function Result({ text }: { text: string }) {
-  const tone = outcome(text);
+const STATUSES = {
+  succeeded: { icon: "check", tone: "good" },
+  failed: { icon: "cross", tone: "bad" },
+  info: { icon: "info", tone: "neutral" },
+} as const;
+
+function Result({ text, status }: { text: string; status: ClientOutcome["status"] }) {
+  const { icon, tone } = STATUSES[status];
   return (
     <p class={`stage-result tone-${tone}`} title={text}>
-      <Icon name={ICONS[tone]} /> {text}
+      <Icon name={icon} /> {text}
     </p>
   );
 }

@@ -22,8 +22,16 @@ export function FetchArrow({ fetch, rows }: { fetch: Fetch; rows: number[] }) {
   );
 }
 
-export function FetchStatus({ fetch, lag, terms }: { fetch: Fetch | undefined; lag: Lag | null; terms: Terms }) {
-  if (!fetch && !lag) return null;
+interface StatusProps {
+  fetch: Fetch | undefined;
+  lag: Lag | null;
+  /** Takes the place of the lag, which the leader measured before the follower restarted. */
+  restartNote: string | null;
+  terms: Terms;
+}
+
+export function FetchStatus({ fetch, lag, restartNote, terms }: StatusProps) {
+  if (!fetch && !lag && !restartNote) return null;
   return (
     <p class="stage-follower">
       {fetch && (
@@ -33,7 +41,8 @@ export function FetchStatus({ fetch, lag, terms }: { fetch: Fetch | undefined; l
           {fetch.problem && `: ${fetch.problem}`}
         </span>
       )}
-      {lag && (
+      {restartNote && <span class="tone-warn">{restartNote}</span>}
+      {lag && !restartNote && (
         <span class="stage-lag tone-warn">
           Lagging for {Math.floor(lag.behind)} s
           {lag.left !== null && terms.has("replica.lag.time.max.ms") && (

@@ -134,8 +134,8 @@ export class Engine {
       timeoutMs,
     );
     const why = async (query: ExplainQuery): Promise<Explanation> => {
-      const { sentences } = await send<{ sentences: { text: string }[] }>(connection, { op: "why", session, ...query });
-      return sentences.map(({ text }) => text);
+      const { sentences } = await send<{ sentences: Explanation }>(connection, { op: "why", session, ...query });
+      return sentences;
     };
     const close = async () => {
       try {

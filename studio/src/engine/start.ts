@@ -33,8 +33,8 @@ export interface RecordedStart {
   said?: string;
   /** The line at which the test failed. */
   source?: SourceLine;
-  /** The calls with which the test controlled the cluster. */
-  actions?: { text: string; source: SourceLine | null; start: Position; end: Position }[];
+  /** The calls with which the test controlled the cluster. `label` names a call in one word. */
+  actions?: { text: string; label: string; source: SourceLine | null; start: Position; end: Position }[];
   omitted_actions?: number;
   /** The last trace event of earlier tests on the same cluster. */
   since?: number;

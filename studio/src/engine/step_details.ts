@@ -52,8 +52,13 @@ export type ExplainQuery =
   | { partition: string; about: "leader" | "isr" | "high-watermark" | "produce" }
   | { group: string };
 
+/** A cause or a prediction. The engine has further kinds, which the web UI ignores. */
+export type Fact =
+  | { kind: "lagging"; replica: number; for_ms: number }
+  | { kind: "leaves-isr"; replica: number; in_ms: number };
+
 /** The sentences of an explanation, conclusion first. */
-export type Explanation = string[];
+export type Explanation = { text: string; fact?: Fact }[];
 
 /** The placeholder for a step without details. */
 export const NO_DETAILS: StepDetails = { messages: [], metrics: [], groups: [] };

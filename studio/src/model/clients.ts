@@ -1,7 +1,7 @@
 /** The clients that a scenario's steps declare. */
 
 import { line } from "./kdl";
-import type { Run } from "./report";
+import type { ClientOutcome, Run, TimelineEntry } from "./report";
 
 export interface Client {
   name: string;
@@ -27,12 +27,16 @@ export function clients(run: Run, at: number): Client[] {
   // Results stay visible while time passes after the step that caused them.
   const first = run.steps[at]?.text.startsWith("advance ") ? Math.max(0, at - 1) : at;
   for (const entry of run.steps.slice(first, at + 1)) {
-    for (const [index, result] of entry.client_results.entries()) {
-      found.find(({ name }) => entry.told[index]?.startsWith(`${name} `))?.results.push(result);
+    for (const { name, results } of found) {
+      results.push(...outcomesOf(entry, name).flatMap(({ index }) => entry.client_results[index] ?? []));
     }
   }
   return found;
 }
+
+/** Returns a client's results in one step, without the totals of its background load. */
+export const outcomesOf = ({ client_outcomes }: TimelineEntry, name: string): ClientOutcome[] =>
+  client_outcomes.filter(({ client, operation }) => client === name && operation !== "load");
 
 /** The maximum number of external clients with their own box, and of ids listed in a shared box. */
 const [MAX_BOXES, MAX_LISTED_IDS] = [5, 50];

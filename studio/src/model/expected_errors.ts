@@ -4,10 +4,7 @@
  */
 
 import { splitComment } from "./kdl";
-import type { Failure, Reports, Run } from "./report";
-
-/** Matches a Kafka error name in a failure. */
-const ERROR = /^(?:error )?([A-Z]+(?:_[A-Z]+)*)$/;
+import type { Reports, Run } from "./report";
 
 /** Runs a scenario and annotates it with the observed errors. Throws on any other failure. */
 export async function runWithExpectedErrors(
@@ -39,16 +36,12 @@ export function withExpectedErrors(text: string, run: Run | undefined): string |
     lines[line - 1] = `${code.replace(instead, "")} ${what}${comment}`;
     return true;
   };
-  const isAnnotated = last.failures.every((failure) => {
-    const unfired = failure.what.match(/^fault .* of line (\d+)$/s)?.[1];
-    if (unfired) return annotate(Number(unfired), "may-not-fire=#true", / may-not-fire=\S+/);
-    const error = errorOf(failure);
-    return error !== undefined && last.line === lines.length && annotate(last.line, `error=${error}`, / error=\S+/);
+  const isAnnotated = last.failures.every(({ fault_id, line: faultLine, error, error_message }) => {
+    if (typeof fault_id === "number" && faultLine)
+      return annotate(faultLine, "may-not-fire=#true", / may-not-fire=\S+/);
+    // An admin request that a broker rejects with a message is reported, so that the user sees it.
+    if (!error || error_message) return false;
+    return last.line === lines.length && annotate(last.line, `error=${error}`, / error=\S+/);
   });
   return isAnnotated ? `${lines.join("\n")}\n` : null;
-}
-
-function errorOf({ expected, actual }: Failure): string | undefined {
-  const errorName = (result: string) => (result === "success" ? "NONE" : result.match(ERROR)?.[1]);
-  return errorName(expected) === undefined ? undefined : errorName(actual);
 }

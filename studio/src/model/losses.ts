@@ -44,7 +44,7 @@ export function explainLoss(run: Run, { status, producer, partition, leader, rec
   const election = run.steps
     .slice(0, at + 1)
     .flatMap(({ trace }) => trace)
-    .findLast(({ kind, text }) => kind === "LeaderElected" && text.startsWith(`${partition} `));
+    .findLast(({ kind, replication }) => kind === "LeaderElected" && replication?.partition === partition);
   return [
     `${subject}${isOne ? ` at offset ${records[0]?.offset}` : ""}, and then lost.`,
     `${election ? `${election.sentence} ` : ""}The log of broker ${leader} does not have ${isOne ? "it" : "them"}.`,

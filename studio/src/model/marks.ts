@@ -26,12 +26,6 @@ const KINDS: Record<string, Mark> = {
   LogDirectoryOffline: "fault",
 };
 
-/** Matches a result that contains a Kafka error name. */
-const ERROR = /: (?!NONE\b)[A-Z]+(?:_[A-Z]+)*\b/;
-
-/** Matches a result that lists the values of records, which may look like error names. */
-const VALUES = /^\S+ reads \d+ records: /;
-
 /** Returns the next entry that has a marker, or null if there is none. */
 export function nextMarked(run: Run, at: number): number | null {
   const next = run.steps.findIndex((entry, index) => index > at && marks(entry).length > 0);
@@ -46,6 +40,6 @@ export function marks(entry: TimelineEntry): Mark[] {
     const mark = KINDS[event.kind];
     if (mark && !isInternal(event)) found.add(mark);
   }
-  if (entry.told.some((line) => ERROR.test(line) && !VALUES.test(line))) found.add("error");
+  if (entry.client_outcomes.some(({ status }) => status === "failed")) found.add("error");
   return (Object.keys(MARKS) as Mark[]).filter((mark) => found.has(mark));
 }

@@ -1,5 +1,6 @@
 /** Prediction questions about the next steps. The answers are the scenario's expectations. */
 
+import { outcomesOf } from "./clients";
 import { line } from "./kdl";
 import { type Partition, type Run, type State, type TimelineEntry, time } from "./report";
 
@@ -96,8 +97,8 @@ function ofClients(
 
 /** Returns the number of records that a consumer has already read. */
 function read(client: string, past: TimelineEntry[]): number {
-  const results = past.flatMap((entry) => entry.told).filter((text) => text.startsWith(`${client} reads `));
-  return results.reduce((sum, text) => sum + Number(text.match(/ (\d+) records?\b/)?.[1] ?? 0), 0);
+  const outcomes = past.flatMap((entry) => outcomesOf(entry, client));
+  return outcomes.reduce((sum, outcome) => sum + (outcome.operation === "read" ? outcome.count : 0), 0);
 }
 
 /** Counts records. A range such as `r0..r9` counts as ten. */
@@ -154,13 +155,11 @@ function ofReplicas(was: Partition, brokers: string[], props: Map<string, string
 }
 
 /** Returns whether an earlier step already showed a record's result. */
-function isResultShown([producer, record]: string[], past: TimelineEntry[]): boolean {
-  const results = past.flatMap((entry) => entry.told).filter((text) => text.startsWith(`${producer} `));
-  return results.some((text) =>
-    text
-      .split(":")[0]
-      ?.split(" ")
-      .includes(record ?? ""),
+function isResultShown([client, record = ""]: string[], past: TimelineEntry[]): boolean {
+  const results = past.flatMap(({ record_results = [] }) => record_results);
+  return results.some(
+    ({ producer, names, status, error }) =>
+      producer === client && names.includes(record) && (status !== "waiting" || Boolean(error)),
   );
 }
 

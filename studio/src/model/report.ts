@@ -1,5 +1,7 @@
 /** The engine's run report, which is the JSON of `klamm scenario run --json`. */
 
+import { isInternalTopic } from "./topics";
+
 export interface Reports {
   passed: boolean;
   runs: Run[];
@@ -34,10 +36,10 @@ export interface TimelineEntry {
   text: string;
   block: string[];
   passed: boolean;
-  /** The lines of `client_results` in the format for parsing, such as `p a: NONE at offset 0`. */
-  told: string[];
   /** The results that clients received, in the format for display. */
   client_results: string[];
+  /** The lines of `client_results` that are about a client, as fields. */
+  client_outcomes: ClientOutcome[];
   /** Absent in the entries of a trace. */
   record_changes?: RecordChange[];
   record_results?: RecordResult[];
@@ -46,6 +48,32 @@ export interface TimelineEntry {
   failures: Failure[];
   trace: TraceEvent[];
   state: State;
+}
+
+/** A result that a client received. */
+export type ClientOutcome = {
+  /** The index of its line in `client_results`. */
+  index: number;
+  /** Null for the admin client of the steps. */
+  client: string | null;
+  /** `info` is neither a success nor an error, such as a throttle. */
+  status: "succeeded" | "failed" | "info";
+  error: string | null;
+  /** A description for display next to the client's name. */
+  summary: string;
+} & (
+  | { operation: "send" | "load" | "other" }
+  /** `records` has the latest of the `count` records, as far as they are known. */
+  | { operation: "read"; count: number; records: ReadRecord[] }
+  | { operation: "transaction"; producer_id: number | null; producer_epoch: number | null }
+);
+
+/** A record that a consumer has read. */
+export interface ReadRecord {
+  partition: string;
+  offset: number;
+  /** The leader epoch, if the consumer knows it. */
+  epoch: number | null;
 }
 
 /** Acknowledged records of one producer and partition that got the same status in one step. */
@@ -84,6 +112,14 @@ export interface Failure {
   actual: string;
   /** The explanation, with one line per reason. */
   why?: string | null;
+  /** The actual error's name, if a request had an unexpected result. `NONE` is a success. */
+  error?: string | null;
+  /** The broker's message for that error. */
+  error_message?: string | null;
+  /** The id of a fault, if the failure is that it never fired. */
+  fault_id?: number | null;
+  /** The line of the step that failed, or that injected that fault. */
+  line?: number | null;
 }
 
 export interface TraceEvent {
@@ -92,6 +128,7 @@ export interface TraceEvent {
   at_ms: number;
   node: number | null;
   kind: string;
+  topic: string | null;
   text: string;
   /** The event as a human-readable sentence. */
   sentence: string;
@@ -109,6 +146,26 @@ export interface State {
   brokers: Broker[];
   controllers: Controller[];
   partitions: Partition[];
+  /** The latest faults that are neither healed nor exhausted. */
+  faults: ActiveFault[];
+  /** The number of earlier ones that `faults` omits. */
+  omitted_faults: number;
+}
+
+export type ActiveFault = { id: number; text: string } & (
+  | { kind: "cut"; links: Cut[] }
+  | { kind: "hold-fetches"; follower: number; leader: number; holds: "requests" | "responses" }
+  | { kind: "wall-clock"; node: number; offset_ms: number }
+  | { kind: "pause"; node: number }
+  | { kind: "other" }
+);
+
+/** A cut link between two nodes. */
+export interface Cut {
+  from: number;
+  to: number;
+  /** Whether only this direction is cut. */
+  one_way: boolean;
 }
 
 export interface Broker {
@@ -166,10 +223,8 @@ export function runTitle({ id, title }: Run): string {
   return title.startsWith(id) ? title : `${id}: ${title}`;
 }
 
-/** Returns whether an event concerns an internal topic, such as `__consumer_offsets`. */
-export function isInternal(event: TraceEvent): boolean {
-  return /^(?:topic )?__/.test(event.text);
-}
+/** Returns whether an event concerns an internal topic. */
+export const isInternal = ({ topic }: TraceEvent): boolean => topic !== null && isInternalTopic(topic);
 
 /** Formats a time in a run, such as `+1.5 s`. */
 export function time(ms: number): string {

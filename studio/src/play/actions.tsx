@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { Engine, Keyword } from "../engine/engine";
-import { faults } from "../model/faults";
+import { faultLines } from "../model/faults";
 import type { State } from "../model/report";
 import type { Store } from "../studio";
 import { Advance, Cut, StepInput } from "../view/play";
@@ -29,7 +29,7 @@ export function Actions({ engine, act, partition, ...place }: Props) {
   }, [engine]);
   const state = run.steps[at]?.state;
   if (!state) return null;
-  const active = faults(run, at);
+  const active = faultLines(run, at);
   const stopTraffic = stopTrafficSteps(place);
   const toggleTraffic = stopTraffic ?? (partition && startTrafficSteps(place, partition, acks));
   return (

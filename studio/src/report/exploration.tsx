@@ -10,6 +10,8 @@ interface Failure {
   test: string | null;
   tokens: string[];
   explanation: string[];
+  /** The usual fix, and the index of its sentence in `explanation`. */
+  fix: { index: number; text: string } | null;
   reproduce: string | null;
   snippet: string | null;
   /** The names of files in the same directory. */
@@ -20,8 +22,8 @@ interface Failure {
 /** The output of `klamm explore --json`, with the sentences of each fault. */
 export interface ExplorationData {
   command: string;
-  /** The first line of the summary, with the verdict and the coverage. */
-  headline: string;
+  /** The parts of the summary's first line. */
+  headline: { verdict: string; coverage: string };
   coverage: { gaps: string[] };
   runs: Run[];
   skipped: Pick<Run, "token" | "test" | "faults">[];
@@ -33,16 +35,13 @@ export interface ExplorationData {
   notes: string[];
 }
 
-/** The start of the sentence with a failure's fix. */
-const FIX = "Usual fix: ";
-
 export function Exploration({ data }: { data: ExplorationData }) {
   useEffect(() => {
     document.title = `${data.command} (klamm explore)`;
   }, [data]);
   const skipped = data.skipped.map((plan): Run => ({ ...plan, verdict: "skipped", ending: "it was not tried" }));
   const runs = byOutcome([...data.runs, ...skipped]);
-  const [verdict, coverage] = data.headline.slice(0, -1).split(" (");
+  const { verdict, coverage } = data.headline;
   const cards = (failures: Failure[], name: string) =>
     failures.map((failure, index) => (
       <FailureCard key={`${name} ${index}`} failure={failure} name={`${name} ${index + 1}`} />
@@ -145,8 +144,7 @@ function Outcome({ run }: { run: Run }) {
 }
 
 function FailureCard({ failure, name }: { failure: Failure; name: string }) {
-  const { test, explanation, tokens, reproduce, snippet, report, output } = failure;
-  const fix = explanation.find((line) => line.startsWith(FIX));
+  const { test, explanation, fix, tokens, reproduce, snippet, report, output } = failure;
   return (
     <Card
       title={`${title(name)}: ${failure.class}`}
@@ -168,15 +166,15 @@ function FailureCard({ failure, name }: { failure: Failure; name: string }) {
     >
       <ol>
         {explanation
-          .filter((line) => line !== fix)
+          .filter((_, index) => index !== fix?.index)
           .map((line) => (
             <li key={line}>{line}</li>
           ))}
       </ol>
       {fix && (
         <p class="report-exploration-fix">
-          <b>{FIX}</b>
-          {fix.slice(FIX.length)}
+          <b>Usual fix: </b>
+          {fix.text}
         </p>
       )}
       <dl class="facts">

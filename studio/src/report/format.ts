@@ -31,8 +31,6 @@ export function sentence(text: string, names: (string | null)[] = []): string {
   return /[.?!]$/.test(text) ? capitalized : `${capitalized}.`;
 }
 
-export const isInternal = (topic: string): boolean => topic.startsWith("__");
-
 /** Returns a link to a file in the same directory. */
 export const link = (file: string): string => `./${encodeURIComponent(file)}`;
 

@@ -11,12 +11,13 @@ import {
   type Location,
   type Logs,
   logsAt,
+  type Outage,
   type PartitionLog,
   recordAt,
   type StoredRecord,
 } from "./log_history";
 
-export type { Logs, RecordPreview, Replica, ReplicaRecord } from "./log_history";
+export type { Logs, Outage, RecordPreview, Replica, ReplicaRecord } from "./log_history";
 
 export interface Point {
   moment: number;
@@ -50,6 +51,8 @@ export interface ClusterEvent extends Point {
   id: number;
   kind: string;
   fault: boolean;
+  /** The fault that fired in this event, and what it did. */
+  fired: { id: number; effect: string } | null;
   topic: string | null;
   partition: number | null;
   sentence: string;
@@ -123,7 +126,7 @@ export interface Overview {
   events: ClusterEvent[];
   omitted_events: number;
   /** For each node id, the reason that the node is down. */
-  outages: Record<number, Changes<string | null>>;
+  outages: Record<number, Changes<Outage | null>>;
   requests: ClientRequest[];
   omitted_requests: number;
   partitions: PartitionInfo[];

@@ -24,10 +24,13 @@ export interface ReplicaRecord extends RecordPreview {
   state?: "open" | "aborted";
 }
 
+/** The way in which a node stopped. */
+export type Outage = "shutdown" | "crash" | "power-loss";
+
 export interface Replica {
   broker: number;
   /** The reason that the broker is down. */
-  down: string | null;
+  down: Outage | null;
   in_sync: boolean;
   log_end_offset: number | null;
   records: ReplicaRecord[];
@@ -109,7 +112,7 @@ function replicaRecords(log: PartitionLog, broker: number, moment: number, from:
 /** Returns the state at a moment, with `limit` offsets around an offset or at the end of the logs. */
 export function logsAt(
   log: PartitionLog,
-  outages: Record<number, Changes<string | null>>,
+  outages: Record<number, Changes<Outage | null>>,
   moment: number,
   around: number | null,
   limit: number,

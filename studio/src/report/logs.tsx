@@ -1,8 +1,9 @@
 /** The partitions at the selected moment, or the records that a search has found. */
 
 import { useState } from "preact/hooks";
+import { isInternalTopic } from "../model/topics";
 import { EmptyState } from "../ui";
-import { count, isInternal } from "./format";
+import { count } from "./format";
 import { inPartition, isSamePartition } from "./highlight";
 import type { Finding, History } from "./history";
 import { Matches } from "./matches";
@@ -70,7 +71,7 @@ function Partitions({ history, step, finding, shown, followed, onOpen }: Partiti
     (step.request?.records.some((span) => isSamePartition(span, info)) ? 8 : 0) +
     (inPartition(finding, info) ? 4 : 0) +
     (finding?.topic === info.topic ? 2 : 0) +
-    (isInternal(info.topic) ? 0 : 1);
+    (isInternalTopic(info.topic) ? 0 : 1);
   const matching = existing
     .filter(({ info }) => `${info.topic}-${info.partition}`.includes(filter.trim()))
     .sort((a, b) => rank(b) - rank(a));

@@ -4,7 +4,7 @@ import { useCallback, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Badge, Callout, Card, Icon } from "../ui";
 import { count } from "./format";
 import { covers, inPartition, isSamePartition, labelOf, OUTPUT_LOST } from "./highlight";
-import type { Finding, History, Logs, PartitionInfo, Replica, ReplicaRecord } from "./history";
+import type { Finding, History, Logs, Outage, PartitionInfo, Replica, ReplicaRecord } from "./history";
 import { useLoaded } from "./loaded";
 import type { RecordKey } from "./search";
 import type { Step } from "./steps";
@@ -12,7 +12,7 @@ import type { Step } from "./steps";
 /** The number of offsets to show. */
 const OFFSETS = 24;
 
-const OUTAGES: Record<string, string> = { crash: "crashed", "power loss": "lost power" };
+const OUTAGES: Record<Outage, string> = { shutdown: "stopped", crash: "crashed", "power-loss": "lost power" };
 
 interface Props {
   history: History;
@@ -178,12 +178,12 @@ function logEnd({ log_end_offset: end }: Replica, { start, from, to }: Logs): st
 
 function Role({ replica: { broker, down, in_sync }, leader }: { replica: Replica; leader: number | null }) {
   if (down) {
-    const hint = down === "power loss" ? " Records that were not flushed can be missing after its restart." : "";
+    const hint = down === "power-loss" ? " Records that were not flushed can be missing after its restart." : "";
     return (
       <span title={`This is the log that the broker had when it stopped.${hint}`}>
         <Badge tone="bad">
           {broker === leader && "leader, "}
-          {OUTAGES[down] ?? "stopped"}
+          {OUTAGES[down]}
         </Badge>
       </span>
     );

@@ -1,6 +1,6 @@
 /** Finds records by the text of their keys, values and headers, and the requests that carried them. */
 
-import { isInternal } from "./format";
+import { isInternalTopic } from "../model/topics";
 import type { ClientRequest, History, PartitionInfo } from "./history";
 import { partitionPoint } from "./log_history";
 
@@ -31,7 +31,7 @@ export async function findRecords(history: History, words: string[], withInterna
   const hasWords = ({ text }: { text: string }) => words.every((word) => text.includes(word));
   const matches: Match[] = [];
   for (const [index, info] of history.overview.partitions.entries()) {
-    if (info.records === 0 || (isInternal(info.topic) && !withInternal)) continue;
+    if (info.records === 0 || (isInternalTopic(info.topic) && !withInternal)) continue;
     for (const { record } of (await history.searchable(index)).filter(hasWords)) {
       const { key, value, offset, leader_epoch: epoch, lost } = record;
       matches.push({

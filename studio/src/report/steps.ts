@@ -1,8 +1,9 @@
 /** The steps of a report: the test's actions, the clients' requests and the cluster's events, in order. */
 
 import type { RecordedStart, SourceLine } from "../engine/start";
+import { isInternalTopic } from "../model/topics";
 import type { Tone } from "../ui";
-import { clientName, count, isInternal, seconds, status, title } from "./format";
+import { clientName, count, seconds, status, title } from "./format";
 import { isConfiguration } from "./highlight";
 import type { ClientRequest, ClusterEvent, Finding, Overview, PartitionInfo, Point } from "./history";
 
@@ -50,7 +51,7 @@ export function currentTest({ since }: RecordedStart, overview: Overview): Overv
 }
 
 export const isShown = ({ topic, records }: PartitionInfo, shown: Shown): boolean =>
-  (shown.internal || !isInternal(topic)) && (shown.empty || records > 0);
+  (shown.internal || !isInternalTopic(topic)) && (shown.empty || records > 0);
 
 /** Returns whether a request is noise: klamm's own, or one that only keeps a client running. */
 export const isRoutine = (request: ClientRequest): boolean =>
@@ -135,16 +136,14 @@ export function findingStep(finding: Finding, index: number, lanes: string[]): S
   };
 }
 
-/** Removes the start of an event's sentence, which is the same for many events. */
-function shorten(sentence: string): string {
-  const rest = sentence.replace(/^(The controller|The coordinator|Fault #\d+ fired:) |\.$/g, "");
-  return rest.charAt(0).toUpperCase() + rest.slice(1);
+/** Returns an event's label. That of a fault has only its effect. */
+function labelOf({ fired, sentence }: ClusterEvent): string {
+  const text = fired?.effect ?? sentence.replace(/\.$/, "");
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** One step of a test can inject or heal several faults, each at its own moment. */
 const isFaultChange = ({ kind }: ClusterEvent): boolean => kind.startsWith("Fault");
-
-const faultOf = ({ sentence }: ClusterEvent): string | undefined => /^Fault #\d+/.exec(sentence)?.[0];
 
 /** Returns a step for each event. Events of one kind that occur together share one, as do the firings of a fault. */
 function eventSteps(events: ClusterEvent[]): Step[] {
@@ -153,8 +152,7 @@ function eventSteps(events: ClusterEvent[]): Step[] {
   for (const event of events) {
     const group = latest.get(event.kind) ?? [];
     const first = group[0];
-    const isRepeated =
-      event.kind === "FaultFired" && first && faultOf(first) !== undefined && faultOf(first) === faultOf(event);
+    const isRepeated = event.fired !== null && first?.fired?.id === event.fired.id;
     const isTogether =
       isRepeated || first?.moment === event.moment || (first && isFaultChange(event) && event.at_ms - first.at_ms < 5);
     if (isTogether && event.kind !== "NodeStopped") group.push(event);
@@ -174,7 +172,7 @@ function eventSteps(events: ClusterEvent[]): Step[] {
       at_ms,
       start_ms: at_ms,
       lane: CLUSTER,
-      label: shorten(sentence),
+      label: labelOf(first),
       shortLabel: fault ? "Fault" : title(first.kind.replace(/(?<=[a-z])(?=[A-Z])/g, "-").toLowerCase()),
       text: others.length ? `${sentence} ${others.length} more like this.` : sentence,
       tone: fault ? "bad" : "neutral",
@@ -182,13 +180,8 @@ function eventSteps(events: ClusterEvent[]): Step[] {
   });
 }
 
-/** Returns the word that names an action. In a POST request to the control API, it ends the path. */
-function verbOf(action: string): string | undefined {
-  return action.replace(/^The service (was )?|^POST [^ ?]*\//, "").split(/[ ,?]/)[0];
-}
-
 function actionSteps({ actions = [] }: RecordedStart, { located }: Overview): Step[] {
-  return actions.map(({ text, source, start, end }, index) => ({
+  return actions.map(({ text, label, source, start, end }, index) => ({
     id: `action-${index}`,
     kind: "action",
     order: (located[2 * index] ?? 0) + 0.5,
@@ -197,7 +190,7 @@ function actionSteps({ actions = [] }: RecordedStart, { located }: Overview): St
     start_ms: start[0],
     lane: TEST,
     label: source?.code || text,
-    shortLabel: verbOf(text),
+    shortLabel: label,
     text: source?.code || text,
     tone: "accent",
     source,
@@ -216,7 +209,7 @@ export function stepsOf(start: RecordedStart, overview: Overview, lanes: string[
   const visible = new Set(names(overview.partitions.filter((partition) => isShown(partition, shown))));
   const events = overview.events.filter(({ fault, topic, partition }) => {
     if (fault || topic === null) return true;
-    return partition === null ? shown.internal || !isInternal(topic) : visible.has(`${topic}-${partition}`);
+    return partition === null ? shown.internal || !isInternalTopic(topic) : visible.has(`${topic}-${partition}`);
   });
   const requests = overview.requests.filter((request) => {
     const isSetup = SETUP.includes(request.api) || status(request).tone === "neutral";

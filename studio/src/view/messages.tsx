@@ -3,8 +3,8 @@
 import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Message } from "../engine/step_details";
-import type { Cut } from "../model/faults";
 import { clusterTime, type MessageAnimation, type MessageSummary, summarize } from "../model/messages";
+import type { Cut } from "../model/report";
 import { time } from "../model/report";
 import { useLayout } from "./layout";
 import { reducedMotion } from "./motion";

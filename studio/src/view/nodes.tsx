@@ -1,9 +1,9 @@
 /** The node diagram: clients, brokers and controllers, with their status and actions. */
 
-import { useMemo, useRef } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import type { Message } from "../engine/step_details";
 import { clientName, clients, externalClients, INTERNAL_CLIENT } from "../model/clients";
-import { cuts, faults } from "../model/faults";
+import { cuts, faultLines } from "../model/faults";
 import type { MessageAnimation } from "../model/messages";
 import { controllerStatus, type Run } from "../model/report";
 import type { Store } from "../studio";
@@ -37,7 +37,7 @@ export function Nodes({ store, run, at, animation, messages, leaderCounts }: Pro
   const place = useRef<HTMLElement>(null);
   const state = run.steps[at]?.state;
   const before = run.steps[at - 1]?.state;
-  const activeFaults = useMemo(() => faults(run, at), [run, at]);
+  const activeFaults = faultLines(run, at);
   if (!state) return null;
   const declared = clients(run, at);
   const others = externalClients(run, declared);
@@ -126,7 +126,7 @@ export function Nodes({ store, run, at, animation, messages, leaderCounts }: Pro
           );
         })}
       </ul>
-      <Messages place={place} animation={animation} messages={messages} names={names} cuts={cuts(activeFaults)} />
+      <Messages place={place} animation={animation} messages={messages} names={names} cuts={cuts(state.faults)} />
       {activeFaults.length > 0 && (
         <div class="active-faults">
           <b>Active faults:</b>{" "}

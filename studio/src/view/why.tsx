@@ -51,8 +51,8 @@ export function Reasons({
       {result.reasons.map((sentences, index) => (
         <section key={Object.keys(queries)[index]}>
           <h4>{Object.keys(queries)[index]}</h4>
-          {sentences.map((sentence) => (
-            <p key={sentence}>{sentence}</p>
+          {sentences.map(({ text }) => (
+            <p key={text}>{text}</p>
           ))}
         </section>
       ))}

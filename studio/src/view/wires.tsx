@@ -1,8 +1,8 @@
 /** The SVG overlay of messages between nodes. It is hidden from screen readers. */
 
 import { INTERNAL_CLIENT, SHARED_BOX } from "../model/clients";
-import type { Cut } from "../model/faults";
 import { endpointKey, type MessageAnimation, type Transit } from "../model/messages";
+import type { Cut } from "../model/report";
 import { type Layout, type Mark, type Point, placeLabels } from "./layout";
 
 /** The key of klamm's internal client. */
@@ -95,7 +95,7 @@ export function Wires({ layout, animation, at, cuts }: Props) {
 }
 
 function cutSign(layout: Layout, { from, to, one_way }: Cut): Sign[] {
-  const curve = wire(layout, from, to);
+  const curve = wire(layout, `node ${from}`, `node ${to}`);
   if (!curve) return [];
   const at = along(curve, 0.5);
   const text = one_way ? (at.x < curve[2].x ? "→" : "←") : "";

@@ -18,6 +18,11 @@ export class Facts {
     return [...this.state.brokers, ...this.state.controllers].some(({ id, up }) => id === node && up);
   }
 
+  /** Returns whether a broker is running, but the controller has not admitted it yet. */
+  isStarting(broker) {
+    return this.state.brokers.some(({ id, waiting }) => id === broker && waiting);
+  }
+
   /** Returns whether a broker is running and has opened its log. */
   isServing(broker) {
     return Boolean(logOf(this.state, broker));

@@ -69,8 +69,8 @@ export const ORACLES = {
       "Broker 3 is down, but it must keep running.": (facts) => !facts.isUp(3),
       "Broker 3 has copied c.": (facts) => facts.has(3, "c"),
       "The leader does not have a third record yet.": (facts) => facts.log(facts.leader).length === 2,
-      "Broker 3 is still in the ISR, so the high watermark waits for it.": (facts) =>
-        facts.isr.includes(3) && facts.copies("c") === "1,2" && !facts.committed.includes("c"),
+      "Broker 3 is still in the ISR, so the high watermark waits for it. Its lag counts from its last fetch, but the leader removes only a follower that lacks a record, and checks that every 15 seconds.":
+        (facts) => facts.isr.includes(3) && facts.copies("c") === "1,2" && !facts.committed.includes("c"),
     },
   },
   acks: {
@@ -84,6 +84,7 @@ export const ORACLES = {
         "Wait 15 seconds",
         "Start broker 1",
       ],
+      ["Block the fetches of 2 and 3", "Send a record", "Crash broker 1", "Start broker 1", "Send a record"],
       [
         "Block the fetches of 2 and 3",
         "Send a record",
@@ -98,10 +99,12 @@ export const ORACLES = {
     hints: {
       "Broker 1 has crashed, but the controller still lists it as the leader.": (facts) =>
         facts.ledWhileDown(1) && !facts.isServing(1) && facts.leader === 1,
+      "Broker 1 has restarted, but cannot serve requests until the controller has noticed its crash. Until then, the controller lists it as the leader.":
+        (facts) => facts.isStarting(1) && facts.leader === 1,
       "Every replica has every acknowledged record, so a crash would lose nothing.": (facts) =>
         facts.acknowledged().every((record) => facts.copies(record) === "1,2,3"),
       "Only broker 1 has the latest acknowledged record, and it is still the leader.": (facts) =>
-        facts.copies(facts.acknowledged().at(-1)) === "1" && facts.leader === 1,
+        facts.copies(facts.acknowledged().at(-1)) === "1" && facts.leader === 1 && !facts.isStarting(1),
       "The latest acknowledged record has only one copy. But the followers have left the ISR, so neither can take over.":
         async (facts) =>
           facts.copies(facts.acknowledged().at(-1)) === "1" &&

@@ -174,7 +174,7 @@ impl Shrinker<'_> {
     fn finish(mut self) -> Result<String, String> {
         let Repeated { mut draft, finding, failed_steps } = self.best;
         for failed in &failed_steps {
-            if let Some(error) = &failed.failure.error {
+            if let Some(error) = failed.failure.error() {
                 draft.steps[failed.line - 1].set_prop("error", error);
             }
         }
@@ -204,7 +204,7 @@ impl Shrinker<'_> {
 
 /// Returns the number of failed steps that the property `error` cannot describe.
 fn count_invalid(repeated: &Repeated) -> usize {
-    repeated.failed_steps.iter().filter(|failed| failed.failure.error.is_none()).count()
+    repeated.failed_steps.iter().filter(|failed| failed.failure.error().is_none()).count()
 }
 
 fn names_node(Step { line, .. }: &Step) -> bool {

@@ -18,7 +18,8 @@ impl<T: Backend> Runner<T> {
         expected: &str,
     ) -> Option<Failure> {
         let result = result_lines::admin_result(&actual, message.as_deref());
-        let detailed = if actual == ErrorCode::None.name() { &actual } else { &result.legacy_text };
+        let detailed =
+            if actual == klamm_wire::ErrorCode::None.name() { &actual } else { &result.legacy_text };
         let mut failure = Failure::of_result("the result", expected, detailed);
         failure.result = Some(Box::new(RequestResult { error: actual.clone(), message }));
         self.client_results.push(result);

@@ -7,7 +7,7 @@ use klamm_world::Question;
 use super::Runner;
 use crate::backend::Backend;
 use crate::expect::{Expectation, PartitionFact, RecordPattern, ReplicaFact};
-use crate::report::Failure;
+use crate::report::{Failure, Record};
 use crate::step::Step;
 
 impl<T: Backend> Runner<T> {
@@ -131,10 +131,10 @@ impl<T: Backend> Runner<T> {
     ) -> Option<i64> {
         let mut remaining = expected.iter().peekable();
         let mut unexpected = None;
-        for (offset, _, value) in self.records(broker, at) {
+        for Record { offset, value, .. } in self.records(broker, at) {
             let is_before_the_end = remaining.peek().is_some() || expected.is_empty();
             if from.is_none_or(|from| offset >= from)
-                && remaining.next_if(|record| record.value == value).is_none()
+                && remaining.next_if(|record| *record.value == *value).is_none()
                 && is_before_the_end
             {
                 unexpected.get_or_insert(offset);

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use klamm_test_support::ErrorKind;
 
-/// The start of the message of an [`Error::Failed`] for a scenario that did not run.
-pub(crate) const INVALID_SCENARIO: &str = "invalid scenario:";
+/// The start of the message of an [`Error::Failed`] for a scenario that did not run. That released
+/// variant has only a message, so this module both writes and recognizes the phrase.
+const INVALID_SCENARIO: &str = "invalid scenario:";
 
 /// An error from starting, controlling or inspecting a cluster.
 #[derive(Clone, PartialEq, Eq)]
@@ -67,6 +68,11 @@ pub enum Error {
 }
 
 impl Error {
+    /// Creates the error for a scenario that did not run, with the output of `klamm scenario run`.
+    pub(crate) fn invalid_scenario(output: &str) -> Self {
+        Self::Failed(format!("{INVALID_SCENARIO}\n{output}"))
+    }
+
     /// Returns the error's category.
     pub fn kind(&self) -> ErrorKind {
         if matches!(self, Self::Failed(message) if message.starts_with(INVALID_SCENARIO)) {

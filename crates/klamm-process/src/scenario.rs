@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::binary;
-use crate::error::{Error, INVALID_SCENARIO};
+use crate::error::Error;
 
 /// The exit code for a file that is unreadable or invalid.
 const EXIT_INVALID: i32 = 2;
@@ -24,7 +24,7 @@ pub fn run_scenario(file: impl AsRef<Path>) -> Result<(), Error> {
         .map_err(|error| Error::Start(format!("cannot start {}: {error}", program.display())))?;
     let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned();
     if run.status.code() == Some(EXIT_INVALID) {
-        return Err(Error::Failed(format!("{INVALID_SCENARIO}\n{}", output.trim_end())));
+        return Err(Error::invalid_scenario(output.trim_end()));
     }
     if !run.status.success() {
         return Err(Error::Failed(output.trim_end().to_owned()));

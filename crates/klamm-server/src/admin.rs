@@ -16,6 +16,7 @@ use tokio::time::timeout;
 use crate::config::sasl_config::User;
 use crate::config::settings::StartError;
 use crate::driver::Driver;
+use crate::error_phrase::{FailedChange, FailureReason};
 use crate::net::local_request::send_request;
 use crate::topics::live_broker;
 
@@ -28,7 +29,7 @@ pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), 
     for mechanism in ScramMechanism::ALL {
         let upsertion = mechanism.upsertion(&user.name, &user.password, seed.as_bytes());
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![upsertion]);
-        let context = format!("cannot set the SCRAM credentials of user {}", user.name);
+        let context = format!("{} {}", FailedChange::SetCredentials, user.name);
         change_metadata(driver, context, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
@@ -51,7 +52,7 @@ pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), 
             .with_name(StrBytes::from(user.to_owned()))
             .with_mechanism(mechanism.id());
         let request = AlterUserScramCredentialsRequest::default().with_deletions(vec![deletion]);
-        let context = format!("cannot delete user {user}");
+        let context = format!("{} {user}", FailedChange::DeleteUser);
         change_metadata(driver, context, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
@@ -59,12 +60,12 @@ pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), 
 
 pub(crate) async fn create_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
     let request = CreateAclsRequest::default().with_creations(vec![acl.creation()]);
-    change_metadata(driver, "cannot create the ACL".to_owned(), Request::CreateAcls(request)).await
+    change_metadata(driver, FailedChange::CreateAcl.to_string(), Request::CreateAcls(request)).await
 }
 
 pub(crate) async fn delete_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
     let request = DeleteAclsRequest::default().with_filters(vec![acl.deletion()]);
-    change_metadata(driver, "cannot delete the ACL".to_owned(), Request::DeleteAcls(request)).await
+    change_metadata(driver, FailedChange::DeleteAcl.to_string(), Request::DeleteAcls(request)).await
 }
 
 /// Sends a request that changes metadata, and waits until every broker has applied the change.
@@ -85,7 +86,7 @@ async fn change_metadata(driver: &Arc<Driver>, context: String, request: Request
         driver.wait_for("rights", |state| is_known(&state.world)).await;
         Ok(())
     };
-    timeout(TIMEOUT, changed).await.unwrap_or_else(|_| Err(failed("timed out waiting for the cluster")))
+    timeout(TIMEOUT, changed).await.unwrap_or_else(|_| Err(failed(&FailureReason::TimedOut.to_string())))
 }
 
 /// Returns Kafka's error message if the change was rejected.
@@ -105,7 +106,7 @@ pub(crate) fn check_response(response: Option<Response>) -> Result<(), String> {
             let filter = body.filter_results.into_iter().next();
             if filter.as_ref().is_some_and(|filter| filter.error_code == 0 && filter.matching_acls.is_empty())
             {
-                return Err("no matching ACL exists".to_owned());
+                return Err(FailureReason::NoAcl.to_string());
             }
             filter.map(|filter| (filter.error_code, filter.error_message))
         }

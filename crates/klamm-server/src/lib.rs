@@ -9,6 +9,7 @@ mod clock;
 mod config;
 mod consumers;
 mod driver;
+mod error_phrase;
 mod explore;
 mod fast;
 #[cfg(feature = "oauth")]
@@ -40,6 +41,7 @@ pub use config::schema_registry::{SchemaRegistryAccess, SchemaRegistrySettings};
 pub use config::secure_mode::{ClientCertificates, ClientSettings, SecurityProtocol};
 pub use config::settings::{ListenerSpec, ServerSettings, StartError, TopicSpec};
 pub use config::topology::TopologyOverrides;
+pub use error_phrase::{FailedChange, StartErrorKind};
 pub use memory::monitor_memory;
 pub use net::bind::resolve_bind_and_advertised;
 pub use net::endpoint::{BrokerEndpoint, Listener};

@@ -22,6 +22,7 @@ use tokio::time::timeout;
 use crate::admin::check_response;
 use crate::config::settings::{StartError, TopicSpec};
 use crate::driver::Driver;
+use crate::error_phrase::FailureReason;
 use crate::net::local_request::send_request;
 
 /// The CreateTopics version to use: the first whose response describes the created topics.
@@ -106,7 +107,7 @@ async fn wait_until_ready(
         let mut status = driver.inspect("topics", |state| state.world.status());
         status.partitions.retain(|partition, _| *partition.topic == *topic.name);
         status.groups.clear();
-        let message = format!("not ready after {deadline:?}; cluster state:\n{status}");
+        let message = format!("{} {deadline:?}; cluster state:\n{status}", FailureReason::TopicNotReady);
         Err(StartError::Topic { topic: topic.name.clone(), message })
     })
 }
@@ -137,7 +138,7 @@ pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration
         driver.wait_for("topics", |state| is_gone(&state.world).then_some(())).await;
         Ok(())
     };
-    let timed_out = |_| Err(failed(format!("the topic still exists after {deadline:?}")));
+    let timed_out = |_| Err(failed(format!("{} {deadline:?}", FailureReason::TopicNotDeleted)));
     timeout(deadline, unless_cluster_stops(driver, topic, gone)).await.unwrap_or_else(timed_out)
 }
 
@@ -166,7 +167,9 @@ pub(crate) async fn add_partition(
         driver.wait_for("topics", |state| is_ready(&state.world).then_some(())).await;
         Ok(())
     };
-    timeout(deadline, added).await.unwrap_or_else(|_| Err(failed(format!("not ready after {deadline:?}"))))
+    timeout(deadline, added)
+        .await
+        .unwrap_or_else(|_| Err(failed(format!("{} {deadline:?}", FailureReason::TopicNotReady))))
 }
 
 /// What is needed to create an existing topic again.
@@ -212,7 +215,7 @@ async fn unless_cluster_stops(
         biased;
         result = request => result,
         reason = died => {
-            let message = format!("the cluster is no longer running: {reason}");
+            let message = format!("{}: {reason}", FailureReason::Stopped);
             Err(StartError::Topic { topic: topic.to_owned(), message })
         }
     }

@@ -7,6 +7,8 @@ use std::cell::RefCell;
 use std::panic;
 use std::sync::Once;
 
+use crate::source::with_location;
+
 thread_local! {
     static LAST_MESSAGE: RefCell<Option<String>> = const { RefCell::new(None) };
 }
@@ -22,7 +24,7 @@ pub(super) fn install() {
         let previous_hook = panic::take_hook();
         panic::set_hook(Box::new(move |panic| {
             let text = panic.payload_as_str().unwrap_or("a panic without a message");
-            let message = panic.location().map_or_else(|| text.to_owned(), |at| format!("{text}\nat {at}"));
+            let message = panic.location().map_or_else(|| text.to_owned(), |at| with_location(text, at));
             // The thread-local may already be destroyed if the thread is exiting.
             let _ = LAST_MESSAGE.try_with(|slot| slot.replace(Some(message.clone())));
             previous_hook(panic);

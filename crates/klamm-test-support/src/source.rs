@@ -1,5 +1,6 @@
 //! Reads lines of a test's source code.
 
+use std::panic::Location;
 use std::{env, fs};
 
 /// Returns a line of a file that the compiler named, or `None` if the file cannot be found.
@@ -10,9 +11,17 @@ pub fn source_code(file: &str, line: u32) -> Option<String> {
     text.lines().nth(usize::try_from(line.checked_sub(1)?).ok()?).map(str::to_owned)
 }
 
+/// The text between a panic's message and its location.
+const LOCATION_LABEL: &str = "\nat ";
+
+/// Returns a test's failure message, from which [`panic_location`] can read the location again.
+pub(crate) fn with_location(text: &str, location: &Location<'_>) -> String {
+    format!("{text}{LOCATION_LABEL}{location}")
+}
+
 /// Returns the file and the line in a test's failure message.
 pub fn panic_location(message: &str) -> Option<(&str, u32)> {
-    let (file_and_line, _column) = message.rsplit_once("\nat ")?.1.rsplit_once(':')?;
+    let (file_and_line, _column) = message.rsplit_once(LOCATION_LABEL)?.1.rsplit_once(':')?;
     let (file, line) = file_and_line.rsplit_once(':')?;
     Some((file, line.parse().ok()?))
 }

@@ -50,6 +50,7 @@ pub use capture::{CapturedMessage, MessageSummary};
 #[doc(hidden)]
 pub use explain::{ChangeOfPartition, ChangeReader};
 pub use explain::{ExplainedChange, Explanation, Fact, Question, Reason, Scope};
+pub use fault::error_phrase::FaultPhrase;
 pub use fault::release::FormerRelease;
 pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
 /// The selection of request faults, for a proxy in front of another cluster.

@@ -1,37 +1,78 @@
 //! Classifies errors.
 //!
 //! The released error enums cannot gain variants or fields, and a call must keep returning the same
-//! variant. The variants with only a message are therefore classified by the phrases that klamm
-//! puts into them.
+//! variant. The variants with only a message are therefore classified by their phrases. One type
+//! writes and recognizes those of each variant: [`TracePhrase`], [`FaultPhrase`], and
+//! [`StartErrorKind`].
 
-use klamm_server::{NodeError, StartError};
+use std::fmt::Display;
+
+use klamm_report::history::RequestListError;
+use klamm_server::{NodeError, StartError, StartErrorKind};
 use klamm_test_support::ErrorKind;
-use klamm_wire::ErrorCode;
-use klamm_world::FaultError;
+use klamm_world::{FaultError, FaultPhrase};
 
 use crate::error::Error;
 
-/// How the messages of [`StartError::Settings`] start if the cluster is already running.
-const FAILED_CHANGES: [&str; 7] = [
-    "cannot restart the brokers",
-    "produce: ",
-    "cannot set the SCRAM credentials",
-    "cannot delete user",
-    "cannot create the ACL",
-    "cannot delete the ACL",
-    "this cluster cannot be reset",
-];
+/// The start of an [`Error::Trace`] that is not about a failed expectation.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum TracePhrase {
+    UnreadableScenario,
+    InvalidSteps,
+    InvalidRequestFilter,
+    Stopped,
+    NoFindings,
+    NoRequestList,
+    NoEvents,
+    DiscardedEvents,
+}
 
-/// How the messages of [`Error::Trace`] start if they are not about a failed expectation.
-const TRACE_PREFIXES: [(&str, ErrorKind); 7] = [
-    ("cannot read the scenario", ErrorKind::InvalidInput),
-    ("invalid ", ErrorKind::InvalidInput),
-    ("cannot run steps", ErrorKind::Stopped),
-    ("findings are unavailable", ErrorKind::Unavailable),
-    ("the list of requests is unavailable", ErrorKind::Unavailable),
-    ("the cluster retains no trace events", ErrorKind::Unavailable),
-    ("cannot determine whether", ErrorKind::Unavailable),
-];
+impl TracePhrase {
+    const ALL: [Self; 8] = [
+        Self::UnreadableScenario,
+        Self::InvalidSteps,
+        Self::InvalidRequestFilter,
+        Self::Stopped,
+        Self::NoFindings,
+        Self::NoRequestList,
+        Self::NoEvents,
+        Self::DiscardedEvents,
+    ];
+
+    const fn text(self) -> &'static str {
+        match self {
+            Self::UnreadableScenario => "cannot read the scenario ",
+            Self::InvalidSteps => "invalid steps:\n",
+            Self::InvalidRequestFilter => "invalid request filter: ",
+            Self::Stopped => "cannot run steps: ",
+            Self::NoFindings => "findings are unavailable: ",
+            Self::NoRequestList => RequestListError::UNAVAILABLE,
+            Self::NoEvents => "the cluster retains no trace events; ",
+            Self::DiscardedEvents => "cannot determine whether ",
+        }
+    }
+
+    const fn kind(self) -> ErrorKind {
+        match self {
+            Self::UnreadableScenario | Self::InvalidSteps | Self::InvalidRequestFilter => {
+                ErrorKind::InvalidInput
+            }
+            Self::Stopped => ErrorKind::Stopped,
+            Self::NoFindings | Self::NoRequestList | Self::NoEvents | Self::DiscardedEvents => {
+                ErrorKind::Unavailable
+            }
+        }
+    }
+
+    /// Creates the error whose message is this phrase followed by `rest`.
+    pub(crate) fn error(self, rest: impl Display) -> Error {
+        Error::Trace(format!("{}{rest}", self.text()))
+    }
+
+    fn of(message: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|phrase| message.starts_with(phrase.text()))
+    }
+}
 
 impl Error {
     /// Returns the error's category.
@@ -49,8 +90,7 @@ impl Error {
             Self::Start(error) => start_kind(error),
             Self::Fault(error) => fault_kind(error),
             Self::Trace(message) => {
-                let known = TRACE_PREFIXES.iter().find(|(prefix, _)| message.starts_with(prefix));
-                known.map_or(ErrorKind::ExpectationFailed, |(_, kind)| *kind)
+                TracePhrase::of(message).map_or(ErrorKind::ExpectationFailed, TracePhrase::kind)
             }
             Self::Node(NodeError::Failed { .. }) => ErrorKind::StartFailed,
             Self::Node(NodeError::Dead(_)) => ErrorKind::Stopped,
@@ -68,37 +108,23 @@ impl Error {
 }
 
 fn start_kind(error: &StartError) -> ErrorKind {
-    match error {
-        StartError::Settings(message) if message.starts_with("invalid record: ") => ErrorKind::InvalidInput,
-        StartError::Settings(message) if FAILED_CHANGES.iter().any(|prefix| message.starts_with(prefix)) => {
-            failed_change_kind(message)
-        }
-        StartError::Topic { message, .. } => failed_change_kind(message),
-        StartError::NotReady { .. } => ErrorKind::Timeout,
-        _ => ErrorKind::StartFailed,
-    }
-}
-
-fn failed_change_kind(message: &str) -> ErrorKind {
-    let timeouts = [ErrorCode::RequestTimedOut.name(), "timed out", "not ready after", "still exists after"];
-    if timeouts.iter().any(|phrase| message.contains(phrase)) {
-        ErrorKind::Timeout
-    } else if message.starts_with("the cluster is no longer running") {
-        ErrorKind::Stopped
-    } else if message.contains("does not exist") || message.ends_with("no matching ACL exists") {
-        ErrorKind::NotFound
-    } else {
-        ErrorKind::Rejected
+    match StartErrorKind::of(error) {
+        StartErrorKind::StartFailed => ErrorKind::StartFailed,
+        StartErrorKind::InvalidInput => ErrorKind::InvalidInput,
+        StartErrorKind::Stopped => ErrorKind::Stopped,
+        StartErrorKind::Timeout => ErrorKind::Timeout,
+        StartErrorKind::NotFound => ErrorKind::NotFound,
+        StartErrorKind::Rejected => ErrorKind::Rejected,
     }
 }
 
 fn fault_kind(error: &FaultError) -> ErrorKind {
-    let missing_roles = ["has no leader", "has no running leader", "has no coordinator"];
     match error {
-        FaultError::Senseless(message) if message.starts_with("cannot fail over") => ErrorKind::Rejected,
-        FaultError::Senseless(message) if missing_roles.iter().any(|phrase| message.contains(phrase)) => {
-            ErrorKind::Unavailable
-        }
+        FaultError::Senseless(_) => match FaultPhrase::of(error) {
+            Some(FaultPhrase::CannotFailOver) => ErrorKind::Rejected,
+            Some(FaultPhrase::NoCoordinator | FaultPhrase::NoRunningLeader) => ErrorKind::Unavailable,
+            None => ErrorKind::InvalidInput,
+        },
         FaultError::NoController(_) => ErrorKind::Unavailable,
         FaultError::NoFault(_)
         | FaultError::NoNode { .. }

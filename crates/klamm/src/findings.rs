@@ -9,6 +9,7 @@ use klamm_server::NoRecording;
 
 use crate::cluster::Cluster;
 use crate::error::Error;
+use crate::error_kind::TracePhrase;
 
 impl Cluster {
     /// Returns what has happened to the clients' records since the cluster started, such as lost,
@@ -70,5 +71,5 @@ pub(crate) fn analysis(recording: &Result<Vec<u8>, NoRecording>, since: EventId)
         }
         Err(reason) => reason.to_string(),
     };
-    Err(Error::Trace(format!("findings are unavailable: {reason}")))
+    Err(TracePhrase::NoFindings.error(reason))
 }

@@ -3,10 +3,10 @@
 use std::sync::atomic::Ordering;
 
 use klamm_common::NodeId;
-use klamm_server::{RecordBatch, StartError};
+use klamm_server::{FailedChange, RecordBatch, StartError};
 use klamm_test_support::{ProducerRecord, RecordMetadata};
 use klamm_wire::{BatchBuilder, partition_for_key};
-use klamm_world::{FaultError, LogRecord, World};
+use klamm_world::{FaultPhrase, LogRecord, World};
 
 use crate::cluster::{Cluster, DEFAULT_TIMEOUT};
 use crate::error::Error;
@@ -47,12 +47,13 @@ impl Cluster {
             record.headers.iter().map(|(key, value)| (key.as_bytes(), Some(&value[..]))).collect();
         let mut batch = BatchBuilder::new();
         batch.push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
-        let batch =
-            batch.build().map_err(|error| StartError::Settings(format!("invalid record: {error}")))?;
+        let batch = batch
+            .build()
+            .map_err(|error| StartError::Settings(format!("{}: {error}", FailedChange::BuildRecord)))?;
         let batch = RecordBatch {
             partition: crate::topic_partition(topic, partition),
             bytes: batch.to_bytes(),
-            source: "produce".to_owned(),
+            source: FailedChange::Produce.to_string(),
         };
         let offset = self.server().append(&batch, DEFAULT_TIMEOUT).await?;
         Ok(RecordMetadata::new(partition, offset))
@@ -114,8 +115,9 @@ impl Cluster {
         self.inspect(|world| {
             let leader = self.partition(topic, partition)?.leader;
             leader.and_then(|leader| read(world, leader)).ok_or_else(|| {
-                let message = format!("{topic}-{partition} has no running leader; start one of its replicas");
-                FaultError::Senseless(message).into()
+                FaultPhrase::NoRunningLeader
+                    .error(format!("{topic}-{partition}"), "start one of its replicas")
+                    .into()
             })
         })
     }

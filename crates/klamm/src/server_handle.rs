@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use klamm_server::{ClientSettings, Server, ServerSettings, StartError};
+use klamm_server::{ClientSettings, FailedChange, Server, ServerSettings, StartError};
 use klamm_sorted::SortedMap;
 use klamm_test_support::{ReportMode, Reporter, TestLock, TestedCluster};
 use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
@@ -83,7 +83,8 @@ impl ServerHandle {
     pub(crate) async fn reset(&mut self) -> Result<(), StartError> {
         if let Some(reason) = self.settings.reset_blocker() {
             return Err(StartError::Settings(format!(
-                "this cluster cannot be reset: {reason}; use restore(), or start a new cluster"
+                "{}: {reason}; use restore(), or start a new cluster",
+                FailedChange::Reset
             )));
         }
         // The old server keeps its ports reserved until the new one has bound them.

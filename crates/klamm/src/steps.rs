@@ -13,6 +13,7 @@ use klamm_world::{FaultId, World};
 use parking_lot::Mutex;
 
 use crate::error::Error;
+use crate::error_kind::TracePhrase;
 use crate::{Cluster, blocking};
 
 /// The clients and faults that a test's steps have declared.
@@ -39,7 +40,7 @@ impl StepSession {
         self.faults.lock().push(first_fault..server.inspect(World::next_fault_id).0);
         let Some(entries) = result else {
             let reason = server.stop_reason().unwrap_or_default();
-            return Err(Error::Trace(format!("cannot run steps: {reason}")));
+            return Err(TracePhrase::Stopped.error(reason));
         };
         match entries.map_err(|errors| invalid(&errors))?.last() {
             Some(last) if !last.failures.is_empty() => {
@@ -64,7 +65,7 @@ impl StepSession {
 }
 
 fn invalid(errors: &ScenarioErrors) -> Error {
-    Error::Trace(format!("invalid steps:\n{}", errors.render(false).trim()))
+    TracePhrase::InvalidSteps.error(errors.render(false).trim())
 }
 
 /// Runs a scenario file in simulated time, on a cluster of its own, as `klamm scenario run` does.
@@ -84,7 +85,7 @@ fn invalid(errors: &ScenarioErrors) -> Error {
 pub fn run_scenario(file: impl AsRef<Path>) -> Result<(), Error> {
     let name = file.as_ref().display().to_string();
     let source = std::fs::read_to_string(&file)
-        .map_err(|error| Error::Trace(format!("cannot read the scenario {name}: {error}")))?;
+        .map_err(|error| TracePhrase::UnreadableScenario.error(format!("{name}: {error}")))?;
     let options = Options { states: StateDetail::Abbreviated, ..Options::default() };
     for report in klamm_scenario::run(&name, &source, options).map_err(|errors| invalid(&errors))? {
         let output = text::render(&report, text::Style::default());

@@ -9,6 +9,7 @@ pub use klamm_server::TraceStream;
 
 use crate::cluster::Cluster;
 use crate::error::Error;
+use crate::error_kind::TracePhrase;
 
 /// The number of recent events to include in an error message.
 const EVENTS_IN_ERROR: usize = 12;
@@ -85,8 +86,8 @@ impl Cluster {
             }
             let discarded = trace.recorded() - trace.events().len() as u64;
             if discarded > 0 {
-                return Err(Error::Trace(format!(
-                    "cannot determine whether {pattern} happened: the oldest {discarded} events were \
+                return Err(TracePhrase::DiscardedEvents.error(format!(
+                    "{pattern} happened: the oldest {discarded} events were \
                      discarded; retain more with Cluster::builder().trace(…)"
                 )));
             }
@@ -113,10 +114,7 @@ fn happened(trace: &Trace, pattern: &TracePattern) -> Result<TraceEvent, Error> 
 
 fn check_events_retained(trace: &Trace) -> Result<(), Error> {
     if trace.events().len() == 0 {
-        return Err(Error::Trace(
-            "the cluster retains no trace events; enable them with Cluster::builder().trace(100_000)"
-                .to_owned(),
-        ));
+        return Err(TracePhrase::NoEvents.error("enable them with Cluster::builder().trace(100_000)"));
     }
     Ok(())
 }

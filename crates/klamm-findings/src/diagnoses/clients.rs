@@ -6,6 +6,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
+use klamm_world::recording::HandshakeFailure;
 
 use super::{Case, Diagnosis, Rank, note};
 use crate::connections::{KLAMM_CLIENT, Sent};
@@ -153,11 +154,6 @@ impl Clients {
     }
 }
 
-/// Returns whether a connection has failed with `FrameError::UnsupportedVersion`.
-fn is_about_api_version(reason: &str) -> bool {
-    reason.starts_with("unsupported ") && reason.contains("(supported: ")
-}
-
 impl Case<'_> {
     pub(super) fn connection_diagnoses(&self) -> Vec<Diagnosis> {
         let Clients { logins, handshakes, by_id, has_simulated, .. } = &self.evidence.clients;
@@ -166,13 +162,16 @@ impl Case<'_> {
         let is_misconfigured = !self.model.has_faults();
         for (reason, Failures { first, count: times }) in handshakes {
             let message = format!("{} failed: {reason}", count(*times, "connection"));
-            let (cause, fix) = if is_about_api_version(reason) {
-                let cause = "a broker closes the connection on a request version that it does not support; \
-                             the client library lacks a supported one, or is configured for another Kafka version";
-                (cause, self.evidence.clients.can_configure_version().then_some(Fix::ClientVersion))
-            } else {
-                let cause = "the security settings of the client and of the listener do not match";
-                (cause, is_misconfigured.then_some(Fix::SecurityProtocol))
+            let (cause, fix) = match HandshakeFailure::of(reason) {
+                HandshakeFailure::UnsupportedVersion => (
+                    "a broker closes the connection on a request version that it does not support; \
+                     the client library lacks a supported one, or is configured for another Kafka version",
+                    self.evidence.clients.can_configure_version().then_some(Fix::ClientVersion),
+                ),
+                HandshakeFailure::Tls => (
+                    "the security settings of the client and of the listener do not match",
+                    is_misconfigured.then_some(Fix::SecurityProtocol),
+                ),
             };
             let finding = note(FindingKind::HandshakeFailed, *first, &message, cause, fix);
             diagnoses.push((Rank::Rejected, finding.with_count(*times)));

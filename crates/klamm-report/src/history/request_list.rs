@@ -19,9 +19,12 @@ pub enum RequestListError {
 }
 
 impl RequestListError {
+    /// The start of the message of [`Self::Unavailable`].
+    pub const UNAVAILABLE: &str = "the list of requests is unavailable";
+
     /// Creates the error for a recording that is missing or cannot be replayed.
     pub fn unavailable(reason: impl fmt::Display) -> Self {
-        Self::Unavailable(format!("the list of requests is unavailable: {reason}"))
+        Self::Unavailable(format!("{}: {reason}", Self::UNAVAILABLE))
     }
 }
 

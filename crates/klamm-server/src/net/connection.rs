@@ -14,6 +14,7 @@ use klamm_common::{ClientAddress, ConnectionId, NodeId};
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, FrameError, KafkaVersion, StrBytes, frame};
+use klamm_world::recording::HandshakeFailure;
 use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;
 use tokio::time::{Sleep, sleep, sleep_until};
@@ -549,8 +550,9 @@ impl Connection {
                     self.driver.with("handshake", |state| state.fail_handshake(reason));
                 } else {
                     tracing::warn!(client, %error, "closing connection: invalid request");
-                    if matches!(error, FrameError::UnsupportedVersion { .. }) {
-                        self.driver.with("handshake", |state| state.fail_handshake(&error.to_string()));
+                    if let FrameError::UnsupportedVersion { key, version, min, max } = error {
+                        let reason = HandshakeFailure::unsupported_version(key, version, min, max);
+                        self.driver.with("handshake", |state| state.fail_handshake(&reason));
                     }
                 }
                 (self.ended, self.is_closed_by_broker) = (true, true);

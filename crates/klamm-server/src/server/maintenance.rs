@@ -10,6 +10,7 @@ use super::Server;
 use super::restore::is_in_sync;
 use crate::config::settings::StartError;
 use crate::driver::Driver;
+use crate::error_phrase::{FailedChange, FailureReason};
 use crate::runtime::enter;
 use crate::topics;
 
@@ -31,8 +32,10 @@ impl Server {
                 _ => continue,
             };
             return Err(StartError::Settings(format!(
-                "cannot restart the brokers while {role} {} is {}; {remedy} it first",
-                node.node, node.state
+                "{} while {role} {} is {}; {remedy} it first",
+                FailedChange::RollingRestart,
+                node.node,
+                node.state
             )));
         }
         if nodes.iter().any(|node| !node.up) {
@@ -53,7 +56,7 @@ impl Server {
     /// Returns an error if the topic does not exist, or a step takes longer than `deadline`.
     pub async fn recreate_topic(&self, name: &str, deadline: Duration) -> Result<(), StartError> {
         let unknown =
-            || StartError::Topic { topic: name.to_owned(), message: "it does not exist".to_owned() };
+            || StartError::Topic { topic: name.to_owned(), message: FailureReason::NoTopic.to_string() };
         let layout = self.inspect(|world| topics::describe(world, name)).ok_or_else(unknown)?;
         self.delete_topic(name, deadline).await?;
         enter(topics::restore(&self.core.driver, &layout, deadline)).await

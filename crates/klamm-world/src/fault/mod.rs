@@ -16,6 +16,7 @@ mod certificate;
 mod cluster;
 mod disk;
 mod error;
+pub(crate) mod error_phrase;
 pub(crate) mod fired_request;
 mod network;
 mod node;

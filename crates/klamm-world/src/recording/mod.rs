@@ -16,10 +16,12 @@
 
 mod client;
 mod codec;
+mod handshake;
 mod origin;
 mod replay;
 mod value;
 
+pub use handshake::HandshakeFailure;
 pub use origin::RecordingOrigin;
 pub use replay::{Fidelity, Replay, replay};
 

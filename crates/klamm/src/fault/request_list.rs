@@ -8,6 +8,7 @@ use klamm_server::{NoRecording, block_on};
 
 use super::RequestRule;
 use crate::error::Error;
+use crate::error_kind::TracePhrase;
 
 impl RequestRule<'_> {
     /// Returns the matching requests that clients have sent, oldest first. Omits the requests
@@ -47,7 +48,7 @@ impl RequestRule<'_> {
                     return Err(Error::Timeout { after: timeout, state });
                 }
                 Err(RequestListError::InvalidFilter(message)) => {
-                    return Err(Error::Trace(format!("invalid request filter: {message}")));
+                    return Err(TracePhrase::InvalidRequestFilter.error(message));
                 }
                 Err(RequestListError::Unavailable(message)) => return Err(Error::Trace(message)),
             }

@@ -89,6 +89,8 @@ fn acl_change_applies_to_next_request() {
         cluster.delete_acl(&may_write).unwrap_err().to_string(),
         "cannot delete the ACL: no matching ACL exists"
     );
+    assert_eq!(cluster.delete_acl(&may_write).unwrap_err().kind(), klamm::ErrorKind::NotFound);
+    assert_eq!(cluster.delete_user("carol").unwrap_err().kind(), klamm::ErrorKind::NotFound);
     let open = Cluster::builder().brokers(1).start_blocking().unwrap();
     let error = open.create_acl(&may_write).unwrap_err().to_string();
     assert!(error.contains("SECURITY_DISABLED"), "{error}");

@@ -8,6 +8,7 @@ use klamm_wire::StrBytes;
 use super::check::list_known;
 use super::cluster::GROUP_METADATA_TOPIC;
 use crate::fault::FaultError;
+use crate::fault::error_phrase::FaultPhrase;
 use crate::status::NodeState;
 use crate::world::World;
 
@@ -35,8 +36,7 @@ impl World {
     }
 
     fn coordinator(&self, topic: &str, kind: &str, key: &str) -> Result<NodeId, FaultError> {
-        let unavailable =
-            |reason: String| FaultError::Senseless(format!("{kind} {key} has no coordinator: {reason}"));
+        let unavailable = |reason: String| FaultPhrase::NoCoordinator.error(format!("{kind} {key}"), &reason);
         if self.metadata().is_none() {
             return Err(FaultError::NoController("looked up"));
         }

@@ -4,6 +4,7 @@
 use klamm_common::{NodeId, TopicPartition};
 
 use crate::fault::FaultError;
+use crate::fault::error_phrase::FaultPhrase;
 use crate::world::World;
 
 impl World {
@@ -18,7 +19,7 @@ impl World {
     pub fn check_fail_over(&self, partition: &TopicPartition) -> Result<NodeId, FaultError> {
         let controller = self.check_controller("failed over")?;
         self.check_partition(partition)?;
-        let reject = |reason: &str| FaultError::Senseless(format!("cannot fail over {partition}: {reason}"));
+        let reject = |reason: &str| FaultPhrase::CannotFailOver.error(partition, reason);
         let status = self.partition(&partition.topic, partition.partition);
         let Some((leader, status)) = status.and_then(|status| Some((status.leader?, status))) else {
             return Err(reject("it has no leader; start a broker that has a replica of it"));

@@ -8,6 +8,7 @@ use klamm_sim_client::rules::produce::{Produce, partition_response};
 use klamm_wire::{ErrorCode, Request, StrBytes};
 
 use super::cannot;
+use crate::fault::error_phrase::FaultPhrase;
 use crate::fault::{FaultError, FaultId, FaultSpec, RequestMatch};
 use crate::input::Output;
 use crate::world::World;
@@ -60,8 +61,9 @@ impl World {
         self.check_partition(partition)?;
         let status = self.partition(&partition.topic, partition.partition);
         let leader = status.and_then(|status| status.leader).filter(|leader| self.is_responsive(*leader));
-        let leader =
-            leader.ok_or_else(|| cannot(spec, "it has no running leader; start or resume its brokers"))?;
+        let leader = leader.ok_or_else(|| {
+            FaultPhrase::NoRunningLeader.error(format!("cannot {spec}: it"), "start or resume its brokers")
+        })?;
         let key = key.cloned().or_else(|| self.records_before(partition, i64::MAX, 1).pop()?.key);
         if key.is_none() && self.broker(leader).is_some_and(|broker| broker.is_compacted(partition)) {
             return Err(cannot(

@@ -15,6 +15,11 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, String> {
 
 /// Reads a file of at most `mib` MiB. `remedy` ends the error for a larger one.
 pub(crate) fn read_up_to(path: &Path, mib: u64, remedy: &str) -> Result<Vec<u8>, String> {
+    read_bytes(path, mib, remedy).map_err(|reason| format!("cannot read {}: {reason}", path.display()))
+}
+
+/// Like [`read_up_to`], but the error is only the reason.
+fn read_bytes(path: &Path, mib: u64, remedy: &str) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
     let result = File::open(path).and_then(|file| file.take((mib << 20) + 1).read_to_end(&mut bytes));
     let reason = match result {
@@ -23,12 +28,18 @@ pub(crate) fn read_up_to(path: &Path, mib: u64, remedy: &str) -> Result<Vec<u8>,
         Err(error) if error.kind() == io::ErrorKind::NotFound => "no such file; check the path".to_owned(),
         Err(error) => format!("{}; check the path", error.kind()),
     };
-    Err(format!("cannot read {}: {reason}", path.display()))
+    Err(reason)
 }
 
 /// Reads a text file.
 pub(crate) fn read_text(path: &Path) -> Result<String, String> {
-    decode(&read(path)?).map_err(|reason| format!("cannot read {}: {reason}", path.display()))
+    read_text_as(path, &path.display())
+}
+
+/// Reads a text file, which an error calls `name`.
+pub(crate) fn read_text_as(path: &Path, name: &dyn fmt::Display) -> Result<String, String> {
+    let text = read_bytes(path, 1, "check the path").and_then(|bytes| Ok(decode(&bytes)?));
+    text.map_err(|reason| format!("cannot read {name}: {reason}"))
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes.

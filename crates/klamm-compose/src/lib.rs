@@ -40,7 +40,7 @@ pub use cluster::{Cluster, Topology};
 pub use container::{Container, ContainerListener};
 pub use listeners::Listener;
 pub use schema_registry::SchemaRegistry;
-pub use script::{Script, Tools};
+pub use script::{Script, ToolError, Tools};
 pub use topics::Topic;
 
 /// Environment variables or server properties, by name.

@@ -29,6 +29,8 @@ pub(crate) struct Project {
     profiles: String,
     /// The top-level `secrets` and `configs`, by names such as `configs.users`.
     definitions: SortedMap<String, Result<Option<Source>, String>>,
+    /// The first path that was given. The caller names it in every error.
+    given_path: PathBuf,
     files_read: usize,
     pub(crate) warnings: Vec<String>,
 }
@@ -36,7 +38,7 @@ pub(crate) struct Project {
 impl Project {
     /// Reads the files in `paths`, which is not empty. `shell` has the variables of the process.
     pub(crate) fn load(paths: &[PathBuf], shell: &StringMap) -> Result<Self, String> {
-        let mut project = Self::default();
+        let mut project = Self { given_path: paths[0].clone(), ..Self::default() };
         let files = project.find_files(paths, shell)?;
         let directory = parent(&files[0]);
         let env_files = shell.get("COMPOSE_ENV_FILES").into_iter().flat_map(|list| list.split(','));
@@ -47,12 +49,7 @@ impl Project {
             interpolator.variables.insert(PROJECT_NAME.to_owned(), name);
         }
         project.profiles = interpolator.variables.get("COMPOSE_PROFILES").cloned().unwrap_or_default();
-        // The caller names the first path in every error.
-        let given = paths[0].display().to_string();
-        project.merge(&files, directory, &mut interpolator).map_err(|reason| {
-            let reason = reason.strip_prefix(&format!("{given}: ")).unwrap_or(&reason);
-            reason.replace(&format!("cannot read {given}:"), "cannot read the file:")
-        })?;
+        project.merge(&files, directory, &mut interpolator)?;
         // Even in an included project, an `env_file` sees only the outermost project's variables.
         for service in project.services.values_mut() {
             service.read_env_files(&mut interpolator);
@@ -111,8 +108,13 @@ impl Project {
             if self.files_read > MAX_FILES {
                 return Err(format!("`include` has a cycle or more than {MAX_FILES} files; remove one"));
             }
-            let in_file = |reason| format!("{}: {reason}", file.display());
-            for document in yaml::parse(&files::read_text(file)?).map_err(in_file)? {
+            let documents = if *file == self.given_path {
+                yaml::parse(&files::read_text_as(file, &"the file")?)?
+            } else {
+                yaml::parse(&files::read_text(file)?)
+                    .map_err(|reason| format!("{}: {reason}", file.display()))?
+            };
+            for document in documents {
                 let mut reader = ServiceReader { document: &document, directory, interpolator };
                 for item in document.list("include") {
                     self.include(item, &mut reader)?;

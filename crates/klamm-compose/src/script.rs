@@ -11,8 +11,17 @@ use crate::service::Service;
 use crate::shell::{self, Report};
 
 /// A function that runs one of Kafka's tools. It gets the tool's name and arguments, without those
-/// for the connection, and the standard input. It returns the standard output or an error message.
-pub type Tools<'a> = dyn FnMut(&[String], &str) -> Result<String, String> + Send + 'a;
+/// for the connection, and the standard input. It returns the standard output or an error.
+pub type Tools<'a> = dyn FnMut(&[String], &str) -> Result<String, ToolError> + Send + 'a;
+
+/// The failure of one of Kafka's tools, with its message.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ToolError {
+    /// `kafka-topics` found no topic with the given name. Scripts use this as a test.
+    MissingTopic(String),
+    /// Any other failure.
+    Other(String),
+}
 
 /// The place of a script in its service.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -7,6 +7,7 @@ use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
+use crate::peer::Peer;
 use crate::security_config::ClientSecurityConfig;
 use crate::tls::AsyncTlsStream;
 
@@ -29,7 +30,7 @@ impl AsyncStream {
         security: &ClientSecurityConfig,
     ) -> Result<Self, String> {
         match &security.tls {
-            Some(tls) => tls.connect_async(address, socket).await.map(Self::Tls),
+            Some(tls) => tls.connect_async(Peer::Broker, address, socket).await.map(Self::Tls),
             None => Ok(Self::Plain(socket)),
         }
     }

@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
+use crate::peer::Peer;
 use crate::sasl_client::{MechanismProbe, SaslClientAuthenticator, SaslStep};
 use crate::security_config::ClientSecurityConfig;
-use crate::socket::{REFUSED_HINT, Stream, Timeouts, bootstrap_addresses, connect};
+use crate::socket::{Stream, Timeouts, bootstrap_addresses, connect};
 use crate::tls::explain_io;
 
 /// Maximum response size. Larger than any response that a broker sends to these clients.
@@ -25,7 +26,12 @@ const REAUTHENTICATE_AT_PERCENT: u32 = 85;
 pub enum ConnectionError {
     /// The TCP connection could not be established.
     #[error("cannot connect to a broker at {address}: {reason}")]
-    Unreachable { address: String, reason: String },
+    Unreachable {
+        address: String,
+        reason: String,
+        /// Whether the host is reachable, but nothing listens on the port.
+        is_refused: bool,
+    },
     /// The TLS handshake or session failed.
     #[error("TLS connection to {address} failed: {reason}")]
     Tls {
@@ -71,8 +77,8 @@ pub enum ConnectionError {
 
 impl ConnectionError {
     /// Returns whether the host is reachable, but nothing listens on the port.
-    pub fn is_refused(&self) -> bool {
-        matches!(self, Self::Unreachable { reason, .. } if reason.ends_with(REFUSED_HINT))
+    pub const fn is_refused(&self) -> bool {
+        matches!(self, Self::Unreachable { is_refused: true, .. })
     }
 }
 
@@ -121,8 +127,7 @@ impl Channel {
         security: &ClientSecurityConfig,
         timeouts: Timeouts,
     ) -> Result<Self, ConnectionError> {
-        let unreachable = |reason| ConnectionError::Unreachable { address: address.to_owned(), reason };
-        let socket = connect(address, timeouts.connect).map_err(unreachable)?;
+        let socket = connect(address, timeouts.connect)?;
         let stream = match &security.tls {
             Some(tls) => {
                 let deadline = Instant::now() + timeouts.connect;
@@ -290,7 +295,8 @@ impl Channel {
                     return Err(ConnectionError::Closed);
                 }
                 Err(error) if matches!(self.stream, Stream::Tls(_)) => {
-                    let (address, reason) = (self.address.clone(), explain_io(&error, &self.address));
+                    let (address, reason) =
+                        (self.address.clone(), explain_io(&error, Peer::Broker, &self.address));
                     return Err(ConnectionError::Tls { address, reason });
                 }
                 Err(error) => return Err(error.into()),

@@ -10,13 +10,14 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
 use crate::AsyncStream;
+use crate::peer::Peer;
 use crate::tls::Tls;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a request received no response.
 pub(crate) enum HttpError {
-    /// The TLS handshake failed. The explanation is written for a broker.
+    /// The TLS handshake failed.
     Handshake(String),
     Other(String),
 }
@@ -30,6 +31,7 @@ impl HttpError {
 /// Sends a request to `host:port`, and returns the status and a body of at most `limit` bytes.
 /// Redirects are not followed.
 pub(crate) fn send(
+    peer: Peer,
     address: &str,
     tls: Option<&Tls>,
     request: Request<Full<Bytes>>,
@@ -41,7 +43,7 @@ pub(crate) fn send(
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             let runtime = runtime.map_err(HttpError::other)?;
             let response = runtime.block_on(async {
-                tokio::time::timeout(TIMEOUT, exchange(address, tls, request, limit)).await
+                tokio::time::timeout(TIMEOUT, exchange(peer, address, tls, request, limit)).await
             });
             // Do not wait for a name resolution that has timed out.
             runtime.shutdown_background();
@@ -52,6 +54,7 @@ pub(crate) fn send(
 }
 
 async fn exchange(
+    peer: Peer,
     address: &str,
     tls: Option<&Tls>,
     request: Request<Full<Bytes>>,
@@ -60,7 +63,7 @@ async fn exchange(
     let socket = TcpStream::connect(address).await.map_err(HttpError::other)?;
     let stream = match tls {
         Some(tls) => {
-            AsyncStream::Tls(tls.connect_async(address, socket).await.map_err(HttpError::Handshake)?)
+            AsyncStream::Tls(tls.connect_async(peer, address, socket).await.map_err(HttpError::Handshake)?)
         }
         None => AsyncStream::Plain(socket),
     };

@@ -14,6 +14,7 @@ mod config_providers;
 mod credentials;
 mod http;
 mod oauth;
+mod peer;
 mod sasl_client;
 mod schema_registry;
 mod security_config;

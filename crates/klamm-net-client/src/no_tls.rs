@@ -9,6 +9,7 @@ use std::time::Instant;
 use klamm_sorted::SortedMap;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use crate::peer::Peer;
 use crate::security_config::SecurityConfigError;
 
 /// A client's TLS configuration.
@@ -55,7 +56,7 @@ impl Write for TlsStream {
 }
 
 /// Describes an I/O error of a TLS connection.
-pub(crate) fn explain_io(error: &io::Error, _: &str) -> String {
+pub(crate) fn explain_io(error: &io::Error, _: Peer, _: &str) -> String {
     error.to_string()
 }
 
@@ -66,6 +67,7 @@ pub enum AsyncTlsStream {}
 impl Tls {
     pub(crate) async fn connect_async(
         &self,
+        _: Peer,
         _: &str,
         _: tokio::net::TcpStream,
     ) -> Result<AsyncTlsStream, String> {

@@ -14,6 +14,7 @@ use serde_json::Value;
 
 use crate::credentials::Secret;
 use crate::http::{self, HttpError};
+use crate::peer::Peer;
 use crate::security_config::{ClientSecurityConfig, SecurityConfigError};
 use crate::tls::Tls;
 
@@ -182,11 +183,16 @@ impl Endpoint {
             Ok(request) => request,
             Err(error) => return failed(&format!("cannot be sent the request: {error}")),
         };
-        let (status, body) = match http::send(&self.address, self.tls.as_ref(), request, MAX_RESPONSE_BYTES) {
+        let (status, body) = match http::send(
+            Peer::SchemaRegistry,
+            &self.address,
+            self.tls.as_ref(),
+            request,
+            MAX_RESPONSE_BYTES,
+        ) {
             Ok(response) => response,
             Err(HttpError::Other(reason)) => return Err(describe(&format!("is unavailable: {reason}"))),
             Err(HttpError::Handshake(reason)) => {
-                let reason = reason.replace("the broker", "the registry");
                 return failed(&format!(
                     "failed the TLS handshake: {reason} (its ssl.* settings start with {PREFIX})"
                 ));

@@ -5,6 +5,7 @@ use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 
+use crate::ConnectionError;
 use crate::tls::TlsStream;
 
 /// Timeouts for a broker connection.
@@ -73,20 +74,22 @@ pub fn bootstrap_addresses(servers: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The likely causes of a refused connection, most likely first.
-pub(crate) const REFUSED_HINT: &str = "the broker is down, or does not listen at this address";
+const REFUSED_HINT: &str = "the broker is down, or does not listen at this address";
 
-/// Connects to `host:port`. The error is human-readable.
-pub(crate) fn connect(address: &str, timeout: Duration) -> Result<TcpStream, String> {
+/// Connects to `host:port`. The error is a [`ConnectionError::Unreachable`].
+pub(crate) fn connect(address: &str, timeout: Duration) -> Result<TcpStream, ConnectionError> {
+    let unreachable =
+        |reason, is_refused| ConnectionError::Unreachable { address: address.to_owned(), reason, is_refused };
     let deadline = Instant::now() + timeout;
     let mut failure = None;
-    for address in resolve(address, timeout)? {
+    for address in resolve(address, timeout).map_err(|reason| unreachable(reason, false))? {
         let remaining = deadline.saturating_duration_since(Instant::now());
         if remaining.is_zero() {
             break;
         }
         match TcpStream::connect_timeout(&address, remaining) {
             Ok(socket) => {
-                socket.set_nodelay(true).map_err(|error| error.to_string())?;
+                socket.set_nodelay(true).map_err(|error| unreachable(error.to_string(), false))?;
                 return Ok(socket);
             }
             Err(error) if error.kind() == ErrorKind::TimedOut => break,
@@ -94,9 +97,11 @@ pub(crate) fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Str
         }
     }
     Err(match failure {
-        None => format!("connection timed out after {timeout:?}"),
-        Some(error) if error.kind() == ErrorKind::ConnectionRefused => format!("{error}; {REFUSED_HINT}"),
-        Some(error) => error.to_string(),
+        None => unreachable(format!("connection timed out after {timeout:?}"), false),
+        Some(error) if error.kind() == ErrorKind::ConnectionRefused => {
+            unreachable(format!("{error}; {REFUSED_HINT}"), true)
+        }
+        Some(error) => unreachable(error.to_string(), false),
     })
 }
 

@@ -15,6 +15,7 @@ use klamm_tls::rustls::{
 use klamm_tls::{Stores, client_config, describe};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
+use crate::peer::Peer;
 use crate::security_config::SecurityConfigError;
 
 /// A client's TLS configuration.
@@ -62,12 +63,12 @@ impl Tls {
     ) -> Result<TlsStream, String> {
         let name = server_name(address)?;
         let tls = ClientConnection::new(self.0.clone(), name);
-        let mut tls = tls.map_err(|error| explain(&error, host(address)))?;
+        let mut tls = tls.map_err(|error| explain(&error, Peer::Broker, host(address)))?;
         while tls.is_handshaking() {
             if let Err(error) = handshake_step(&mut tls, &mut socket, deadline) {
                 // Send the alert, in case the broker is still reading.
                 let _ = tls.write_tls(&mut socket);
-                return Err(explain_io(&error, address));
+                return Err(explain_io(&error, Peer::Broker, address));
             }
         }
         Ok(TlsStream(Box::new(StreamOwned::new(tls, socket))))
@@ -76,13 +77,14 @@ impl Tls {
     /// The async counterpart of `connect`. The caller applies the timeout.
     pub(crate) async fn connect_async(
         &self,
+        peer: Peer,
         address: &str,
         socket: tokio::net::TcpStream,
     ) -> Result<AsyncTlsStream, String> {
         let connector = tokio_rustls::TlsConnector::from(self.0.clone());
         match connector.connect(server_name(address)?, socket).await {
             Ok(stream) => Ok(AsyncTlsStream(Box::new(stream))),
-            Err(error) => Err(explain_io(&error, address)),
+            Err(error) => Err(explain_io(&error, peer, address)),
         }
     }
 }
@@ -151,7 +153,9 @@ impl AsyncRead for AsyncTlsStream {
         // With TLS 1.3, a broker rejects a client certificate after the client's handshake is done.
         Pin::new(&mut self.get_mut().0).poll_read(context, buffer).map_err(|error| {
             match error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()) {
-                Some(inner) => io::Error::new(error.kind(), explain(inner, "the broker's address")),
+                Some(inner) => {
+                    io::Error::new(error.kind(), explain(inner, Peer::Broker, "the broker's address"))
+                }
                 None => error,
             }
         })
@@ -178,11 +182,11 @@ fn host(address: &str) -> &str {
 }
 
 /// Describes an I/O error of a TLS connection.
-pub(crate) fn explain_io(error: &io::Error, address: &str) -> String {
+pub(crate) fn explain_io(error: &io::Error, peer: Peer, address: &str) -> String {
     match (error.get_ref().and_then(|inner| inner.downcast_ref::<Error>()), error.kind()) {
-        (Some(error), _) => explain(error, host(address)),
+        (Some(error), _) => explain(error, peer, host(address)),
         (None, ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe) => {
-            format!("the broker closed the connection; {PLAINTEXT_HINT}")
+            format!("{peer} closed the connection; {PLAINTEXT_HINT}")
         }
         (None, ErrorKind::TimedOut | ErrorKind::WouldBlock) => format!("timed out; {PLAINTEXT_HINT}"),
         (None, _) => error.to_string(),
@@ -192,34 +196,35 @@ pub(crate) fn explain_io(error: &io::Error, address: &str) -> String {
 const PLAINTEXT_HINT: &str =
     "if the listener does not use TLS, set security.protocol to PLAINTEXT or SASL_PLAINTEXT";
 
-fn explain(error: &Error, host: &str) -> String {
+fn explain(error: &Error, peer: Peer, host: &str) -> String {
     match error {
         // A bad signature means that a different CA has the same name.
         Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
-            "the broker's certificate was issued by an untrusted CA: set ssl.truststore.location to \
+            format!(
+                "{peer}'s certificate was issued by an untrusted CA: set ssl.truststore.location to \
              the CA certificate"
-                .to_owned()
+            )
         }
         Error::InvalidCertificate(
             CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
         ) => format!(
-            "the broker's certificate is not valid for {host}: connect with a host name that it \
+            "{peer}'s certificate is not valid for {host}: connect with a host name that it \
              lists, or set ssl.endpoint.identification.algorithm to an empty value to disable hostname \
              verification"
         ),
         Error::InvalidCertificate(CertificateError::Expired | CertificateError::ExpiredContext { .. }) => {
-            format!("the broker's certificate has expired: {}", describe(error))
+            format!("{peer}'s certificate has expired: {}", describe(error))
         }
         Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
-            "the broker requires a client certificate: set ssl.keystore.location".to_owned()
+            format!("{peer} requires a client certificate: set ssl.keystore.location")
         }
         Error::AlertReceived(AlertDescription::CertificateExpired) => {
             "the client certificate in ssl.keystore.location has expired, or is not valid yet".to_owned()
         }
         Error::AlertReceived(AlertDescription::UnknownCA) => {
-            "the broker does not trust the CA that issued the client certificate in \
-             ssl.keystore.location"
-                .to_owned()
+            format!(
+                "{peer} does not trust the CA that issued the client certificate in ssl.keystore.location"
+            )
         }
         Error::AlertReceived(AlertDescription::ProtocolVersion) | Error::PeerIncompatible(_) => {
             format!(
@@ -227,7 +232,7 @@ fn explain(error: &Error, host: &str) -> String {
                 describe(error)
             )
         }
-        Error::InvalidMessage(_) => format!("the broker sent data that is not TLS; {PLAINTEXT_HINT}"),
+        Error::InvalidMessage(_) => format!("{peer} sent data that is not TLS; {PLAINTEXT_HINT}"),
         other => describe(other),
     }
 }

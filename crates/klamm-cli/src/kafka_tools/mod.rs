@@ -33,6 +33,7 @@ pub(crate) use self::admin::BROKER_RESOURCE;
 use self::session::Session;
 pub(crate) use self::storage::Storage;
 pub(crate) use self::topic_description::DEFAULT_CONFIG;
+pub(crate) use self::topics::MissingTopic;
 use crate::errors::{self, UsageError};
 use crate::serve;
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
 use clap::{ArgGroup, Parser};
-use klamm_net_client::client::error_code;
+use klamm_net_client::client::{describe_without_code, error_code};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use klamm_wire::messages::create_topics_request::{
@@ -79,6 +79,11 @@ pub(super) struct Arguments {
     ignored: Vec<String>,
 }
 
+/// The error for a `--topic` that matches no topic.
+#[derive(Debug, thiserror::Error)]
+#[error("Topic '{0}' does not exist as expected")]
+pub(crate) struct MissingTopic(String);
+
 pub(super) fn run(arguments: Arguments, session: &mut Session<'_>) -> anyhow::Result<()> {
     let Some(servers) = arguments.bootstrap_server.as_deref().filter(|_| arguments.zookeeper.is_none())
     else {
@@ -93,9 +98,9 @@ pub(super) fn run(arguments: Arguments, session: &mut Session<'_>) -> anyhow::Re
     let connected = session.connect(servers, arguments.command_config.as_deref(), &[]);
     connected.and_then(|mut cluster| arguments.execute(&mut cluster, session)).inspect_err(|error| {
         // Scripts look for the broker's message in the standard output.
-        let (message, code) = (format!("{error:#}"), error_code(error).map(|code| format!(" ({code})")));
-        let message = code.and_then(|code| message.strip_suffix(&code)).unwrap_or(&message);
-        let _ = session.line(&format!("Error while executing topic command : {}", output::sanitize(message)));
+        let message = describe_without_code(error);
+        let _ =
+            session.line(&format!("Error while executing topic command : {}", output::sanitize(&message)));
     })
 }
 
@@ -113,7 +118,7 @@ impl Arguments {
             return session.line(&names.join("\n"));
         }
         if let Some(pattern) = pattern.filter(|pattern| !pattern.is_empty() && !self.if_exists) {
-            ensure!(!names.is_empty(), "Topic '{pattern}' does not exist as expected");
+            ensure!(!names.is_empty(), MissingTopic(pattern.to_owned()));
         }
         names.iter().try_for_each(|name| match (self.describe, self.alter) {
             (true, _) => topic_description::print(cluster, name, &self.filters, session),

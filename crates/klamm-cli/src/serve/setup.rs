@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use klamm_compose::Script;
+use klamm_compose::{Script, ToolError};
 use klamm_net_client::client::{InProcess, error_code};
 use klamm_server::{Setup, TopicSpec};
 use klamm_wire::ErrorCode;
 
-use crate::kafka_tools::run_in_process;
+use crate::kafka_tools::{MissingTopic, run_in_process};
 use crate::output::sanitize;
 
 /// Returns the setting that runs `scripts`, and then creates those of `topics` that are missing.
@@ -31,7 +31,8 @@ pub(super) fn from_scripts(source: String, scripts: Vec<Script>, topics: Vec<Top
             {
                 Ok(String::new())
             }
-            result => result.map_err(|error| format!("{error:#}")),
+            Err(error) if error.is::<MissingTopic>() => Err(ToolError::MissingTopic(format!("{error:#}"))),
+            result => result.map_err(|error| ToolError::Other(format!("{error:#}"))),
         };
         let mut warnings = Vec::from_iter(scripts.iter().flat_map(|script| script.run(&mut tools)));
         for TopicSpec { name, replication, .. } in &topics {

@@ -6,6 +6,7 @@ use super::frames::{Doubt, Flow, Status};
 use super::report::quote;
 use super::{ITEM_COST, Launch, Shell, Start, TOOL_COST, UNKNOWN};
 use crate::redpanda;
+use crate::script::ToolError;
 
 /// The tools that run against the cluster.
 const TOOLS: [&str; 5] =
@@ -204,15 +205,15 @@ impl Shell<'_, '_> {
                 self.print(&output);
                 return Status::SUCCESS;
             }
-            Err(error) if is_change => {
+            Err(ToolError::MissingTopic(error) | ToolError::Other(error)) if is_change => {
                 self.fail(&command, &error);
                 self.print(UNKNOWN);
             }
-            Err(error) if error.contains("does not exist") => {
+            Err(ToolError::MissingTopic(error)) => {
                 self.print(&format!("Error while executing topic command : {error}\n"))
             }
             // Kafka's own tool may support the query.
-            Err(_) => return self.unknown_result(&command),
+            Err(ToolError::Other(_)) => return self.unknown_result(&command),
         }
         Status::Code(1)
     }

@@ -1,6 +1,6 @@
 //! Tests of the interpreter for init containers, hooks and health checks.
 
-use klamm_compose::{Cluster, from_compose_file};
+use klamm_compose::{Cluster, ToolError, from_compose_file};
 
 use crate::{directory, options, translate};
 
@@ -17,9 +17,9 @@ pub(crate) fn calls(cluster: &Cluster) -> (Vec<String>, Vec<String>) {
         }
         let is_old = words.windows(2).any(|pair| pair == ["--topic", "old"]);
         if words[0] == "kafka-configs" && has("--describe") || has("--create") && is_old {
-            Err("rejected".to_owned())
+            Err(ToolError::Other("rejected".to_owned()))
         } else if has("--describe") && !is_old {
-            Err("Topic does not exist as expected".to_owned())
+            Err(ToolError::MissingTopic("Topic does not exist as expected".to_owned()))
         } else {
             Ok(if has("--list") { "old\n" } else { "" }.to_owned())
         }

@@ -47,6 +47,16 @@ pub fn error_code(error: &anyhow::Error) -> Option<ErrorCode> {
     ErrorCode::from_code(error.downcast_ref::<BrokerError>()?.code)
 }
 
+/// Describes an error with its context. If the broker sent a message, omits the error code.
+pub fn describe_without_code(error: &anyhow::Error) -> String {
+    let mut parts: Vec<String> = Vec::new();
+    for cause in error.chain() {
+        let message = cause.downcast_ref::<BrokerError>().and_then(|error| error.message.clone());
+        parts.push(message.unwrap_or_else(|| cause.to_string()));
+    }
+    parts.join(": ")
+}
+
 /// Returns whether the same request may succeed later, or on another broker.
 pub fn is_retriable(error: &anyhow::Error) -> bool {
     use ConnectionError::{Closed, Socket, Timeout, Unreachable};

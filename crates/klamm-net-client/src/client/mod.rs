@@ -10,7 +10,7 @@ pub use crate::{ClientSecurityConfig, SecurityConfigError, Timeouts};
 pub use cluster::{Cluster, OffsetSpec, Partition, Topic};
 pub use connection::{Connection, InProcess};
 pub use consumer_protocol::{CONSUMER_PROTOCOL_TYPE, assigned_partitions, subscribed_topics};
-pub use error::{check_error, error_code, is_retriable, is_timeout};
+pub use error::{check_error, describe_without_code, error_code, is_retriable, is_timeout};
 
 /// The internal topic whose partition leaders are the group coordinators.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";

@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use super::{Properties, URL};
 use crate::http::{self, HttpError};
+use crate::peer::Peer;
 use crate::security_config::SecurityConfigError;
 use crate::tls::Tls;
 
@@ -119,18 +120,14 @@ impl TokenEndpoint {
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(Full::new(Bytes::from(self.form.clone())))
             .map_err(|error| error.to_string())?;
-        http::send(&self.address, self.tls.as_ref(), request, MAX_RESPONSE_BYTES).map_err(|error| match error
-        {
-            HttpError::Handshake(reason) => tls_error(reason),
-            HttpError::Other(reason) => reason,
-        })
+        http::send(Peer::TokenEndpoint, &self.address, self.tls.as_ref(), request, MAX_RESPONSE_BYTES)
+            .map_err(|error| match error {
+                HttpError::Handshake(reason) => format!(
+                    "{reason} (for the token endpoint, ssl.* settings are options in sasl.jaas.config)"
+                ),
+                HttpError::Other(reason) => reason,
+            })
     }
-}
-
-/// Adapts the explanation of a failed handshake, which is written for a broker.
-fn tls_error(reason: String) -> String {
-    let reason = reason.replace("the broker", "the endpoint");
-    format!("{reason} (for the token endpoint, ssl.* settings are options in sasl.jaas.config)")
 }
 
 fn form_encode(text: &str) -> String {

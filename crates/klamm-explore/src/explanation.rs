@@ -19,7 +19,39 @@ use crate::verdict::Verdict;
 /// The maximum number of findings that explain one failure.
 const MAX_FINDINGS: usize = 2;
 /// The start of the sentence with the fix.
-pub(crate) const FIX_LABEL: &str = "Usual fix: ";
+const FIX_LABEL: &str = "Usual fix: ";
+
+/// A sentence that explains a run.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Sentence {
+    /// What happened, or what follows from it.
+    Statement(String),
+    /// The usual fix, without its label.
+    Fix(String),
+}
+
+impl Sentence {
+    /// Returns sentences as text, one per line.
+    pub fn join(sentences: &[Self]) -> String {
+        Vec::from_iter(sentences.iter().map(ToString::to_string)).join("\n")
+    }
+
+    pub(crate) fn line(&self) -> Line {
+        match self {
+            Self::Statement(statement) => Line::new(Style::Prose, statement),
+            Self::Fix(fix) => Line::new(Style::Fix, fix).with_label(FIX_LABEL),
+        }
+    }
+}
+
+impl fmt::Display for Sentence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Statement(statement) => f.write_str(statement),
+            Self::Fix(fix) => write!(f, "{FIX_LABEL}{fix}"),
+        }
+    }
+}
 
 /// Options that declare something that only the user can know.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -107,6 +139,21 @@ pub(crate) fn shows(finding: &Finding, class: Class) -> bool {
     }
 }
 
+/// Returns a finding's message with a capital letter, unless it starts with a name.
+fn capitalized_message(finding: &Finding) -> String {
+    let mut message = finding.message.clone();
+    let is_first_word = |name: &String| {
+        message.strip_prefix(name.as_str()).is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
+    };
+    let names = [&finding.client, &finding.topic, &finding.transactional_id];
+    if !names.into_iter().flatten().any(is_first_word)
+        && let Some(first) = message.get_mut(..1)
+    {
+        first.make_ascii_uppercase();
+    }
+    message
+}
+
 /// Returns a finding's message, with its cause if the fault does not imply that.
 fn sentence(finding: &Finding) -> String {
     let has_own_cause = matches!(
@@ -116,11 +163,7 @@ fn sentence(finding: &Finding) -> String {
             | FindingKind::ConsumerStopped
             | FindingKind::ProducerStopped
     );
-    let mut message = finding.message.clone();
-    // Other messages start with the name of a client.
-    if ["the ", "group ", "retention "].iter().any(|word| message.starts_with(word)) {
-        message[..1].make_ascii_uppercase();
-    }
+    let message = capitalized_message(finding);
     match finding.cause.as_ref().filter(|_| has_own_cause) {
         Some(cause) => format!("{message}: {cause}."),
         None => format!("{message}."),
@@ -128,7 +171,7 @@ fn sentence(finding: &Finding) -> String {
 }
 
 /// Returns sentences that lead from a run's faults to its ending, with the fix for its class.
-pub(crate) fn of_run(run: &Run, class: Option<Class>, qualification: Option<String>) -> Vec<String> {
+pub(crate) fn of_run(run: &Run, class: Option<Class>, qualification: Option<String>) -> Vec<Sentence> {
     let cause = class.map(|class| RootCause::of(run, class)).unwrap_or_default();
     let is_evidence = |finding: &Finding| class.is_some_and(|class| shows(finding, class));
     let mut findings: Vec<_> = run.new_warnings().collect();
@@ -145,8 +188,9 @@ pub(crate) fn of_run(run: &Run, class: Option<Class>, qualification: Option<Stri
         lines.push(format!("In the same run, {}", effect.clause));
     }
     lines.extend(qualification);
-    lines.extend(cause.fix.map(|fix| format!("{FIX_LABEL}{fix}.")));
-    lines
+    let mut sentences = Vec::from_iter(lines.into_iter().map(Sentence::Statement));
+    sentences.extend(cause.fix.map(|fix| Sentence::Fix(format!("{fix}."))));
+    sentences
 }
 
 /// Returns a sentence about why a trial has its verdict, unless that is obvious.

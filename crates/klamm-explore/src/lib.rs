@@ -53,7 +53,7 @@ pub use baseline::Baseline;
 pub use class::{Allowance, Class};
 pub use coverage::Coverage;
 pub use discovery::{Test, Unexplored, Untried};
-pub use explanation::Suggestion;
+pub use explanation::{Sentence, Suggestion};
 pub use line::{Line, Style};
 pub use options::{OptionStyle, Options};
 pub use output::{Comparison, Detail, FieldPattern};

@@ -3,6 +3,7 @@
 use klamm_explore_plan::Plan;
 
 use crate::executor::{Executor, Halt, Setup};
+use crate::explanation::Sentence;
 use crate::options::Options;
 use crate::run::Run;
 use crate::runner::{Ending, Error, Event, Runner, TestCase};
@@ -18,7 +19,7 @@ pub struct Replay {
     /// instead of 0 if a service's output cannot be compared.
     pub exit_code: u8,
     /// Sentences that lead from the faults to the run's ending.
-    pub explanation: Vec<String>,
+    pub explanation: Vec<Sentence>,
 }
 
 /// Runs everything, or one test, with the faults of a token.
@@ -53,7 +54,7 @@ fn conclude(mut run: Run, options: &Options) -> Replay {
     run.evidence.looks_like_own_client = false;
     let has_failed = decide_alone(&run.evidence, &Declarations::of(options)).verdict.exit_code() != 0;
     let mut explanation = explanation::of_run(&run, run.class, None);
-    explanation.extend(run.suggestions.iter().map(ToString::to_string));
+    explanation.extend(run.suggestions.iter().map(ToString::to_string).map(Sentence::Statement));
     Replay { run, exit_code: has_failed.into(), explanation }
 }
 
@@ -64,15 +65,14 @@ fn replay_service(executor: &Executor<'_>, plan: &Plan) -> Result<Replay, Halt> 
         && let Err(reason) = traffic::control(executor, &test, traffic, 0)?
     {
         replay.exit_code = 2;
-        replay
-            .explanation
-            .push(format!("A failure under {} proves nothing, because {reason}.", traffic.describe()));
+        let statement = format!("A failure under {} proves nothing, because {reason}.", traffic.describe());
+        replay.explanation.push(Sentence::Statement(statement));
     }
     let gaps = test.expectation.map(|expectation| expectation.output.gaps).unwrap_or_default();
     if replay.exit_code == 0 && !gaps.is_empty() {
         replay.exit_code = 2;
     }
-    replay.explanation.extend(gaps);
+    replay.explanation.extend(gaps.into_iter().map(Sentence::Statement));
     Ok(replay)
 }
 

@@ -113,8 +113,10 @@ fn applies(run: &Run, class: Class, finding: &Finding) -> bool {
     match finding.kind {
         // Without an error, the application may still be polling a client that hangs.
         FindingKind::ConsumerStopped => has_finding(run, FindingKind::CommitRejected),
-        // The time between the polls was spent waiting for the end of the fault.
-        FindingKind::PollIntervalExceeded => !run.journal.fired.iter().any(|step| step.action.is_lasting()),
+        // The time without a poll or a heartbeat was spent waiting for the end of the fault.
+        FindingKind::PollIntervalExceeded | FindingKind::MemberEvicted => {
+            !run.journal.fired.iter().any(|step| step.action.is_lasting())
+        }
         // A total also changes if a record is skipped, or if a restart loses the state.
         FindingKind::RecordsRedelivered if class == Class::Changed => {
             let has_kept_state = has_fault_at_commit(run, Action::Rebalance) && !has_exited(run);
@@ -264,6 +266,19 @@ mod tests {
     #[test]
     fn hang_after_an_outage_has_no_fix_because_the_client_may_cause_it() {
         assert_eq!(fix("brokers-down", Class::Stuck, |_| {}), None);
+    }
+
+    #[test]
+    fn eviction_during_a_lasting_fault_does_not_call_for_a_longer_timeout() {
+        let evict = |run: &mut Run| {
+            let eviction = serde_json::json!({
+                "kind": "member-evicted", "severity": "warning", "offsets": [], "count": 1, "at_ms": 0, "event": 0,
+                "message": "app was evicted from group sink", "fix": "increase session.timeout.ms",
+            });
+            run.diagnoses.push(serde_json::from_value(eviction).unwrap());
+        };
+        assert_eq!(fix("brokers-unresponsive", Class::Stuck, evict), None);
+        assert_eq!(fix("lose-ack", Class::Stuck, evict).unwrap(), "increase session.timeout.ms");
     }
 
     #[test]

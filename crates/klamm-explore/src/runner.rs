@@ -129,8 +129,8 @@ pub enum Event<'a> {
     Dropped,
     /// The first run of a planned fault starts.
     Trying(&'a Test, &'a Plan),
-    /// A fault has broken a test, and is about to be repeated. This describes both.
-    Confirming(&'a str),
+    /// A planned fault has broken a test, and is about to be repeated. The clause describes both.
+    Confirming(&'a Test, &'a Plan, &'a str),
     /// A planned fault has its verdict. The trial's plan can have another position.
     Tried(&'a Test, &'a Plan, &'a Trial),
 }

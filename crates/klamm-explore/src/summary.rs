@@ -10,7 +10,7 @@ use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use crate::class::{Allowance, Class};
 use crate::coverage::{self, Coverage};
 use crate::discovery::{Test, Unexplored};
-use crate::explanation::{self, Suggestion};
+use crate::explanation::{self, Sentence, Suggestion};
 use crate::options::{OptionStyle, Options};
 use crate::root_cause::{COMMIT_IN_TRANSACTION, RootCause};
 use crate::search::Results;
@@ -61,7 +61,7 @@ pub struct Failure<'a> {
     /// The reason that the failure is accepted, if it is.
     pub acceptance: Option<String>,
     /// Sentences that lead from the faults to the ending.
-    pub explanation: Vec<String>,
+    pub explanation: Vec<Sentence>,
     /// The options that would change the verdict.
     pub suggestions: Vec<Suggestion>,
     /// The lines that accept these trials in a baseline file, without their reasons.

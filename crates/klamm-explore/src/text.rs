@@ -8,7 +8,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::class::Class;
 use crate::discovery::Test;
-use crate::explanation::{self, FIX_LABEL};
+use crate::explanation::{self, Sentence};
 use crate::ignored_clients::Subject;
 use crate::line::{Line, Style};
 use crate::side_effect::{SideEffectGroup, SideEffectKind};
@@ -314,12 +314,8 @@ fn advice(failure: &Failure<'_>) -> Option<String> {
 }
 
 /// Returns the lines for the sentences that explain a run.
-pub fn sentences(explanation: &[String]) -> Vec<Line> {
-    let line = |sentence: &String| match sentence.strip_prefix(FIX_LABEL) {
-        Some(fix) => Line::new(Style::Fix, fix).with_label(FIX_LABEL),
-        None => Line::new(Style::Prose, sentence),
-    };
-    explanation.iter().map(line).collect()
+pub fn sentences(explanation: &[Sentence]) -> Vec<Line> {
+    explanation.iter().map(Sentence::line).collect()
 }
 
 /// Returns the lines that describe a failure.
@@ -330,7 +326,7 @@ pub fn describe(failure: &Failure<'_>) -> Vec<Line> {
         let is_same_test = std::ptr::eq(*test, first_test);
         let label = if is_same_test { trial.plan.to_string() } else { label(test, &trial.plan) };
         // Failures of one cause differ in their records. Without a cause, the endings matter.
-        let is_explained = failure.explanation.iter().any(|sentence| sentence.starts_with(FIX_LABEL));
+        let is_explained = failure.explanation.iter().any(|sentence| matches!(sentence, Sentence::Fix(_)));
         let is_same_ending = is_explained || trial.run.ending == first.run.ending;
         others.push(if is_same_ending { label } else { format!("{label}: {}", trial.run.ending) });
     }

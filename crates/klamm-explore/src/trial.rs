@@ -72,6 +72,8 @@ pub(crate) struct Experiment<'a> {
 
 /// A trial that has no verdict yet.
 struct Progress {
+    /// The plan with which the trial started.
+    planned: Plan,
     /// The plan with its corrections.
     plan: Plan,
     /// The runs whose evidence is in `facts`.
@@ -125,6 +127,7 @@ impl Experiment<'_> {
     fn reach_verdict(&self, planned: &Plan, required_passes: usize) -> Result<Trial, Halt> {
         let only_inserts = planned.0.last().is_some_and(|step| step.action.inserts());
         let mut progress = Progress {
+            planned: planned.clone(),
             plan: planned.clone(),
             runs: Vec::new(),
             facts: Facts { required_passes, only_inserts, ..Facts::default() },
@@ -225,7 +228,7 @@ impl Experiment<'_> {
         if failed > 0 {
             let label = text::label(self.test, &progress.plan);
             let activity = format!("repeating {label}, which failed in {failed} of {fired} runs");
-            self.executor.runner.report(Event::Confirming(&activity));
+            self.executor.runner.report(Event::Confirming(self.test, &progress.planned, &activity));
         }
         let mut plan = progress.plan.clone();
         let run = self.run_until_hit(setup, &mut plan, progress);

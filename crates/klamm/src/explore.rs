@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use klamm_explore::{
-    Ending, Job, Language, OptionStyle, Options, Runner, Summary, TestResult, Workspace, text,
+    Ending, Job, Language, OptionStyle, Options, Runner, Sentence, Summary, TestResult, Workspace, text,
 };
 use klamm_report::TestReport;
 use klamm_test_support::{ENABLE_REPORT_HINT, Evidence, Report, ReportMode, Reporter};
@@ -196,7 +196,7 @@ fn write_reports(summary: &mut Summary<'_>, mode: ReportMode) {
         let (_, trial) = failure.trials[0];
         let (ReportMode::Html, Some(recording)) = (mode, &trial.run.recording) else { continue };
         let report = Report::for_current_test();
-        let (token, message) = (trial.plan.to_string(), failure.explanation.join("\n"));
+        let (token, message) = (trial.plan.to_string(), Sentence::join(&failure.explanation));
         let title = format!("{} under {token}", report.test_name());
         let written = std::fs::read(recording).and_then(|recording| {
             let contents = TestReport::new(&title, &recording)

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use klamm_explore::{Files, Options, Run, Summary, Verdict};
+use klamm_explore::{Files, Options, Run, Sentence, Summary, Verdict};
 use klamm_explore_plan::Plan;
 use klamm_report::TestReport;
 use klamm_sorted::SortedMap;
@@ -86,7 +86,7 @@ impl<'a> Reports<'a> {
         name: &str,
         test: Option<&str>,
         plan: &Plan,
-        explanation: &[String],
+        explanation: &[Sentence],
         run: &Run,
     ) -> Files {
         let mut files = Files::default();
@@ -96,7 +96,7 @@ impl<'a> Reports<'a> {
         if let Some(recording) = run.recording.as_ref().filter(|_| self.is_enabled) {
             let title =
                 format!("{} under {plan}", test.map_or_else(|| self.arguments.title(), str::to_owned));
-            let (failure, token) = (explanation.join("\n"), plan.to_string());
+            let (failure, token) = (Sentence::join(explanation), plan.to_string());
             let overview = report::named(&self.prefix, |overview| Ok(overview.file_name("html"))).ok();
             // A replay writes no overview.
             let overview = overview.filter(|_| self.arguments.replay.is_none());

@@ -88,7 +88,10 @@ impl<'a> Instance<'a> {
 
     /// Adds an event to the report of the run. `label` names it in one word.
     fn record(&self, label: &str, predicate: &str) {
-        let subject = self.title.replacen("the ", "The ", 1);
+        let mut subject = self.title.clone();
+        if let Some(first) = subject.get_mut(..1) {
+            first.make_ascii_uppercase();
+        }
         service_log::append(self.run_dir, label, &format!("{subject} {predicate}"));
     }
 

@@ -95,7 +95,7 @@ fn failure(failure: &Failure<'_>) -> Value {
         "class": failure.class.name(),
         "test": failure.trials[0].0.name(),
         "tokens": Vec::from_iter(failure.trials.iter().map(|(_, trial)| trial.plan.to_string())),
-        "explanation": Vec::from_iter(failure.explanation.iter().cloned().chain(suggestions)),
+        "explanation": Vec::from_iter(failure.explanation.iter().map(ToString::to_string).chain(suggestions)),
         "options": Vec::from_iter(failure.suggestions.iter().map(|suggestion| &suggestion.arguments)),
         "reproduce": failure.command,
         "snippet": failure.snippet,

@@ -79,10 +79,9 @@ impl Progress {
                 let label = text::label(test, plan);
                 state.current.push(Activity { text: label.clone(), label });
             }
-            Event::Confirming(clause) => {
-                if let Some(activity) =
-                    state.current.iter_mut().find(|activity| clause.contains(&activity.label))
-                {
+            Event::Confirming(test, planned, clause) => {
+                let label = text::label(test, planned);
+                if let Some(activity) = state.current.iter_mut().find(|activity| activity.label == label) {
                     clause.clone_into(&mut activity.text);
                 }
             }

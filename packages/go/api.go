@@ -86,14 +86,15 @@ func (s *klammProcess) sendFrom(source, method, path string, body, result any) e
 	}
 	if response.StatusCode >= http.StatusBadRequest {
 		var apiErr struct {
-			Error, Message string
-			Errors         []diagnostic
+			stepMessage
+			Error  string
+			Errors []diagnostic
 		}
 		if err := json.Unmarshal(text, &apiErr); err != nil {
 			return err
 		}
 		if steps, hasSteps := body.(script); hasSteps {
-			apiErr.Message = steps.reword(apiErr.Message, apiErr.Errors)
+			apiErr.Message = steps.describe(apiErr.stepMessage, apiErr.Errors)
 		}
 		return &Error{Name: ErrorName(apiErr.Error), Message: apiErr.Message}
 	}

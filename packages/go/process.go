@@ -2,7 +2,9 @@ package klamm
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -15,6 +17,9 @@ import (
 const (
 	startTimeout = 60 * time.Second
 	stopTimeout  = 5 * time.Second
+	helpTimeout  = 10 * time.Second
+	// exitUsage is the exit code for invalid arguments.
+	exitUsage = 2
 	// maxStderrBytes is the amount of stderr output that is retained.
 	maxStderrBytes = 1 << 16
 )
@@ -92,12 +97,20 @@ func serve(arguments []string, environment ...string) (*klammProcess, error) {
 	}
 	if isRecorded() {
 		process, err := start(path, append([]string{"serve", reportFlag}, arguments...), environment)
-		// Older klamm binaries do not support the flag.
-		if err == nil || !strings.Contains(err.Error(), "'"+reportFlag+"'") {
+		if err == nil || !rejectsReport(path) {
 			return process, err
 		}
 	}
 	return start(path, append([]string{"serve"}, arguments...), environment)
+}
+
+// rejectsReport reports whether the binary is too old to support --report.
+func rejectsReport(path string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), helpTimeout)
+	defer cancel()
+	var exit *exec.ExitError
+	err := exec.CommandContext(ctx, path, "serve", reportFlag, "--help").Run()
+	return errors.As(err, &exit) && exit.ExitCode() == exitUsage
 }
 
 func start(path string, arguments, environment []string) (*klammProcess, error) {

@@ -1,17 +1,11 @@
 package klamm
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
 
 	"klamm/internal/line"
-)
-
-var (
-	stepLine  = regexp.MustCompile(`✗ line \d+: `)
-	faultLine = regexp.MustCompile(` of line \d+$`)
 )
 
 // script is the body of a request that runs steps.
@@ -26,6 +20,20 @@ type origin struct {
 	// location is the line of the test as FILE:LINE, or "".
 	location string
 	isText   bool
+}
+
+// unfiredFault is a failure of a step session.
+type unfiredFault struct {
+	What, Expected, Actual string
+	FaultID                *int `json:"fault_id"`
+	// Fault is the fault's name and description, without the line of its step.
+	Fault string
+}
+
+// stepMessage is the message of a step that was rejected or failed.
+type stepMessage struct {
+	Message      string
+	WithoutLines string `json:"message_without_lines"`
 }
 
 // diagnostic is an error in a step.
@@ -44,13 +52,13 @@ func (s script) origin() origin {
 	return found
 }
 
-// reword removes the references to scenario text from a message, unless the test has written that text.
-func (s script) reword(message string, diagnostics []diagnostic) string {
+// describe returns a message that refers to scenario text only if the test has written that text.
+func (s script) describe(message stepMessage, diagnostics []diagnostic) string {
 	if s.isText() {
-		return message
+		return message.Message
 	}
 	if len(diagnostics) == 0 {
-		return stepLine.ReplaceAllString(message, "✗ ")
+		return cmp.Or(message.WithoutLines, message.Message)
 	}
 	var lines []string
 	for _, d := range diagnostics {
@@ -63,8 +71,8 @@ func (s script) reword(message string, diagnostics []diagnostic) string {
 func (a api) steps(steps any) {
 	a.Helper()
 	var outcome struct {
-		Held    bool
-		Message string
+		stepMessage
+		Held bool
 	}
 	body := script{Steps: steps}
 	a.post("/v1/steps", body, &outcome)
@@ -75,7 +83,7 @@ func (a api) steps(steps any) {
 		a.process.origins.LoadOrStore(fault.ID, from)
 	}
 	if !outcome.Held {
-		a.Fatal(&Failure{Message: body.reword(outcome.Message, nil)})
+		a.Fatal(&Failure{Message: body.describe(outcome.stepMessage, nil)})
 	}
 }
 
@@ -83,30 +91,20 @@ func (a api) steps(steps any) {
 func end(process *klammProcess) error {
 	var ended struct {
 		Held     bool
-		Failures []struct{ What, Expected, Actual string }
+		Failures []unfiredFault
 	}
 	if err := process.send("POST", "/v1/steps/end", nil, &ended); err != nil || ended.Held {
 		return err
 	}
-	var faults []faultState
-	if err := process.send("GET", "/v1/faults", nil, &faults); err != nil {
-		return err
-	}
-	// Earlier sessions can have equal faults, so the latest ones are matched first.
-	slices.Reverse(faults)
 	lines := make([]string, len(ended.Failures))
-	for at, failure := range slices.Backward(ended.Failures) {
-		found := slices.IndexFunc(faults, func(fault faultState) bool {
-			return fault.Fired == 0 && strings.Contains(failure.What, "("+fault.Text+")")
-		})
+	for at, failure := range ended.Failures {
 		var stored any
-		if found >= 0 {
-			stored, _ = process.origins.Load(faults[found].ID)
-			faults = slices.Delete(faults, found, found+1)
+		if failure.FaultID != nil {
+			stored, _ = process.origins.Load(*failure.FaultID)
 		}
 		from, isKnown := stored.(origin)
 		if isKnown && !from.isText {
-			failure.What = faultLine.ReplaceAllString(failure.What, "")
+			failure.What = failure.Fault
 			failure.Expected = "it fires at least once, or is marked with MayNotFire()"
 		}
 		if from.location != "" {

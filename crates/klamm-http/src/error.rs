@@ -15,14 +15,17 @@ pub(crate) struct ApiError {
     pub(crate) error: String,
     /// A human-readable description of the error, usually with a way to fix it.
     pub(crate) message: String,
+    /// For a fault step that failed, `message` without line numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) message_without_lines: Option<String>,
     /// The old name of `errors`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Vec<StepError>>")]
-    pub(crate) mistakes: Option<Value>,
+    pub(crate) mistakes: Option<Box<Value>>,
     /// The validation errors of invalid steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Vec<StepError>>")]
-    pub(crate) errors: Option<Value>,
+    pub(crate) errors: Option<Box<Value>>,
 }
 
 /// A syntax or validation error in a step, as reported by the scenario language.
@@ -40,6 +43,9 @@ struct StepError {
     label: String,
     /// A suggested fix.
     help: Option<String>,
+    /// `HEADER_AFTER_STEP` for a line that configures a cluster that is already running. Null for
+    /// other errors.
+    code: Option<String>,
 }
 
 impl ApiError {
@@ -48,6 +54,7 @@ impl ApiError {
             status: status.as_u16(),
             error: error.to_owned(),
             message: message.into(),
+            message_without_lines: None,
             mistakes: None,
             errors: None,
         }

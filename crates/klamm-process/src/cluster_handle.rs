@@ -169,15 +169,16 @@ impl ClusterHandle {
         if failures.is_empty() {
             return Ok(());
         }
-        let what = |failure: &JsonValue| failure.at("what").string_or_empty();
-        let find_fault = |what: &str| faults.iter().find(|fault| what.contains(&fault.fault));
-        let describe =
-            |what: String| find_fault(&what).map_or_else(|| what.clone(), |fault| self.describe(fault));
         let mut unfired = String::new();
         for failure in failures {
-            unfired += &format!("\n  {}", describe(what(failure)));
-            if let Some((_, matches)) = failure.at("actual").string_or_empty().split_once(": ") {
-                unfired += &format!("; {matches}");
+            let id = failure.at("fault_id").int_or_minus_one();
+            let description = match faults.iter().find(|fault| u32::try_from(id) == Ok(fault.id.0)) {
+                Some(fault) => self.describe(fault),
+                None => failure.at("what").string_or_empty(),
+            };
+            unfired += &format!("\n  {description}");
+            if let Some(reason) = failure.at("reason").as_text() {
+                unfired += &format!("; {reason}");
             }
         }
         let count =

@@ -25,11 +25,19 @@ pub struct ScenarioError {
     pub label: String,
     /// A suggested fix.
     pub help: Option<String>,
+    /// A machine-readable name, if callers handle this error specially.
+    pub code: Option<&'static str>,
 }
 
 impl ScenarioError {
     pub(crate) fn new(message: impl Into<String>, span: Span, label: impl Into<String>) -> Self {
-        Self { message: shortened(message.into()), span, label: shortened(label.into()), help: None }
+        Self {
+            message: shortened(message.into()),
+            span,
+            label: shortened(label.into()),
+            help: None,
+            code: None,
+        }
     }
 
     pub(crate) fn help(mut self, help: impl Into<String>) -> Self {

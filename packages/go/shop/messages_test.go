@@ -19,6 +19,7 @@ func TestUnfiredFaultNamesTheLineThatInjectedIt(t *testing.T) {
 	cluster.On("Produce").Drop()
 	cluster.Do(steps.Disk(1).Error("read"))
 	cluster.Run("settle\nfault JoinGroup do=drop")
+	cluster.On("Produce").MayNotFire().Drop()
 	message := fmt.Sprint(cluster.Try((*klamm.Cluster).End))
 	for _, want := range []string{
 		fmt.Sprintf("Produce request), injected at %s:%d\n    expected  it fires at least once, or is marked with MayNotFire", file, line+1),

@@ -465,7 +465,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
     } catch (error) {
       if (!(error instanceof InvalidStepsError)) throw error;
       let message = `${file}:\n${error.message}`;
-      if (error.mistakes.some((mistake) => mistake.message.includes("before the first step"))) {
+      if (error.mistakes.some((mistake) => mistake.code === "HEADER_AFTER_STEP")) {
         message +=
           "\nthe cluster is already running, so the file cannot configure it; use " +
           `\`klamm scenario run ${file}\` to run it on its own cluster`;

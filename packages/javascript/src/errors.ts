@@ -62,12 +62,15 @@ export interface Mistake {
   message: string;
   label: string;
   help: string | null;
+  /** `HEADER_AFTER_STEP` for a line that configures a cluster that is already running. */
+  code?: string | null;
 }
 
 /** An error response of the control API. */
 export interface Refusal {
   error: string;
   message: string;
+  message_without_lines?: string;
   mistakes?: Mistake[];
 }
 
@@ -77,11 +80,14 @@ export class RefusedError extends KlammError {
   readonly error: string;
   /** The diagnostics for invalid steps. */
   declare readonly mistakes: Mistake[];
+  /** The message without the line number of a failed fault step. */
+  declare readonly messageWithoutLines: string;
 
   constructor(refusal: Refusal) {
     super(refusal.message);
     this.error = refusal.error;
     set(this, "mistakes", refusal.mistakes ?? []);
+    set(this, "messageWithoutLines", refusal.message_without_lines ?? refusal.message);
   }
 
   /** Creates the most specific error class for an error response. */

@@ -1,5 +1,6 @@
 // The child process that runs the cluster.
 
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { StartError } from "./errors.js";
@@ -10,10 +11,18 @@ import { schedule, sleep } from "./timer.js";
 /** Startup takes milliseconds, but can be much slower on a loaded machine. */
 const START_MS = 60_000;
 const END_MS = 30_000;
+const HELP_MS = 10_000;
 /** The amount of stderr output that is retained. */
 const MAX_STDERR_CHARS = 8_000;
 /** The flag that makes klamm record the data for findings and the failure report. */
 const REPORT = "--report";
+/** The exit code for invalid arguments. */
+const EXIT_USAGE = 2;
+
+/** Returns whether the binary is too old to support `--report`. */
+function rejectsReport(binary: string): boolean {
+  return spawnSync(binary, ["serve", REPORT, "--help"], { stdio: "ignore", timeout: HELP_MS }).status === EXIT_USAGE;
+}
 
 /** The startup message that the binary prints when the cluster is ready. */
 export interface Ready {
@@ -66,8 +75,7 @@ export class KlammProcess {
       try {
         return await start("serve", REPORT);
       } catch (error) {
-        // Older klamm binaries do not support the flag.
-        if (!(error instanceof StartError && error.message.includes(`'${REPORT}'`))) throw error;
+        if (!(error instanceof StartError && rejectsReport(binary))) throw error;
       }
     }
     return start("serve");

@@ -19,6 +19,17 @@ interface Failure {
   what: string;
   expected: string;
   actual: string;
+  faultId?: number | null;
+  /** The fault's name and description, without the line of its step. */
+  fault: string;
+}
+
+/** The result of running steps. */
+interface Outcome {
+  held: boolean;
+  message: string;
+  messageWithoutLines?: string;
+  steps: Row[];
 }
 
 /** Runs a fault step, and returns its faults. */
@@ -32,34 +43,30 @@ export async function inject(api: Api, step: string | Line[]): Promise<FaultStat
 /** Runs steps, and returns their results. Throws `ExpectationError` if one fails. */
 export async function runSteps(api: Api, steps: string | Line[]): Promise<Row[]> {
   const origin = { call: new Error(), isText: typeof steps === "string" };
-  const outcome = await post<{ held: boolean; message: string; steps: Row[] }>(api, "steps", "steps", steps);
+  const outcome = await post<Outcome>(api, "steps", "steps", steps);
   for (const { id } of await api.get<FaultState[]>(["faults"])) {
     if (!api.faultOrigins.has(id)) api.faultOrigins.set(id, origin);
   }
   if (outcome.held) return outcome.steps;
-  const message = dedent(outcome.message);
-  throw new ExpectationError(origin.isText ? message : withoutLine(message), outcome.steps);
+  const message = origin.isText ? outcome.message : (outcome.messageWithoutLines ?? outcome.message);
+  throw new ExpectationError(dedent(message), outcome.steps);
 }
 
 /** Ends the step session. Describes the faults that never fired, if there are any. */
 export async function endSession(api: Api): Promise<string | undefined> {
   const { held, failures } = await api.post<{ held: boolean; failures: Failure[] }>(["steps", "end"]);
   if (held) return undefined;
-  // Earlier sessions can have equal faults, so the latest ones are matched first.
-  const unfired = (await api.get<FaultState[]>(["faults"])).filter(({ fired }) => fired === 0).reverse();
-  const described = failures.reverse().map(({ what, expected, actual }) => {
-    const at = unfired.findIndex(({ text }) => what.includes(`(${text})`));
-    const [fault] = at < 0 ? [] : unfired.splice(at, 1);
-    const origin = fault && api.faultOrigins.get(fault.id);
+  const described = failures.map(({ what, expected, actual, faultId, fault }) => {
+    const origin = api.faultOrigins.get(faultId ?? -1);
     if (origin && !origin.isText) {
-      what = what.replace(/ of line \d+$/, "");
+      what = fault;
       expected = "it fires at least once, or is marked with mayNotFire() ({ mayNotFire: true } in a step)";
     }
     const source = findSource(origin?.call);
     if (source) what += `, injected at ${source.file}:${source.line}`;
     return `${what}\n    expected  ${expected}\n    actual    ${actual}`;
   });
-  return described.reverse().join("\n");
+  return described.join("\n");
 }
 
 async function post<T>(api: Api, path: string, field: string, steps: string | Line[]): Promise<T> {
@@ -67,17 +74,13 @@ async function post<T>(api: Api, path: string, field: string, steps: string | Li
     return await api.post<T>([path], { [field]: steps });
   } catch (error) {
     if (typeof steps === "string" || !(error instanceof RefusedError)) throw error;
-    const message = error.mistakes.map(diagnostic).join("\n") || withoutLine(dedent(error.message));
+    const message = error.mistakes.map(diagnostic).join("\n") || dedent(error.messageWithoutLines);
     throw RefusedError.of({ error: error.error, message, mistakes: error.mistakes });
   }
 }
 
 function diagnostic({ message, label, help }: Mistake): string {
   return `${message} (${label})${help ? `; ${help}` : ""}`;
-}
-
-function withoutLine(message: string): string {
-  return message.replace(/✗ line \d+: /g, "✗ ");
 }
 
 /** Removes the common indentation from all lines. */

@@ -150,6 +150,7 @@ test("an unfired fault names the line that injected it", async (t) => {
   await cluster.on("Produce").drop();
   await cluster.run([step.disk(1, { error: "read" })]);
   await cluster.run("settle\nfault JoinGroup do=drop");
+  await cluster.on("Produce").mayNotFire().drop();
   const lines = (await cluster.end().catch((error) => error.message)).split("\n");
   const at = (offset) => `, injected at ${import.meta.filename}:${line + offset}`;
   assert.equal(lines[0], `fault (drop every Produce request)${at(1)}`);

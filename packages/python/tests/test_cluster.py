@@ -147,6 +147,8 @@ def test_unfired_fault_names_the_line_that_injected_it():
         cluster.on("Produce").drop()
         cluster.run([step.disk(1, error="read")])
         cluster.run("settle\nfault JoinGroup do=drop")
+        cluster.on("Produce").may_not_fire().drop()
+        cluster.run([step.disk(1, error="read", may_not_fire=True)])
         with pytest.raises(package.ExpectationError) as unfired:
             cluster.end()
     lines = str(unfired.value).splitlines()

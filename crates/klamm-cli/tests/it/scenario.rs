@@ -189,7 +189,7 @@ fn errors_are_printed_as_json_with_json_flag() {
     assert_eq!(errors.len(), 2, "{errors:?}");
     let expected = serde_json::json!({
         "file": invalid, "line": 2, "column": 3, "message": "unknown step `crahs`", "label": "not valid here",
-        "help": "did you mean `crash`?",
+        "help": "did you mean `crash`?", "code": null,
     });
     assert_eq!(errors[0], expected);
     for path in [&*invalid, "/nowhere/at/all.kdl"] {

@@ -5,7 +5,7 @@ use klamm_world::{Command, FaultId, FaultInfo, FaultStatus, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::steps::{Script, invalid_steps_error, message};
+use super::steps::{Script, check_injected, invalid_steps_error};
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::request::ApiRequest;
@@ -108,9 +108,7 @@ pub(super) fn routes() -> Vec<Route> {
                 let text = step.text();
                 let result = hosted.run_steps(request, |session| session.inject("step", &text))?;
                 let (entries, ids) = result.map_err(|errors| invalid_steps_error(&errors))?;
-                if let Some(message) = message(&entries) {
-                    return Err(ApiError::conflict("IMPOSSIBLE", message));
-                }
+                check_injected(&entries)?;
                 let status = |world: &World| {
                     ids.iter().filter_map(|id| world.fault_info(*id)).map(Fault::from).collect()
                 };

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use hyper::StatusCode;
-use klamm_scenario::report::{self, Failure, json, text};
+use klamm_scenario::report::{self, Failure, UnfiredFault, json, text};
 use klamm_scenario::{Line, Scenario, ScenarioErrors, Session, syntax};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::Error;
@@ -167,6 +167,8 @@ pub(super) struct Outcome {
     /// A human-readable failure message, with the expected and actual values and the events since
     /// the previous step.
     message: Option<String>,
+    /// `message` without line numbers, for a caller that generated the steps.
+    message_without_lines: Option<String>,
     /// Whether every step succeeded and every expectation passed.
     passed: bool,
 }
@@ -174,14 +176,36 @@ pub(super) struct Outcome {
 impl Outcome {
     pub(super) fn from_entries(entries: &[report::TimelineEntry]) -> Self {
         let passed = entries.iter().all(|entry| entry.failures.is_empty());
-        Self { held: passed, passed, message: message(entries), steps: json::entries(entries) }
+        let failed = failed_step(entries);
+        Self {
+            held: passed,
+            passed,
+            message: failed.map(message),
+            message_without_lines: failed.map(message_without_lines),
+            steps: json::entries(entries),
+        }
     }
 }
 
-/// Returns the human-readable failure message if the last step failed.
-pub(super) fn message(entries: &[report::TimelineEntry]) -> Option<String> {
-    let last = entries.last().filter(|entry| !entry.failures.is_empty())?;
-    Some(text::entries(std::slice::from_ref(last)).trim_end().to_owned())
+/// Returns the last step if it failed.
+fn failed_step(entries: &[report::TimelineEntry]) -> Option<&report::TimelineEntry> {
+    entries.last().filter(|entry| !entry.failures.is_empty())
+}
+
+fn message(failed: &report::TimelineEntry) -> String {
+    text::entries(std::slice::from_ref(failed)).trim_end().to_owned()
+}
+
+fn message_without_lines(failed: &report::TimelineEntry) -> String {
+    message(&report::TimelineEntry { line: 0, ..failed.clone() })
+}
+
+/// Returns an error if a step that injects a fault failed.
+pub(super) fn check_injected(entries: &[report::TimelineEntry]) -> Result<(), ApiError> {
+    let Some(failed) = failed_step(entries) else { return Ok(()) };
+    let mut error = ApiError::conflict("IMPOSSIBLE", message(failed));
+    error.message_without_lines = Some(message_without_lines(failed));
+    Err(error)
 }
 
 pub(super) fn invalid_steps_error(errors: &ScenarioErrors) -> ApiError {
@@ -190,19 +214,27 @@ pub(super) fn invalid_steps_error(errors: &ScenarioErrors) -> ApiError {
         "INVALID_STEPS",
         errors.render(false).trim().to_owned(),
     );
-    error.errors = Some(json::diagnostics([errors])["errors"].take());
+    error.errors = Some(Box::new(json::diagnostics([errors])["errors"].take()));
     error.mistakes.clone_from(&error.errors);
     error
 }
 
 /// A failed check.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, JsonSchema)]
 #[schemars(rename = "Unmet")]
 pub(super) struct FailedCheck {
     /// The subject of the check.
     what: String,
     expected: String,
     actual: String,
+    /// The line number of the step. For an unfired fault, that is the step that injected it.
+    line: Option<usize>,
+    /// The id of the fault that never fired.
+    fault_id: Option<u32>,
+    /// The name and the description of that fault. Step results do not have it.
+    fault: Option<String>,
+    /// The reason why no request matched that fault, if known. Step results do not have it.
+    reason: Option<String>,
 }
 
 /// The result of ending the step session.
@@ -221,7 +253,7 @@ pub(super) struct SessionResult {
 
 impl SessionResult {
     fn new(failures: Vec<FailedCheck>) -> Self {
-        let line = |FailedCheck { what, expected, actual }: &FailedCheck| {
+        let line = |FailedCheck { what, expected, actual, .. }: &FailedCheck| {
             format!("{what}\n    expected  {expected}\n    actual    {actual}")
         };
         let lines: Vec<_> = failures.iter().map(line).collect();
@@ -231,8 +263,10 @@ impl SessionResult {
 }
 
 impl From<Failure> for FailedCheck {
-    fn from(Failure { subject, expected, actual, .. }: Failure) -> Self {
-        Self { what: subject, expected, actual }
+    fn from(Failure { subject, expected, actual, unfired, .. }: Failure) -> Self {
+        let check = Self { what: subject, expected, actual, ..Self::default() };
+        let Some(UnfiredFault { id, line, description, reason }) = unfired else { return check };
+        Self { line: Some(line), fault_id: Some(id.0), fault: Some(description), reason, ..check }
     }
 }
 
@@ -267,6 +301,7 @@ pub(super) fn routes() -> Vec<Route> {
                     what: format!("the replayed fault {step}"),
                     expected: "it fires".to_owned(),
                     actual: "no matching request arrived; explore again for a new token".to_owned(),
+                    ..FailedCheck::default()
                 });
                 let failures: Vec<_> = failures.chain(unfired).collect();
                 // A test that fails here requests its findings and its report afterwards.

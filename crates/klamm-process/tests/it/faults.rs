@@ -54,6 +54,23 @@ fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
 }
 
 #[test]
+fn unfired_fault_is_distinguished_from_an_equal_one_that_may_not_fire() -> Result<(), Error> {
+    for is_first_required in [true, false] {
+        let cluster = local_binary::cluster().brokers(1).faults_must_fire().start_blocking()?;
+        let optional = || cluster.faults().on(ApiKey::Produce).may_not_fire().drop_request().map(drop);
+        if !is_first_required {
+            optional()?;
+        }
+        let (line, _) = (line!(), cluster.faults().on(ApiKey::Produce).drop_request()?);
+        optional()?;
+        let message = panic_message(|| drop(cluster));
+        assert!(message.starts_with("1 fault never fired"), "{message}");
+        assert!(message.contains(&format!(", injected at {}:{line}:", file!())), "{message}");
+    }
+    Ok(())
+}
+
+#[test]
 fn unfired_fault_is_allowed_by_default() -> Result<(), Error> {
     let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_response()?;

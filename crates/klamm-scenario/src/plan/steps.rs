@@ -54,11 +54,12 @@ impl Planner<'_> {
         if !is_header {
             self.steps_started |= !matches!(line.keyword.as_str(), "note" | "for-versions" | "when");
         } else if self.steps_started && !client {
-            let diagnostic = ScenarioError::new(
+            let mut diagnostic = ScenarioError::new(
                 format!("`{}` must come before the first step", line.keyword),
                 line.span,
                 "not allowed after a step",
             );
+            diagnostic.code = Some("HEADER_AFTER_STEP");
             self.diagnostics.push(match line.keyword.as_str() {
                 "topic" => diagnostic.help("use `create-topic` to create a topic during the run"),
                 "config" => diagnostic.help("use `alter-config` to change configuration during the run"),

@@ -39,6 +39,7 @@ pub fn diagnostics<'a>(files: impl IntoIterator<Item = &'a ScenarioErrors>) -> V
                 "message": diagnostic.message,
                 "label": diagnostic.label,
                 "help": diagnostic.help,
+                "code": diagnostic.code,
             })
         })
     });
@@ -48,7 +49,7 @@ pub fn diagnostics<'a>(files: impl IntoIterator<Item = &'a ScenarioErrors>) -> V
 /// Renders errors for unreadable files, in the same format as validation errors. An error without a
 /// file name prevented all files from running.
 pub fn read_errors<'a>(files: impl IntoIterator<Item = (Option<&'a str>, &'a str)>) -> Value {
-    let diagnostic = |(file, message)| json!({ "file": file, "line": null, "column": null, "message": message, "label": null, "help": null });
+    let diagnostic = |(file, message)| json!({ "file": file, "line": null, "column": null, "message": message, "label": null, "help": null, "code": null });
     error_report(files.into_iter().map(diagnostic).collect())
 }
 

@@ -577,7 +577,7 @@ class Cluster(Recipes, Waits):
             return self.run(Path(file).read_text(encoding="utf-8"))
         except InvalidStepsError as error:
             message = f"{file}:\n{error}"
-            if any("before the first step" in mistake["message"] for mistake in error.mistakes):
+            if any(mistake.get("code") == "HEADER_AFTER_STEP" for mistake in error.mistakes):
                 message += (
                     "\nthe cluster is already running, so the file cannot configure it; use "
                     f"`klamm scenario run {file}` to run it on its own cluster"

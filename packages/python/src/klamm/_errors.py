@@ -48,13 +48,16 @@ class RefusedError(KlammError):
         super().__init__(message)
         self.error = error
         self.mistakes = mistakes
+        self._message_without_lines = message
 
     @staticmethod
     def of(answer: dict[str, Any]) -> RefusedError:
         """Creates the most specific exception for an error response."""
         error = answer["error"]
         kind = RefusedError._kinds.get(error, RefusedError)
-        return kind(error, answer["message"], answer.get("mistakes") or [])
+        rejection = kind(error, answer["message"], answer.get("mistakes") or [])
+        rejection._message_without_lines = answer.get("message_without_lines", answer["message"])
+        return rejection
 
 
 class UnknownTopicOrPartitionError(RefusedError, error="UNKNOWN_TOPIC_OR_PARTITION"):

@@ -16,10 +16,23 @@ from klamm._errors import StartError
 # Startup takes milliseconds, but can be much slower on a loaded machine.
 START_SECONDS = 60
 END_SECONDS = 30
+HELP_SECONDS = 10
 # The amount of stderr output that is shown.
 MAX_STDERR_BYTES = 8_000
 # The flag that makes klamm record the data for findings and the failure report.
 REPORT = "--report"
+# The exit code for invalid arguments.
+EXIT_USAGE = 2
+
+
+def _rejects_report(binary: str) -> bool:
+    """Returns whether the binary is too old to support `--report`."""
+    command = [binary, "serve", REPORT, "--help"]
+    try:
+        ended = subprocess.run(command, capture_output=True, timeout=HELP_SECONDS, check=False)
+    except (OSError, subprocess.TimeoutExpired):
+        return False
+    return ended.returncode == EXIT_USAGE
 
 
 class Process:
@@ -33,9 +46,8 @@ class Process:
         if _report.recorded():
             try:
                 return Process(binary, ["serve", REPORT, *arguments], writes)
-            except StartError as error:
-                # Older klamm binaries do not support the flag.
-                if f"'{REPORT}'" not in str(error):
+            except StartError:
+                if not _rejects_report(binary):
                     raise
         return Process(binary, ["serve", *arguments], writes)
 

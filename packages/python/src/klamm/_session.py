@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from textwrap import dedent
 from typing import Any
@@ -37,8 +36,8 @@ class Session:
             self._origins.setdefault(fault["id"], origin)
         rows: list[dict[str, Any]] = outcome["steps"]
         if not outcome["held"]:
-            message = dedent(outcome["message"])
-            raise ExpectationError(message if origin.is_text else _without_line(message), rows)
+            message = None if origin.is_text else outcome.get("message_without_lines")
+            raise ExpectationError(dedent(message or outcome["message"]), rows)
         return rows
 
     def end(self, *path: str) -> None:
@@ -46,24 +45,19 @@ class Session:
         ended = self._api.post(*path)
         if ended["held"]:
             return
-        unfired = [fault for fault in self._api.get("faults") if not fault["fired"]]
-        # Earlier sessions can have equal faults, so the latest ones are matched first.
-        described = [self._describe(failure, unfired) for failure in reversed(ended["failures"])]
-        raise ExpectationError("\n".join(reversed(described)))
+        raise ExpectationError("\n".join(map(self._describe, ended["failures"])))
 
     def reset(self) -> None:
         """Resets the cluster, which then reuses the IDs of faults."""
         self._api.post("reset")
         self._origins.clear()
 
-    def _describe(self, failure: dict[str, str], unfired: list[dict[str, Any]]) -> str:
-        """Describes a failure, and removes its fault from `unfired`."""
+    def _describe(self, failure: dict[str, Any]) -> str:
+        """Describes a failure, with the line of the test that injected its fault."""
         what, expected = failure["what"], failure["expected"]
-        fault = next((fault for fault in reversed(unfired) if f"({fault['text']})" in what), None)
-        if fault is not None and (origin := self._origins.get(fault["id"])):
-            unfired.remove(fault)
+        if origin := self._origins.get(failure.get("fault_id", -1)):
             if not origin.is_text:
-                what = re.sub(r" of line \d+$", "", what)
+                what = failure["fault"]
                 expected = (
                     "it fires at least once, or is marked with may_not_fire() "
                     "(may_not_fire=True in a step)"
@@ -79,7 +73,7 @@ class Session:
             return self._api.post(path, body={field: [line.json() for line in steps]})
         except RefusedError as error:
             message = "\n".join(map(_diagnostic, error.mistakes))
-            error.args = (message or _without_line(dedent(str(error))),)
+            error.args = (message or dedent(error._message_without_lines),)
             raise
 
 
@@ -87,7 +81,3 @@ def _diagnostic(error: dict[str, Any]) -> str:
     return f"{error['message']} ({error['label']})" + (
         f"; {error['help']}" if error["help"] else ""
     )
-
-
-def _without_line(message: str) -> str:
-    return re.sub(r"✗ line \d+: ", "✗ ", message)

@@ -25,7 +25,7 @@ use crate::error::ApiError;
 use crate::request::ApiRequest;
 use crate::route::{Reply, Route, json};
 use crate::routes::faults::{Fault, NewFault, wait_until_fired};
-use crate::routes::steps::{Outcome, SessionResult, Steps, invalid_steps_error, message};
+use crate::routes::steps::{Outcome, SessionResult, Steps, check_injected, invalid_steps_error};
 use crate::routes::topics::NewTopic;
 
 /// The timeout for creating or deleting a topic.
@@ -82,9 +82,7 @@ const HANDLERS: &[(&str, Handler)] = &[
         let NewFault { step } = api_request.body(Some("step"))?;
         let result = proxied.run_steps(api_request, |session| session.inject("step", &step.text()))?;
         let (entries, ids) = result.map_err(|errors| invalid_steps_error(&errors))?;
-        if let Some(message) = message(&entries) {
-            return Err(ApiError::conflict("IMPOSSIBLE", message));
-        }
+        check_injected(&entries)?;
         json(ids.iter().filter_map(|id| proxied.proxy.fault(*id)).map(Fault::from).collect::<Vec<_>>())
     }),
     ("healFaults", |proxied, _| {

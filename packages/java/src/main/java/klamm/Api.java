@@ -86,7 +86,7 @@ final class Api {
     messages.addOrigin(get("/v1/faults").list(), steps instanceof String);
     if (!outcome.get("held").flag()) {
       String message = outcome.get("message").text();
-      throw Failure.of(steps instanceof String ? message : StepMessages.reword(message, List.of()));
+      throw Failure.of(steps instanceof String ? message : StepMessages.withoutScenarioText(outcome));
     }
   }
 
@@ -101,7 +101,7 @@ final class Api {
   void end(String path) {
     Json ended = post(path);
     if (!ended.get("held").flag()) {
-      throw Failure.of(messages.describeUnfired(ended.get("failures").list(), get("/v1/faults").list()));
+      throw Failure.of(messages.describeUnfired(ended.get("failures").list()));
     }
   }
 
@@ -204,7 +204,7 @@ final class Api {
     Json rejection = Json.read(response);
     String message = rejection.get("message").text();
     if (request instanceof Map<?, ?> fields && (fields.containsKey("step") || fields.get("steps") instanceof List)) {
-      message = StepMessages.reword(message, rejection.get("errors").list());
+      message = StepMessages.withoutScenarioText(rejection);
     }
     return new KlammException(rejection.get("error").text(), message);
   }

@@ -26,6 +26,9 @@ final class KlammProcess {
 
   private static final int START_SECONDS = 60;
   private static final int STOP_SECONDS = 5;
+  private static final int HELP_SECONDS = 10;
+  /** The exit code for invalid arguments. */
+  private static final int EXIT_USAGE = 2;
   /** The amount of stderr output that is retained. */
   private static final int MAX_STDERR_CHARS = 1 << 16;
 
@@ -66,8 +69,7 @@ final class KlammProcess {
       try {
         return start(arguments, exploreDirectory, binary, "serve", Report.ARGUMENT);
       } catch (KlammException e) {
-        // Older klamm binaries do not support the flag.
-        if (!e.getMessage().contains("'" + Report.ARGUMENT + "'")) {
+        if (!rejectsReport(binary)) {
           throw e;
         }
       }
@@ -92,6 +94,24 @@ final class KlammProcess {
       return new KlammProcess(builder.start(), command.contains(Report.ARGUMENT), isExplored);
     } catch (IOException e) {
       throw new KlammException("START_FAILED", "cannot start " + command.get(0) + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns whether the binary is too old to support {@code --report}. */
+  private static boolean rejectsReport(String binary) {
+    ProcessBuilder builder = new ProcessBuilder(binary, "serve", Report.ARGUMENT, "--help");
+    try {
+      Process help = builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+      try {
+        return help.waitFor(HELP_SECONDS, TimeUnit.SECONDS) && help.exitValue() == EXIT_USAGE;
+      } finally {
+        help.destroyForcibly();
+      }
+    } catch (IOException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
     }
   }
 

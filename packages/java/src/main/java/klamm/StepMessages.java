@@ -1,11 +1,8 @@
 package klamm;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -29,28 +26,16 @@ final class StepMessages {
   }
 
   /** Describes the failures of a step session, with the line of the test that injected each fault. */
-  String describeUnfired(List<Json> failures, List<Json> faults) {
-    List<Json> unfired = new ArrayList<>(faults);
-    unfired.removeIf(fault -> fault.get("fired").number() > 0);
-    // Earlier sessions can have equal faults, so the latest ones are matched first.
-    Collections.reverse(unfired);
-    Deque<String> described = new ArrayDeque<>();
-    for (int at = failures.size() - 1; at >= 0; at--) {
-      described.addFirst(describe(failures.get(at), unfired));
-    }
-    return String.join("\n", described);
+  String describeUnfired(List<Json> failures) {
+    return failures.stream().map(this::describe).collect(Collectors.joining("\n"));
   }
 
-  /** Describes a failure, and removes its fault from {@code unfired}. */
-  private String describe(Json failure, List<Json> unfired) {
-    String subject = failure.get("what").text();
-    Optional<Json> fault = unfired.stream().filter(it -> subject.contains("(" + it.get("text").text() + ")")).findFirst();
-    fault.ifPresent(unfired::remove);
-    Optional<Origin> origin = fault.map(it -> origins.get(it.get("id").id()));
-    String what = subject;
+  private String describe(Json failure) {
+    Optional<Origin> origin = Optional.ofNullable(origins.get(failure.get("fault_id").id()));
+    String what = failure.get("what").text();
     String expected = failure.get("expected").text();
     if (origin.isPresent() && !origin.get().isText()) {
-      what = subject.replaceFirst(" of line \\d+$", "");
+      what = failure.get("fault").text();
       expected = "it fires at least once, or is marked with mayNotFire()";
     }
     String location =
@@ -62,9 +47,10 @@ final class StepMessages {
   }
 
   /** Returns the message of a rejected or failed step, without references to scenario text. */
-  static String reword(String message, List<Json> diagnostics) {
+  static String withoutScenarioText(Json response) {
+    List<Json> diagnostics = response.get("errors").list();
     return diagnostics.isEmpty()
-        ? message.replaceAll("✗ line \\d+: ", "✗ ")
+        ? Objects.requireNonNullElse(response.get("message_without_lines").text(), response.get("message").text())
         : diagnostics.stream().map(StepMessages::diagnostic).collect(Collectors.joining("\n"));
   }
 

@@ -119,6 +119,7 @@ class FailuresTest {
     klamm.on("Produce").drop();
     klamm.run(Steps.disk(1).error("read"));
     klamm.run("settle\nfault JoinGroup do=drop");
+    klamm.on("Produce").mayNotFire().drop();
     List<String> lines = assertThrows(AssertionError.class, klamm::end).getMessage().lines().toList();
     String at = ", injected at src/test/java/shop/FailuresTest.java:";
     assertEquals("fault (drop every Produce request)" + at + (line + 1), lines.get(0));

@@ -53,17 +53,26 @@ final class ClusterSettings {
   }
 
   private Klamm start(Path file) {
-    Consumer<KlammOptions> cluster = options -> configure(options, file);
+    try {
+      return startOnAvailablePorts(options -> configure(options, file));
+    } catch (KlammException e) {
+      String message = e.getMessage().replaceFirst("\\Q" + file + "\\E(: line \\d+)?", "broker properties");
+      throw new IllegalStateException(message + "\nCorrect the embedded broker's settings; " + EmbeddedKafkaSelector.OPT_OUT, e);
+    }
+  }
+
+  private Klamm startOnAvailablePorts(Consumer<KlammOptions> cluster) {
     try {
       return Klamm.start(cluster.andThen(this::selectPorts));
     } catch (KlammException e) {
       // Spring's KRaft broker ignores `ports`, so such tests do not expect them to be free.
-      if (!isZooKeeper && ports[0] != 0 && e.getMessage().contains("already in use")) {
-        warn("ports " + Arrays.toString(ports) + " are not all free, so the embedded brokers use other ports");
-        return Klamm.start(cluster);
+      if (isZooKeeper || ports[0] == 0) {
+        throw e;
       }
-      String message = e.getMessage().replaceFirst("\\Q" + file + "\\E(: line \\d+)?", "broker properties");
-      throw new IllegalStateException(message + "\nCorrect the embedded broker's settings; " + EmbeddedKafkaSelector.OPT_OUT, e);
+      // If the ports were not the problem, this fails too.
+      Klamm started = Klamm.start(cluster);
+      warn("ports " + Arrays.toString(ports) + " are not all free, so the embedded brokers use other ports");
+      return started;
     }
   }
 

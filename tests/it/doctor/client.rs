@@ -9,8 +9,8 @@ use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, 
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use klamm_wire::messages::{
-    AddPartitionsToTxnRequest, GroupId, InitProducerIdRequest, JoinGroupRequest, OffsetCommitRequest,
-    ProduceRequest, SyncGroupRequest, TopicName, TransactionalId,
+    AddPartitionsToTxnRequest, EndTxnRequest, GroupId, InitProducerIdRequest, JoinGroupRequest,
+    OffsetCommitRequest, ProduceRequest, SyncGroupRequest, TopicName, TransactionalId,
 };
 use klamm_wire::{BatchBuilder, StrBytes};
 
@@ -196,8 +196,14 @@ pub(super) enum AddPartitions {
     Skip,
 }
 
-/// Starts a transaction, writes a record to partition 0 and leaves the transaction open.
-pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, add_partitions: AddPartitions) {
+/// Starts a transaction, writes a record to partition 0 and leaves the transaction open. Returns
+/// the request that aborts it.
+pub(super) fn begin_transaction(
+    bootstrap: &str,
+    id: &str,
+    topic: &str,
+    add_partitions: AddPartitions,
+) -> EndTxnRequest {
     let mut cluster = Cluster::connect(bootstrap).unwrap();
     let transactional_id = TransactionalId(text(id));
     let coordinator = transaction_coordinator(&mut cluster, id);
@@ -227,7 +233,23 @@ pub(super) fn begin_transaction(bootstrap: &str, id: &str, topic: &str, add_part
     let mut batch =
         BatchBuilder::new().producer(producer.producer_id.0, producer.producer_epoch, 0).transactional();
     batch.push(0, None, Some(b"open"), &[]);
-    send(bootstrap, topic, 0, batch, Some(transactional_id)).unwrap();
+    send(bootstrap, topic, 0, batch, Some(transactional_id.clone())).unwrap();
+    EndTxnRequest::default()
+        .with_transactional_id(transactional_id)
+        .with_producer_id(producer.producer_id)
+        .with_producer_epoch(producer.producer_epoch)
+}
+
+/// Writes a record to partition 0 in a transaction, and waits until that is aborted.
+pub(super) fn write_aborted_record(cluster: &klamm::blocking::Cluster, id: &str, topic: &str) {
+    let bootstrap = cluster.bootstrap_servers();
+    let abort = begin_transaction(&bootstrap, id, topic, AddPartitions::Send);
+    let marker = cluster.partition(topic, 0).unwrap().high_watermark();
+    let mut client = Cluster::connect(&bootstrap).unwrap();
+    let coordinator = transaction_coordinator(&mut client, id);
+    check_error(client.broker(coordinator).unwrap().send(3, &abort).unwrap().error_code, None).unwrap();
+    let is_written = || (cluster.partition(topic, 0).unwrap().high_watermark() > marker).then_some(());
+    wait_until(TIMEOUT, is_written).unwrap();
 }
 
 fn transaction_coordinator(cluster: &mut Cluster, id: &str) -> i32 {

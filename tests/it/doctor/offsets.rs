@@ -10,7 +10,9 @@ use klamm_wire::messages::{DeleteRecordsRequest, GroupId, StreamsGroupHeartbeatR
 use serde_json::{Value, json};
 
 use super::binary::{finding, gaps, kinds, klamm, report, subjects};
-use super::client::{AddPartitions, Member, begin_transaction, commit_without_member, produce};
+use super::client::{
+    AddPartitions, Member, begin_transaction, commit_without_member, produce, write_aborted_record,
+};
 use super::healthy;
 
 fn start() -> (Cluster, String) {
@@ -114,6 +116,32 @@ fn group_waiting_for_an_open_transaction_is_not_stalled() {
         ["app in orders-0: a transaction is open at offset 5, 501 records waiting"]
     );
     assert!(!report.to_string().contains("--reset-offsets"), "{report:#}");
+}
+
+#[test]
+fn aborted_records_are_not_a_backlog() {
+    let (cluster, at) = start();
+    let mut member = Member::join(&at, "app", "orders", 6);
+    let _new = Member::join(&at, "new", "orders", 6);
+    member.commit("orders", 0, 0);
+    commit_without_member(&at, "stopped", "orders", 0);
+    write_aborted_record(&cluster, "first", "orders");
+    write_aborted_record(&cluster, "second", "orders");
+    assert_eq!(kinds(&report(&at, "100ms")), ["group-empty"]);
+
+    produce(&at, "orders", 0, 1);
+    let report = report(&at, "100ms");
+    assert_eq!(kinds(&report), ["group-stands-still", "group-abandoned", "group-never-commits"]);
+}
+
+#[test]
+fn aborted_records_before_an_open_transaction_do_not_hide_it() {
+    let (cluster, at) = start();
+    let mut member = Member::join(&at, "app", "orders", 6);
+    member.commit("orders", 0, 0);
+    write_aborted_record(&cluster, "aborted", "orders");
+    begin_transaction(&at, "open", "orders", AddPartitions::Send);
+    assert_eq!(kinds(&report(&at, "100ms")), ["group-blocked"]);
 }
 
 #[test]

@@ -7,18 +7,29 @@ use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::{DescribeTransactionsRequest, MetadataRequest, TransactionalId};
 
 use super::topic_name;
+use crate::findings::Area;
 use crate::observed::Gap;
 
 /// A topic name and transactional id that no application uses.
 const PROBE_NAME: &str = "klamm-doctor-authorization-probe";
 
-/// If a gap is caused by `CLUSTER_AUTHORIZATION_FAILED`, replaces its reason with the missing
-/// permission.
-pub(super) fn explain_authorization_failure(gap: &mut Gap) {
-    if gap.reason.contains(&ErrorCode::ClusterAuthorizationFailed.to_string()) {
-        let operation = if gap.reason.contains("configs of broker") { "DescribeConfigs" } else { "Describe" };
-        gap.reason = missing_permission(operation, "the cluster");
+impl Gap {
+    /// Creates the gap for a failed request.
+    pub(super) fn of_error(area: Area, what: impl Into<String>, error: &anyhow::Error) -> Self {
+        Self::new(area, what, describe_error(error))
     }
+}
+
+/// Describes an error, or for `CLUSTER_AUTHORIZATION_FAILED` the missing permission.
+pub(super) fn describe_error(error: &anyhow::Error) -> String {
+    missing_cluster_permission("Describe", error).unwrap_or_else(|| format!("{error:#}"))
+}
+
+/// Returns the missing permission if a request that needs `operation` on the cluster was not
+/// authorized.
+pub(super) fn missing_cluster_permission(operation: &str, error: &anyhow::Error) -> Option<String> {
+    let is_unauthorized = error_code(error) == Some(ErrorCode::ClusterAuthorizationFailed);
+    is_unauthorized.then(|| missing_permission(operation, "the cluster"))
 }
 
 /// Formats the message for a missing permission.

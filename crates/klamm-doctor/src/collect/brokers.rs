@@ -48,9 +48,11 @@ impl Collector {
     pub(super) fn collect_brokers(&mut self) {
         match self.fenced_brokers() {
             Ok(fenced) => self.observed.offline_brokers.extend(fenced),
-            Err(error) => {
-                self.observed.gaps.push(Gap::new(Area::Brokers, "offline brokers without replicas", error))
-            }
+            Err(error) => self.observed.gaps.push(Gap::of_error(
+                Area::Brokers,
+                "offline brokers without replicas",
+                &error,
+            )),
         }
         for node in &self.nodes {
             if let Ok(..4) = node.connection.version::<DescribeLogDirsRequest>(5) {

@@ -8,6 +8,7 @@ use klamm_net_client::client::{OFFSETS_TOPIC, check_error};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::messages::{FindCoordinatorRequest, ListGroupsRequest};
 
+use super::authorization::describe_error;
 use super::{Collector, Node, members, offsets};
 use crate::findings::Area;
 use crate::observed::{Gap, Group, GroupsSample};
@@ -55,7 +56,7 @@ impl Collector {
         for (id, listed) in self.on_all_brokers(|node| (node.id, coordinated_groups(node, only))) {
             match listed {
                 Ok(listed) => groups.extend(listed),
-                Err(error) => drop(failed.insert(id, format!("{error:#}"))),
+                Err(error) => drop(failed.insert(id, describe_error(&error))),
             }
         }
         for broker in &self.observed.brokers {
@@ -77,7 +78,7 @@ impl Collector {
             }
         }
         if let Err(error) = self.check_coordinators(OFFSETS_TOPIC) {
-            self.observed.gaps.push(Gap::new(Area::Groups, "groups without a coordinator", error));
+            self.observed.gaps.push(Gap::of_error(Area::Groups, "groups without a coordinator", &error));
         }
     }
 

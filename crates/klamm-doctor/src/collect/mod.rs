@@ -1,6 +1,7 @@
 //! Collects a cluster's state with read-only requests, sent to each broker's advertised address.
 
 mod authorization;
+mod backlog;
 mod brokers;
 mod configs;
 mod groups;
@@ -68,6 +69,7 @@ pub fn collect(bootstrap: &str, options: &CollectOptions) -> anyhow::Result<Obse
     collector.collect_reassignments();
     collector.collect_brokers();
     collector.sample(options, Group::has_members);
+    collector.inspect_backlogs();
     collector.collect_transactions(options.max_transaction_age);
     collector.collect_quorum();
     Ok(collector.finish())
@@ -102,7 +104,7 @@ struct Node {
 impl Node {
     /// Returns the gap for a failed request to this broker.
     fn gap(&self, area: Area, what: &str, reason: &anyhow::Error) -> Gap {
-        Gap::new(area, format!("{what} of broker {}", self.id), reason)
+        Gap::of_error(area, format!("{what} of broker {}", self.id), reason)
     }
 }
 
@@ -127,17 +129,16 @@ impl Collector {
         collector.record_leaders(&metadata);
         if let Err(error) = authorization::check_all_topics_visible(&mut collector.bootstrap_connection) {
             collector.observed.has_hidden_topics = true;
-            collector.observed.gaps.push(Gap::new(
+            collector.observed.gaps.push(Gap::of_error(
                 Area::Partitions,
                 "other topics, and the lag in them",
-                error,
+                &error,
             ));
         }
         Ok(collector)
     }
 
     fn finish(mut self) -> Observed {
-        self.observed.gaps.iter_mut().for_each(authorization::explain_authorization_failure);
         self.observed.gaps.dyn_sort();
         self.observed.gaps.dedup();
         self.observed

@@ -16,7 +16,7 @@ use crate::observed::{Group, GroupPosition, LogOffsets, PartitionId, PositionSta
 
 const ACTION: &str = "fetch the committed offsets";
 const READ_UNCOMMITTED: i8 = 0;
-const READ_COMMITTED: i8 = 1;
+pub(super) const READ_COMMITTED: i8 = 1;
 
 /// A value for each partition, or the reason why it is unknown.
 type Results<T> = SortedMap<PartitionId, Result<T, String>>;

@@ -24,7 +24,7 @@ impl Collector {
             Err(error) if is_quorum_failure(&error) && connection.reconnect_if_broken().is_ok() => {
                 self.observed.quorum = Quorum::Unavailable(format!("{error:#}"));
             }
-            Err(error) => self.observed.gaps.push(Gap::new(Area::Controllers, "controllers", error)),
+            Err(error) => self.observed.gaps.push(Gap::of_error(Area::Controllers, "controllers", &error)),
         }
     }
 
@@ -34,7 +34,7 @@ impl Collector {
         match self.bootstrap_connection.query(13, &request) {
             Ok(metadata) if metadata.controller_id.0 >= 0 => {}
             Ok(_) => self.observed.quorum = Quorum::Unavailable("no broker is the controller".to_owned()),
-            Err(error) => self.observed.gaps.push(Gap::new(Area::Controllers, "controllers", error)),
+            Err(error) => self.observed.gaps.push(Gap::of_error(Area::Controllers, "controllers", &error)),
         }
     }
 }

@@ -1,11 +1,11 @@
 //! Collects the reassignments in progress, their throttles, and the data left to copy.
 
-use anyhow::Context as _;
 use klamm_net_client::client::{Connection, check_error};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::describe_log_dirs_request::DescribableLogDirTopic;
 use klamm_wire::messages::{DescribeLogDirsRequest, ListPartitionReassignmentsRequest};
 
+use super::authorization::missing_cluster_permission;
 use super::configs::{BROKER_RESOURCE, TOPIC_RESOURCE, describe_configs};
 use super::{Collector, topic_name};
 use crate::findings::Area;
@@ -16,10 +16,10 @@ impl Collector {
     /// them from their partitions, so that they do not count as out of sync.
     pub(super) fn collect_reassignments(&mut self) {
         if let Err(error) = self.list_reassignments() {
-            self.observed.gaps.push(Gap::new(Area::Partitions, "reassignments", error));
+            self.observed.gaps.push(Gap::of_error(Area::Partitions, "reassignments", &error));
         }
         if let Err(error) = self.find_throttles() {
-            self.observed.gaps.push(Gap::new(Area::Partitions, "replication throttles", error));
+            self.observed.gaps.push(Gap::of_error(Area::Partitions, "replication throttles", &error));
         }
     }
 
@@ -113,7 +113,7 @@ impl Collector {
                 Ok(reported) => drop(sizes.insert(id, reported)),
                 Err(error) => {
                     let what = format!("reassignment progress of broker {id}");
-                    self.observed.gaps.push(Gap::new(Area::Partitions, what, error));
+                    self.observed.gaps.push(Gap::of_error(Area::Partitions, what, &error));
                 }
             }
         }
@@ -137,7 +137,12 @@ fn broker_configs(
     let mut all = SortedMap::new();
     for name in ["", &id.to_string()] {
         for configs in describe_configs(connection, BROKER_RESOURCE, &[name], keys)?.into_values() {
-            all.extend(configs.with_context(|| format!("cannot describe the configs of broker {id}"))?);
+            all.extend(configs.map_err(|error| {
+                match missing_cluster_permission("DescribeConfigs", &error) {
+                    Some(permission) => anyhow::anyhow!(permission),
+                    None => error.context(format!("cannot describe the configs of broker {id}")),
+                }
+            })?);
         }
     }
     Ok(all)

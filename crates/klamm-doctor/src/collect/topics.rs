@@ -27,7 +27,7 @@ impl Collector {
         for topic in &metadata.topics {
             let Some(name) = topic.name.as_ref().map(|name| name.to_string()) else { continue };
             if let Err(error) = check_error(topic.error_code, None) {
-                self.observed.gaps.push(Gap::new(Area::Partitions, format!("topic {name}"), error));
+                self.observed.gaps.push(Gap::of_error(Area::Partitions, format!("topic {name}"), &error));
             }
             let mut partitions: Vec<_> = topic
                 .partitions
@@ -59,11 +59,11 @@ impl Collector {
     pub(super) fn collect_topics(&mut self) {
         let (connection, observed) = (&mut self.bootstrap_connection, &mut self.observed);
         if let Err(error) = fetch_min_isr(connection, &mut observed.topics) {
-            observed.gaps.push(Gap::new(Area::Durability, "min.insync.replicas", error));
+            observed.gaps.push(Gap::of_error(Area::Durability, "min.insync.replicas", &error));
         }
         for topic in &mut observed.topics {
             if let Err(error) = fetch_eligible_leaders(connection, topic) {
-                observed.gaps.push(Gap::new(Area::Partitions, "eligible leader replicas", error));
+                observed.gaps.push(Gap::of_error(Area::Partitions, "eligible leader replicas", &error));
             }
         }
     }

@@ -41,7 +41,7 @@ impl Collector {
             .and_then(|()| self.check_coordinators(TRANSACTION_STATE_TOPIC));
         if let Err(error) = &prepared {
             for what in ["long-running transactions", "hanging transactions"] {
-                self.observed.gaps.push(Gap::new(Area::Transactions, what, error));
+                self.observed.gaps.push(Gap::of_error(Area::Transactions, what, error));
             }
         }
         let filter = i64::try_from(max_age.as_millis()).unwrap_or(i64::MAX);

@@ -7,14 +7,11 @@ use klamm_sorted::DynSort as _;
 
 use super::offsets::missed;
 use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, records};
-use crate::observed::{Group, GroupPosition, PartitionId, PositionStatus};
+use crate::observed::{Backlog, Group, GroupPosition, MARKER_LAG, PartitionId, PositionStatus};
 use crate::shell::ToolCommand;
 
 /// Maximum number of groups or partitions for which a command is suggested.
 pub(super) const MAX_COMMANDS: usize = 3;
-/// A lag of one in a partition is ignored: the last record may be a transaction marker, which
-/// consumers never receive.
-pub(super) const MARKER_LAG: i64 = 1;
 
 /// Returns the Kafka tool for the group's type.
 pub(super) fn tool(context: RuleContext<'_>, group: &Group) -> ToolCommand {
@@ -90,7 +87,7 @@ pub(super) fn is_blocked(
         })
     };
     group.has_members()
-        && (0..=MARKER_LAG).contains(&distance)
+        && ((0..=MARKER_LAG).contains(&distance) || distance > 0 && position.backlog == Backlog::Invisible)
         && (context.observed.groups.len() > 1 || log.end - log.last_stable > context.max_lag())
         && history(context, group, partition).is_some_and(|history| history.iter().all(stayed_open))
 }
@@ -142,7 +139,7 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
     let has_high_lag = |group: &&Group| {
         let readable = group.consumed().filter(|(id, position)| !is_blocked(context, group, id, position));
         !is_empty_group(group)
-            && readable.filter_map(|(_, position)| position.lag).fold(0, i64::saturating_add)
+            && readable.filter_map(|(_, position)| position.visible_lag()).fold(0, i64::saturating_add)
                 > context.max_lag()
     };
     let mut groups: Vec<_> = context.observed.latest_groups().iter().filter(has_high_lag).collect();
@@ -175,6 +172,7 @@ fn is_stalled(
     context.observed.groups.len() > 1
         && group.has_members()
         && position.committed.is_some()
+        && position.backlog != Backlog::Invisible
         && missed(position).is_none()
         && history(context, group, partition).is_some_and(|history| history.iter().all(is_unchanged))
         && !is_blocked(context, group, partition, position)
@@ -191,9 +189,10 @@ pub(super) fn stalled(context: RuleContext<'_>) -> Option<Finding> {
             if let Some(member) = &position.member {
                 let _ = write!(detail, ", assigned to {member}");
             }
-            // The records up to an open transaction may all be aborted, and so never committed.
             if let Some(log) = position.log.filter(|log| (at..log.end).contains(&log.last_stable)) {
                 let _ = write!(detail, "; a transaction is open at offset {}", log.last_stable);
+            } else if position.backlog == Backlog::Unknown && group.commits_offsets() {
+                detail.push_str("; the records were not read, so possibly they are all aborted");
             } else if fallback.is_none() && group.commits_offsets() {
                 let reset = partition_command(context, group, "--reset-offsets", partition);
                 fallback = Some(Fallback {
@@ -272,7 +271,7 @@ fn delete(context: RuleContext<'_>, group: &Group) -> Fallback {
 }
 
 fn has_backlog(group: &Group) -> bool {
-    group.positions.values().any(|position| position.lag.is_some_and(|lag| lag > MARKER_LAG))
+    group.positions.values().any(|position| position.visible_lag().is_some_and(|lag| lag > MARKER_LAG))
 }
 
 pub(super) fn abandoned(context: RuleContext<'_>) -> Option<Finding> {
@@ -309,6 +308,12 @@ pub(super) fn empty(context: RuleContext<'_>) -> Option<Finding> {
     let subject = |group: &&Group| match group.lag() {
         None => Subject::new(&group.name, "no committed offsets"),
         Some(0) => Subject::new(&group.name, "no lag"),
+        Some(lag) if group.positions.values().any(|position| position.backlog == Backlog::Invisible) => {
+            Subject::new(
+                &group.name,
+                format!("lag {lag}, which may be only transaction markers and aborted records"),
+            )
+        }
         Some(lag) => Subject::new(&group.name, format!("lag {lag}, which may be only transaction markers")),
     };
     Some(Finding {

@@ -1,10 +1,8 @@
 //! Findings about committed offsets that are out of range, stale or missing.
 
-use super::groups::{
-    MARKER_LAG, MAX_COMMANDS, describe_subjects, history, is_blocked, partition_command, subject, tool,
-};
+use super::groups::{MAX_COMMANDS, describe_subjects, history, is_blocked, partition_command, subject, tool};
 use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, records};
-use crate::observed::{Group, GroupPosition, PartitionId, PositionStatus};
+use crate::observed::{Backlog, Group, GroupPosition, MARKER_LAG, PartitionId, PositionStatus};
 
 /// Returns the positions in subscribed topics, of the groups whose consumers commit offsets.
 fn positions(context: RuleContext<'_>) -> impl Iterator<Item = (&Group, &PartitionId, &GroupPosition)> {
@@ -95,6 +93,7 @@ pub(super) fn never_committed(context: RuleContext<'_>) -> Option<Finding> {
         let available = log.end - log.start;
         if history.iter().any(|earlier| earlier.status != PositionStatus::NoCommit)
             || available <= MARKER_LAG
+            || position.backlog == Backlog::Invisible
             || is_blocked(context, group, partition, position)
         {
             continue;

@@ -6,6 +6,10 @@ use klamm_sorted::SortedMap;
 
 use super::PartitionId;
 
+/// A lag of one in a partition is ignored: the last record may be a transaction marker, which
+/// consumers never receive.
+pub(crate) const MARKER_LAG: i64 = 1;
+
 /// A sample of all groups.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct GroupsSample {
@@ -94,6 +98,19 @@ pub struct GroupPosition {
     /// Whether the group has members, of which none subscribes to the topic.
     pub is_unsubscribed: bool,
     pub status: PositionStatus,
+    pub backlog: Backlog,
+}
+
+/// What a partition has between a group's committed offset and the last stable offset.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Backlog {
+    /// The records were not read.
+    #[default]
+    Unknown,
+    /// At least one record that every consumer receives.
+    Visible,
+    /// At most transaction markers and aborted records.
+    Invisible,
 }
 
 /// The offsets of a partition's log.
@@ -121,6 +138,14 @@ pub enum PositionStatus {
 }
 
 impl GroupPosition {
+    /// Returns the lag without a backlog of transaction markers and aborted records.
+    pub(crate) fn visible_lag(&self) -> Option<i64> {
+        match (self.backlog, self.log) {
+            (Backlog::Invisible, Some(log)) => self.lag.map(|lag| lag.min(log.end - log.last_stable)),
+            _ => self.lag,
+        }
+    }
+
     /// Returns the status as `klamm lag` reports it.
     pub const fn status_name(&self) -> &'static str {
         match self.status {

@@ -6,7 +6,8 @@ use std::fmt::{self, Display};
 
 use klamm_sorted::{SortedMap, SortedSet};
 
-pub use self::groups::{Group, GroupPosition, GroupsSample, LogOffsets, PositionStatus};
+pub(crate) use self::groups::MARKER_LAG;
+pub use self::groups::{Backlog, Group, GroupPosition, GroupsSample, LogOffsets, PositionStatus};
 use crate::findings::Area;
 
 /// A cluster's state, as reported by its brokers.

@@ -53,6 +53,11 @@ BUGS = {
     "go/assumes-no-offset-gaps": ("prices", "offset-gap"),
     "go/fails-on-tombstone": ("prices", "tombstone"),
 }
+# The fixes that klamm prints in the terms of a client library, instead of those in FIXES.
+LIBRARY_FIXES = {
+    "go/no-idempotence": "remove kgo.DisableIdempotentWrite",
+    "go/weak-acks": "remove kgo.DisableIdempotentWrite, and keep the default of kgo.RequiredAcks",
+}
 # For each bug, the start of the fix that klamm must print. The correct service applies it.
 FIXES = {
     "no-idempotence": "set enable.idempotence=true",
@@ -165,11 +170,12 @@ def explore_in_framework(language: str, service: str, bug: str) -> Result:
     return Result(ended.returncode == 0 and evidence in output, tokens, output)
 
 
-def has_advice(bug: str, fault: str, output: str) -> bool:
-    if FIXES[bug] is None:
+def has_advice(name: str, bug: str, fault: str, output: str) -> bool:
+    fix = LIBRARY_FIXES.get(name, FIXES[bug])
+    if fix is None:
         return "Usual fix: " not in output
     is_ambiguous = fault == "crash-after" and BOTH_CAUSES in output
-    return is_ambiguous or f"Usual fix: {FIXES[bug]}" in output
+    return is_ambiguous or f"Usual fix: {fix}" in output
 
 
 def check(name: str) -> bool:
@@ -184,7 +190,9 @@ def check(name: str) -> bool:
     else:
         result = explore_in_framework(language, service, bug)
     is_caught = any(re.match(f"{fault}[@.]", token) for token in result.failures)
-    is_expected = is_caught and has_advice(bug, fault, result.output) if bug else result.has_passed
+    is_expected = result.has_passed
+    if bug:
+        is_expected = is_caught and has_advice(name, bug, fault, result.output)
     if is_expected:
         print(f"{name}: {'caught by ' + fault if bug else 'passed'}", flush=True)
     else:

@@ -33,7 +33,8 @@ fn cases() -> Vec<Value> {
 fn other_program(client: &str) -> String {
     let program = match client {
         "java" => "Relay",
-        "franz-go" => "franz-relay",
+        "franz-go" => "franz-everyday",
+        "sarama" => "sarama-everyday",
         _ => "everyday.js",
     };
     let command = clients::extra_command(client, program, "").unwrap();

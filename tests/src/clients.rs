@@ -290,13 +290,14 @@ fn go() -> Result<()> {
     let mut build = Command::new("go");
     build.args(["build", "-o"]).arg(&home).args([
         "./franz",
-        "./franz-relay",
+        "./franz-everyday",
         "./franz-serializers",
         "./franz-slow-consumers",
         "./franz-token",
         "./franz-transactions",
         "./franz-typical",
         "./sarama",
+        "./sarama-everyday",
     ]);
     build.current_dir(workspace::clients().join("go"));
     run("go", build)

@@ -23,6 +23,7 @@ pub(crate) struct Sent {
     pub(crate) correlation_id: i32,
     pub(crate) client: StrBytes,
     pub(crate) request: Request,
+    pub(crate) version: i16,
     pub(crate) at: Moment,
     /// The fault that affected the request or its response.
     pub(crate) fault: Option<FaultRef>,
@@ -40,6 +41,8 @@ struct Connection {
     broker: NodeId,
     host: StrBytes,
     client: Option<StrBytes>,
+    /// The version of its latest ApiVersions request.
+    handshake_version: Option<i16>,
     closed: Option<(ClosedBy, Moment)>,
     pending: VecDeque<Sent>,
     /// The time at which the latest Fetch request ended.
@@ -68,7 +71,18 @@ pub(crate) struct Connections {
 impl Connections {
     pub(crate) fn open(&mut self, id: ConnectionId, broker: NodeId, host: StrBytes) {
         let (pending, fetch_ended) = Default::default();
-        self.all.insert(id, Connection { broker, host, client: None, closed: None, pending, fetch_ended });
+        self.all.insert(
+            id,
+            Connection {
+                broker,
+                host,
+                client: None,
+                handshake_version: None,
+                closed: None,
+                pending,
+                fetch_ended,
+            },
+        );
     }
 
     /// Marks a connection as closed, and returns the requests that will get no response.
@@ -135,13 +149,15 @@ impl Connections {
     }
 
     pub(crate) fn push(&mut self, sent: Sent) {
-        if let Some(library) = Library::of(&sent) {
+        let Some(connection) = self.all.get_mut(&sent.connection) else { return };
+        if matches!(sent.request, Request::ApiVersions(_)) {
+            connection.handshake_version = Some(sent.version);
+        }
+        if let Some(library) = Library::of(&sent, connection.handshake_version) {
             self.libraries.insert(sent.client.clone(), library);
         }
-        if let Some(connection) = self.all.get_mut(&sent.connection) {
-            connection.client = Some(sent.client.clone());
-            connection.pending.push_back(sent);
-        }
+        connection.client = Some(sent.client.clone());
+        connection.pending.push_back(sent);
     }
 
     /// Removes and returns the request that a response belongs to.

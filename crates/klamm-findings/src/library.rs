@@ -14,6 +14,7 @@ pub(crate) enum Library {
     /// kafka-python or aiokafka.
     Python,
     Franz,
+    Sarama,
     KafkaJs,
     #[default]
     Unknown,
@@ -22,12 +23,14 @@ pub(crate) enum Library {
 impl Library {
     /// Returns the library that a request names (KIP-511). KafkaJS and aiokafka send no name, but
     /// have a default `client.id`, and KafkaJS has its own name for an assignor.
-    pub(crate) fn of(sent: &Sent) -> Option<Self> {
+    /// `handshake_version` is the version of the connection's ApiVersions request.
+    pub(crate) fn of(sent: &Sent, handshake_version: Option<i16>) -> Option<Self> {
         match &sent.request {
             Request::ApiVersions(request) => match &*request.client_software_name {
                 "apache-kafka-java" => Some(Self::Java),
                 "kafka-python" => Some(Self::Python),
                 "kgo" => Some(Self::Franz),
+                "sarama" => Some(Self::Sarama),
                 name if name.contains("rdkafka") || name.starts_with("confluent-kafka") => {
                     Some(Self::Librdkafka)
                 }
@@ -35,6 +38,10 @@ impl Library {
                 "" if sent.client.starts_with("aiokafka-") => Some(Self::Python),
                 _ => None,
             },
+            // KafkaJS 2 supports no later versions. Java 2.1 to 2.3 also start with ApiVersions v2,
+            // but continue with a later Metadata version.
+            Request::Metadata(_) if handshake_version == Some(2) && sent.version == 6 => Some(Self::KafkaJs),
+            Request::Metadata(_) if &*sent.client == "sarama" => Some(Self::Sarama),
             Request::JoinGroup(request) => {
                 let is_kafkajs =
                     request.protocols.iter().any(|protocol| &*protocol.name == "RoundRobinAssigner");
@@ -51,7 +58,7 @@ impl Library {
             Self::Java => Fix::CommitAfterSendsJava,
             Self::Python => Fix::CommitAfterSendsPython,
             Self::Franz => Fix::CommitAfterSendsFranz,
-            Self::KafkaJs | Self::Unknown => Fix::CommitAfterSends,
+            Self::Sarama | Self::KafkaJs | Self::Unknown => Fix::CommitAfterSends,
         }
     }
 
@@ -62,12 +69,28 @@ impl Library {
 
     /// Returns the fix for a producer that is not idempotent.
     pub(crate) const fn enable_idempotence(self) -> Fix {
-        if matches!(self, Self::KafkaJs) { Fix::IdempotenceKafkaJs } else { Fix::Idempotence }
+        match self {
+            Self::Python => Fix::IdempotencePython,
+            Self::Franz => Fix::IdempotenceFranz,
+            Self::Sarama => Fix::IdempotenceSarama,
+            Self::KafkaJs => Fix::IdempotenceKafkaJs,
+            Self::Librdkafka | Self::Java | Self::Unknown => Fix::Idempotence,
+        }
     }
 
     /// Returns the fix for a producer that does not wait for replication.
     pub(crate) const fn acks_all(self) -> Fix {
-        if matches!(self, Self::KafkaJs) { Fix::IdempotenceKafkaJs } else { Fix::AcksAll }
+        match self.enable_idempotence() {
+            Fix::Idempotence => Fix::AcksAll,
+            // The fixes for specific libraries also set the acks.
+            fix => fix,
+        }
+    }
+
+    /// Returns `true` if an error for one partition makes the library treat its whole Produce
+    /// request as failed.
+    pub(crate) const fn fails_whole_request(self) -> bool {
+        matches!(self, Self::KafkaJs)
     }
 
     /// Returns `true` if the library's own retries keep a record's timestamp.

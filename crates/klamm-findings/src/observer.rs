@@ -166,6 +166,7 @@ impl Observer {
                     correlation_id: request.correlation_id,
                     client: client.unwrap_or_else(|| StrBytes::from_static_str("(no client.id)")),
                     request: request.request,
+                    version: request.api_version,
                     at: self.model.now,
                     fault: None,
                 };

@@ -5,7 +5,9 @@ import kafkajs from 'kafkajs'
 
 const [bootstrap, program, option] = process.argv.slice(2)
 const isFixed = option === '--fixed'
-const kafka = new kafkajs.Kafka({ brokers: bootstrap.split(','), logLevel: kafkajs.logLevel.NOTHING })
+// klamm must recognize a producer without the default client id.
+const clientId = program.startsWith('send-') ? 'shop' : undefined
+const kafka = new kafkajs.Kafka({ clientId, brokers: bootstrap.split(','), logLevel: kafkajs.logLevel.NOTHING })
 const consumers = []
 
 async function consume(groupId, subscription, eachMessage) {
@@ -42,6 +44,12 @@ const programs = {
   async 'send-order'() {
     const producer = await connectProducer(isFixed)
     await producer.send({ topic: 'orders', acks: isFixed ? -1 : 1, messages: [{ value: 'tea' }] })
+    await producer.disconnect()
+  },
+
+  async 'send-to-two-topics'() {
+    const producer = await connectProducer(isFixed)
+    await producer.sendBatch({ topicMessages: ['orders', 'audit'].map(topic => ({ topic, messages: [{ value: 'tea' }] })) })
     await producer.disconnect()
   },
 

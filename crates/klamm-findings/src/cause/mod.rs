@@ -106,6 +106,8 @@ pub struct FailedAttempt {
     pub broker: i32,
     /// The name of the error, or none if the producer received no response.
     pub error: Option<String>,
+    /// Whether the error was for another partition of the request.
+    pub is_for_other_partition: bool,
 }
 
 /// The way in which a consumer lost a partition.

@@ -201,6 +201,11 @@ impl fmt::Display for Cause {
 impl fmt::Display for FailedAttempt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.error {
+            Some(error) if self.is_for_other_partition => write!(
+                f,
+                "broker {} responded with {error} for another partition of the request",
+                self.broker
+            ),
             Some(error) => write!(f, "broker {} responded with {error}", self.broker),
             None => write!(f, "the producer received no response from broker {}", self.broker),
         }

@@ -13,6 +13,7 @@ mod partitions;
 mod reads;
 mod rejections;
 mod shares;
+mod static_members;
 mod stops;
 mod topics;
 
@@ -29,6 +30,7 @@ use self::partitions::MissingPartitions;
 use self::reads::Fetches;
 use self::rejections::Rejections;
 use self::shares::Shares;
+use self::static_members::StaticMembers;
 use self::stops::Senders;
 use crate::connections::Sent;
 use crate::consumers::{Consumers, Read};
@@ -129,6 +131,7 @@ pub(crate) struct Evidence {
     missing_partitions: MissingPartitions,
     senders: Senders,
     shares: Shares,
+    static_members: StaticMembers,
 }
 
 impl Evidence {
@@ -143,6 +146,7 @@ impl Evidence {
     pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
         self.clients.on_request(model, sent);
         self.groups.on_request(sent);
+        self.static_members.on_request(sent);
         self.fetches.on_request(sent);
         self.missing_partitions.on_request(model, world, sent);
         self.senders.observe(sent, model.now);
@@ -157,6 +161,7 @@ impl Evidence {
         response: Option<&Response>,
     ) {
         self.senders.observe(sent, model.now);
+        self.static_members.on_outcome(model, sent, response);
         let Some(response) = response else { return self.groups.on_no_response(sent) };
         self.clients.on_response(sent, response);
         self.rejections.on_response(model, world, sent, response);
@@ -166,7 +171,10 @@ impl Evidence {
 
     pub(crate) fn on_event(&mut self, model: &Model, event: &TraceEvent) {
         match &event.kind {
-            TraceKind::Group(event) => self.groups.on_event(model, event),
+            TraceKind::Group(event) => {
+                self.groups.on_event(model, event);
+                self.static_members.on_event(model, event);
+            }
             TraceKind::Share(event) => self.shares.on_event(model, event),
             kind => {
                 self.clients.on_event(model, kind);
@@ -205,6 +213,7 @@ impl<'a> Case<'a> {
     pub(crate) fn explain(&self, findings: &[Finding]) -> (Vec<Finding>, Vec<String>) {
         let mut ranked = self.connection_diagnoses();
         ranked.extend(self.rejection_diagnoses());
+        ranked.extend(self.static_member_diagnoses());
         let premature = self.producers.premature_commits(self.model, &self.reads);
         ranked.extend(premature.into_iter().map(|finding| (Rank::Likely, finding)));
         ranked.extend(self.read_diagnoses());

@@ -5,7 +5,7 @@ use std::time::Duration;
 use klamm_common::is_internal_topic;
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{ConnectionId, TopicPartition, TraceKind};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes, Uuid};
@@ -91,8 +91,16 @@ pub(super) struct Rejections {
     streaks: SortedMap<Key, Streak>,
     /// The streaks without a backoff, including those that ended.
     hurried: SortedMap<Key, Streak>,
-    /// The controller's message for each topic that could not be created automatically.
-    not_created: SortedMap<StrBytes, String>,
+    /// The topics that could not be created automatically.
+    not_created: SortedMap<StrBytes, NotCreated>,
+}
+
+/// The controller's reason for not creating a topic.
+#[derive(Debug)]
+struct NotCreated {
+    /// The name of the error code.
+    error: &'static str,
+    message: String,
 }
 
 /// Returns the resources in a response, with their error codes and messages.
@@ -194,6 +202,7 @@ const fn is_routine(error: ErrorCode) -> bool {
             | ErrorCode::RebalanceInProgress
             | ErrorCode::UnknownMemberId
             | ErrorCode::FencedMemberEpoch
+            | ErrorCode::FencedInstanceId
             | ErrorCode::DuplicateSequenceNumber
             | ErrorCode::ProducerFenced
             | ErrorCode::InvalidProducerEpoch
@@ -232,7 +241,7 @@ impl Rejections {
             TraceKind::TopicNotCreated { topic, error, message }
                 if *error != ErrorCode::TopicAlreadyExists.name() =>
             {
-                self.not_created.insert(topic.clone(), message.clone());
+                self.not_created.insert(topic.clone(), NotCreated { error, message: message.clone() });
             }
             TraceKind::TopicCreated { topic, .. } => drop(self.not_created.remove(topic)),
             _ => {}
@@ -244,6 +253,8 @@ impl Case<'_> {
     pub(super) fn rejection_diagnoses(&self) -> Vec<Diagnosis> {
         let Rejections { streaks, hurried, .. } = &self.evidence.rejections;
         let mut diagnoses: Vec<Diagnosis> = Vec::new();
+        // A client gets one diagnosis for each cause and error.
+        let mut reported: SortedSet<(&StrBytes, String, i16)> = SortedSet::new();
         for (key, streak) in streaks.iter().filter(|(_, streak)| self.is_in_test(streak.last)) {
             let Some((rank, cause, fix)) = self.explain_rejection(key, streak) else { continue };
             let (client, resource, api) = key;
@@ -255,12 +266,7 @@ impl Case<'_> {
             let mut finding =
                 about(key, note(FindingKind::RequestRejected, streak.first, &message, &cause, fix));
             finding.cause.take_if(|cause| cause.is_empty());
-            let is_same = |(_, other): &Diagnosis| {
-                other.client == finding.client
-                    && other.cause == finding.cause
-                    && other.message.ends_with(streak.error.name())
-            };
-            if !diagnoses.iter().any(is_same) {
+            if reported.insert((client, cause, streak.error.code())) {
                 diagnoses.push((rank, finding.with_count(streak.count)));
             }
         }
@@ -297,16 +303,28 @@ impl Case<'_> {
                 (format!("the ACLs do not allow {principal} {operation} on {resource}"), Some(Fix::Acl))
             }
             (ErrorCode::CoordinatorNotAvailable, Resource::Group(_) | Resource::TransactionalId(_)) => {
-                let (topic, fix) = match resource {
-                    Resource::Group(_) => ("__consumer_offsets", Fix::OffsetsReplicationFactor),
-                    _ => ("__transaction_state", Fix::TransactionsReplicationFactor),
+                let (topic, replication_fix, segment_fix) = match resource {
+                    Resource::Group(_) => {
+                        ("__consumer_offsets", Fix::OffsetsReplicationFactor, Fix::OffsetsSegmentBytes)
+                    }
+                    _ => (
+                        "__transaction_state",
+                        Fix::TransactionsReplicationFactor,
+                        Fix::TransactionsSegmentBytes,
+                    ),
                 };
                 match not_created(topic) {
-                    // After a fault, the cluster may have enough brokers, of which some are down.
-                    Some(reason) => (
-                        format!("{topic} cannot be created: {reason}"),
-                        (!self.model.has_faults()).then_some(fix),
-                    ),
+                    Some(NotCreated { error, message }) => {
+                        let fix = if *error == ErrorCode::InvalidReplicationFactor.name() {
+                            // After a fault, the cluster may have enough brokers, with some down.
+                            (!self.model.has_faults()).then_some(replication_fix)
+                        } else {
+                            // Of the topic's configs, only `segment.bytes` has a stricter limit
+                            // than the broker setting from which it is copied.
+                            (*error == ErrorCode::InvalidConfig.name()).then_some(segment_fix)
+                        };
+                        (format!("{topic} cannot be created: {message}"), fix)
+                    }
                     None if streak.count >= PERSISTENT => (detail, None),
                     None => return None,
                 }
@@ -318,7 +336,7 @@ impl Case<'_> {
                     return None;
                 }
                 let (cause, fix) = match (not_created(topic), self.similar_topic(topic)) {
-                    (Some(reason), _) => (format!("{topic} cannot be created: {reason}"), None),
+                    (Some(reason), _) => (format!("{topic} cannot be created: {}", reason.message), None),
                     (None, Some(other)) => {
                         (format!("{topic} does not exist, but {other} does"), Some(Fix::CorrectOrCreateTopic))
                     }

@@ -234,14 +234,19 @@ fn surviving<'a>(model: &Model, tries: &[Try<'a>]) -> impl Iterator<Item = (Try<
 }
 
 fn failure(attempt: &Attempt) -> FailedAttempt {
-    FailedAttempt { broker: attempt.broker.0, error: attempt.error().map(|error| error.name().to_owned()) }
+    FailedAttempt {
+        broker: attempt.broker.0,
+        error: attempt.other_error.or(attempt.error()).map(|error| error.name().to_owned()),
+        is_for_other_partition: attempt.other_error.is_some(),
+    }
 }
 
 /// Returns `true` if the application sent a record again, as opposed to its client library.
 pub(super) fn is_resend(model: &Model, failed: Try<'_>, retry: Try<'_>) -> bool {
     let has_new_timestamp = model.connections.library(&retry.attempt.client).keeps_timestamps()
         && failed.content.timestamp != retry.content.timestamp;
-    has_new_timestamp || failed.attempt.error().is_some_and(|error| !error.is_retriable())
+    has_new_timestamp
+        || failed.attempt.error().or(failed.attempt.other_error).is_some_and(|error| !error.is_retriable())
 }
 
 /// Returns `true` if the producer stopped waiting for a response on an intact connection.

@@ -43,6 +43,9 @@ pub(crate) struct Attempt {
     pub(crate) records: Vec<Content>,
     pub(crate) sent: Moment,
     pub(crate) outcome: Outcome,
+    /// The error for another partition of the request, if the client's library therefore treats
+    /// these acknowledged records as failed.
+    other_error: Option<ErrorCode>,
     pub(crate) ended: Moment,
     pub(crate) fault: Option<FaultRef>,
     /// The log entry of each record. Empty if nothing was appended.
@@ -65,7 +68,7 @@ impl Attempt {
         }
     }
 
-    /// Returns `true` if the producer has no reason to send the records again.
+    /// Returns `true` if the records are acknowledged, or need no acknowledgement.
     pub(crate) fn has_succeeded(&self) -> bool {
         self.outcome == Outcome::Acknowledged || self.acks == 0
     }
@@ -129,6 +132,7 @@ impl Producers {
                     records,
                     sent: sent.at,
                     outcome: Outcome::Pending,
+                    other_error: None,
                     ended: sent.at,
                     fault: None,
                     appended: Vec::new(),
@@ -204,6 +208,8 @@ impl Producers {
                 }
             }
         }
+        let fails_whole_request = model.connections.library(&sent.client).fails_whole_request();
+        let first_error = errors.values().find_map(|error| *error).filter(|_| fails_whole_request);
         for index in self.attempts_of(sent) {
             let attempt = &mut self.attempts[index];
             attempt.outcome = match errors.get(&attempt.partition) {
@@ -211,6 +217,7 @@ impl Producers {
                 Some(None) => Outcome::Acknowledged,
                 None => Outcome::NoResponse,
             };
+            attempt.other_error = first_error.filter(|_| attempt.outcome == Outcome::Acknowledged);
             (attempt.ended, attempt.fault) = (model.now, sent.fault);
             if attempt.outcome == Outcome::Rejected(ErrorCode::NotLeaderOrFollower) {
                 let log = model.logs.find(&attempt.partition);

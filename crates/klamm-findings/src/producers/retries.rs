@@ -3,7 +3,8 @@
 //! Only an idempotent producer marks its retries. A record therefore counts as a retry if the same
 //! client sent the same key, value and headers to the topic before, and did not receive an
 //! acknowledgement. If the first one was not written, its partition and its tracing headers can
-//! differ. A record that is sent again after its acknowledgement is a new record.
+//! differ. A record that is sent again after its acknowledgement is a new record, unless the
+//! library discards the acknowledgements in a response that also has an error.
 
 use std::collections::VecDeque;
 
@@ -50,7 +51,7 @@ pub(super) fn link(attempts: &[Attempt]) -> Vec<Vec<Try<'_>>> {
             }
             let tried = Try { attempt, content, entry: attempt.appended.get(position).copied() };
             records[index].push(tried);
-            if !attempt.has_succeeded() {
+            if !attempt.has_succeeded() || attempt.other_error.is_some() {
                 failed.entry(key).or_default().push_back((index, tried));
             }
         }

@@ -462,3 +462,31 @@ fn weak_evidence_follows_the_facts_without_a_cause_or_a_fix() {
          also: setup opened 10 connections for 10 Produce requests"
     );
 }
+
+#[test]
+fn late_join_of_a_static_member_explains_why_it_was_fenced() {
+    let mut cluster = Harness::new();
+    let Request::JoinGroup(join) = join_request("billing", TOPIC) else { unreachable!() };
+    let join = Request::JoinGroup(join.with_group_instance_id(Some("i1".into())));
+    cluster.on_next(ApiKey::JoinGroup, RequestAction::Delay(std::time::Duration::from_secs(5)));
+    let abandoned = cluster.connect("checker", 3);
+    assert!(cluster.call(abandoned, 5, join.clone()).is_none());
+    let client = cluster.connect("checker", 3);
+    let joined = body!(JoinGroup, cluster.call(client, 5, join));
+    cluster.advance(6_000);
+    let heartbeat = HeartbeatRequest::default()
+        .with_group_id(GroupId("billing".into()))
+        .with_group_instance_id(Some("i1".into()))
+        .with_member_id(joined.member_id)
+        .with_generation_id(joined.generation_id);
+    cluster.call(client, 3, Request::Heartbeat(heartbeat));
+
+    let analysis = cluster.analyze();
+    assert_first(
+        &analysis,
+        RequestRejected,
+        "Heartbeat request of checker for group billing failed with FENCED_INSTANCE_ID",
+    );
+    assert_first(&analysis, RequestRejected, "an earlier JoinGroup request of the same client");
+    assert!(analysis.diagnoses[0].fault.is_some() && analysis.diagnoses[0].fix.is_empty(), "{analysis}");
+}

@@ -361,6 +361,14 @@ def too_many_replicas(fixed):
 
 
 @case(
+    "--brokers 1 --config transaction.state.log.segment.bytes=100000",
+    "request-rejected",
+    ["__transaction_state cannot be created"],
+    "set transaction.state.log.segment.bytes to at least 1048576",
+    "--brokers 1 --config transaction.state.log.segment.bytes=1048576",
+    name="transaction-topic-segment-size",
+)
+@case(
     "--brokers 1 --config transaction.state.log.replication.factor=3",
     "request-rejected",
     ["__transaction_state cannot be created"],
@@ -368,7 +376,7 @@ def too_many_replicas(fixed):
     "--brokers 1",
 )
 def transaction_topic_replication(fixed):
-    """One broker cannot hold three replicas of the transaction log."""
+    """The transaction log cannot be created with these settings."""
     try:
         producer({"transactional.id": "shop-1"}).init_transactions(wait(fixed))
     except KafkaException as error:
@@ -387,6 +395,14 @@ def unknown_topic(fixed):
 
 
 @case(
+    "--brokers 1 --topic orders:1:1 --config offsets.topic.segment.bytes=100000",
+    "request-rejected",
+    ["__consumer_offsets cannot be created"],
+    "set offsets.topic.segment.bytes to at least 1048576",
+    "--brokers 1 --topic orders:1:1 --config offsets.topic.segment.bytes=1048576",
+    name="offsets-topic-segment-size",
+)
+@case(
     "--brokers 1 --topic orders:1:1 --config offsets.topic.replication.factor=3",
     "request-rejected",
     ["__consumer_offsets cannot be created"],
@@ -394,7 +410,7 @@ def unknown_topic(fixed):
     "--brokers 1 --topic orders:1:1",
 )
 def offsets_topic_replication(_fixed):
-    """One broker cannot hold three replicas of the offsets topic, so no group has a coordinator."""
+    """The offsets topic cannot be created with these settings, so no group has a coordinator."""
     send("orders", [b"tea"])
     expect(receive_and_close(consumer("orders"), 1), [b"tea"])
 

@@ -31,7 +31,7 @@ from support import (
     next_message,
     receive,
     receive_and_close,
-    run_kafkajs,
+    run_other_program,
     send,
     settings,
     steps,
@@ -302,7 +302,7 @@ def long_pause(fixed):
     needs="kafkajs",
 )
 def one_group_two_topics(fixed):
-    run_kafkajs("two-topics", fixed)
+    run_other_program("two-topics", fixed)
 
 
 @case(
@@ -314,7 +314,7 @@ def one_group_two_topics(fixed):
 )
 def kafkajs_starts_at_the_end(fixed):
     send("orders", [b"tea"])
-    run_kafkajs("from-beginning", fixed)
+    run_other_program("from-beginning", fixed)
 
 
 # Share groups
@@ -372,3 +372,27 @@ def share_delivery_limit(_fixed):
             reader.acknowledge(message, AcknowledgeType.RELEASE)
         reader.commit_sync()
     expect(len(acquire(reader, 1)), 1)
+
+
+@case(
+    "--topic orders:2:3",
+    "request-rejected",
+    ["FENCED_INSTANCE_ID", "JoinGroup request of second with the same group.instance.id"],
+    "give each consumer that runs at the same time its own group.instance.id",
+)
+def shared_instance_id(fixed):
+    """The second consumer replaces the first, for which that is a fatal error."""
+    first = consumer("orders", {"group.instance.id": "one"}, "first")
+    await_assignment(first)
+    second = consumer("orders", {"group.instance.id": "two" if fixed else "one"}, "second")
+
+    def share_partitions():
+        for reader in (first, second):
+            message = reader.poll(0.05)
+            if message is not None and message.error() is not None:
+                raise TestFailed(message.error())
+        return len(first.assignment()) == len(second.assignment()) == 1
+
+    expect(eventually(share_partitions, wait(fixed)), True)
+    first.close()
+    second.close()

@@ -21,7 +21,7 @@ from support import (
     next_message,
     producer,
     receive_and_close,
-    run_kafkajs,
+    run_other_program,
     send,
     settings,
     steps,
@@ -56,17 +56,62 @@ def lost_acknowledgement(fixed):
 KAFKAJS_IDEMPOTENCE = "create the producer with idempotent: true, and send with acks: -1"
 
 
-@case(REPLICATED, "record-duplicated", ["not idempotent"], KAFKAJS_IDEMPOTENCE, needs="kafkajs")
-def kafkajs_lost_acknowledgement(fixed):
+def lost_acknowledgement_case(client, fix):
+    name = f"{client}-lost-acknowledgement"
+    return case(REPLICATED, "record-duplicated", ["not idempotent"], fix, name=name, needs=client)
+
+
+@lost_acknowledgement_case("kafkajs", KAFKAJS_IDEMPOTENCE)
+@lost_acknowledgement_case(
+    "franz-go", "remove kgo.DisableIdempotentWrite, and keep the default of kgo.RequiredAcks"
+)
+@lost_acknowledgement_case(
+    "sarama",
+    "set Producer.Idempotent = true, Producer.RequiredAcks = sarama.WaitForAll"
+    " and Net.MaxOpenRequests = 1",
+)
+def lost_acknowledgement_in_another_language(fixed):
     steps("lose-ack orders")
-    run_kafkajs("send-order", fixed)
+    run_other_program("send-order", fixed)
+    expect(stored("orders"), ["tea"])
+
+
+@case(
+    REPLICATED,
+    "record-duplicated",
+    ["not idempotent"],
+    "create the producer with enable_idempotence=True and acks='all'",
+)
+def kafka_python_lost_acknowledgement(fixed):
+    from kafka import KafkaProducer
+
+    steps("lose-ack orders")
+    servers = settings("")["bootstrap.servers"]
+    acks = "all" if fixed else 1
+    writer = KafkaProducer(bootstrap_servers=servers, enable_idempotence=fixed, acks=acks)
+    writer.send("orders", b"tea").get(DEADLINE)
+    writer.close()
+    expect(stored("orders"), ["tea"])
+
+
+@case(
+    "--brokers 1 --topic orders:1 --topic audit:1",
+    "record-duplicated",
+    ["orders-0", "NOT_ENOUGH_REPLICAS for another partition of the request"],
+    KAFKAJS_IDEMPOTENCE,
+    needs="kafkajs",
+)
+def kafkajs_partly_rejected_request(fixed):
+    """KafkaJS sends the whole request again, including the records that were acknowledged."""
+    steps("fault Produce topic=audit first=1 error=NOT_ENOUGH_REPLICAS")
+    run_other_program("send-to-two-topics", fixed)
     expect(stored("orders"), ["tea"])
 
 
 @case(REPLICATED, "record-lost", ["acks=1"], KAFKAJS_IDEMPOTENCE, needs="kafkajs")
 def kafkajs_weak_acknowledgement(fixed):
     steps("lose-unreplicated-records orders-0")
-    run_kafkajs("send-order", fixed)
+    run_other_program("send-order", fixed)
     expect(stored("orders"), ["tea"])
 
 

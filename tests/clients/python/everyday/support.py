@@ -81,7 +81,7 @@ def other_program(*arguments):
     ]
 
 
-def run_kafkajs(name, fixed):
+def run_other_program(name, fixed):
     expect(
         subprocess.run(other_program(name, *["--fixed"] * fixed), timeout=2 * DEADLINE).returncode,
         0,

@@ -1,4 +1,4 @@
-// Copies the topic in to out, for python/everyday: franz-relay BOOTSTRAP relay [--fixed]
+// The franz-go programs of python/everyday: franz-everyday BOOTSTRAP relay|send-order [--fixed]
 package main
 
 import (
@@ -14,11 +14,35 @@ import (
 
 func main() {
 	isFixed := slices.Contains(os.Args, "--fixed")
+	brokers := kgo.SeedBrokers(strings.Split(os.Args[1], ",")...)
+	if os.Args[2] == "relay" {
+		relay(brokers, isFixed)
+	} else {
+		sendOrder(brokers, isFixed)
+	}
+}
+
+func sendOrder(brokers kgo.Opt, isFixed bool) {
+	options := []kgo.Opt{brokers, kgo.ClientID("shop"), kgo.MetadataMinAge(100 * time.Millisecond)}
+	if !isFixed {
+		options = append(options, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
+	}
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer client.Close()
+	if err := client.ProduceSync(context.Background(), &kgo.Record{Topic: "orders", Value: []byte("tea")}).FirstErr(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+// relay copies the topic in to out.
+func relay(brokers kgo.Opt, isFixed bool) {
 	commits := kgo.AutoCommitInterval(200 * time.Millisecond)
 	if isFixed {
 		commits = kgo.DisableAutoCommit()
 	}
-	brokers := kgo.SeedBrokers(strings.Split(os.Args[1], ",")...)
 	client, err := kgo.NewClient(brokers, kgo.ConsumerGroup("relay"), kgo.ConsumeTopics("in"), commits, kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
 		log.Fatal(err)

@@ -376,7 +376,9 @@ impl fmt::Display for Finding {
         }
         if let Some(cause) = &self.cause {
             write!(f, "\n  cause: {cause}")?;
-            if let Some(fault) = self.fault.as_ref().filter(|fault| !self.message.contains(&fault.label())) {
+            let message_names_fault =
+                matches!(self.kind, FindingKind::ConsumerStopped | FindingKind::ProducerStopped);
+            if let Some(fault) = self.fault.as_ref().filter(|_| !message_names_fault) {
                 write!(f, " ({})", fault.label())?;
             }
         }

@@ -29,7 +29,8 @@ pub struct SegmentOutlook {
 }
 
 impl Log {
-    /// Describes the segment that contains an offset, or returns `None` if the log does not have it.
+    /// Describes the segment that contains an offset, or returns `None` if the log does not have
+    /// it.
     pub fn outlook(&self, offset: i64, now_ms: i64) -> Option<SegmentOutlook> {
         let index = self.floor_segment(offset).filter(|_| offset < self.log_end_offset)?;
         let (older_and_own, later) = self.segments.split_at(index + 1);

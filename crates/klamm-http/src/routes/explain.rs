@@ -31,7 +31,8 @@ struct ExplainQuery {
     read_committed: Option<bool>,
     /// Instead of a partition, a group. Explains why it is rebalancing or not making progress.
     group: Option<String>,
-    /// Instead of a partition, a `transactional.id`. Explains why its transactions do not start or end.
+    /// Instead of a partition, a `transactional.id`. Explains why its transactions do not start or
+    /// end.
     transactional_id: Option<String>,
     /// Instead of a partition, `true` to explain how the leaders are spread over the brokers.
     leaders: Option<bool>,

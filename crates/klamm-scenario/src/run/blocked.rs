@@ -77,8 +77,8 @@ fn expects_error(step: &Step) -> bool {
 }
 
 impl<T: Backend> Runner<T> {
-    /// Explains what is blocked after a wait, an expectation or an error. An explanation is repeated
-    /// only after a change of its partition or its causes, a fault or an admin request.
+    /// Explains what is blocked after a wait, an expectation or an error. An explanation is
+    /// repeated only after a change of its partition or its causes, a fault or an admin request.
     pub(super) fn find_blocked(&mut self, step: &Step, took: Duration, failures: &[Failure]) {
         match step {
             Step::Send { send, .. } => {
@@ -138,8 +138,8 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    /// Explains the symptoms that the partitions' explanations do not account for. Returns `true` if
-    /// any symptom has a block or a cause.
+    /// Explains the symptoms that the partitions' explanations do not account for. Returns `true`
+    /// if any symptom has a block or a cause.
     fn explain_symptoms(&mut self, symptoms: &[Symptom], before: &SortedMap<String, Explained>) -> bool {
         let mut is_named = false;
         let mut remaining = MAX_EXPLAINED;

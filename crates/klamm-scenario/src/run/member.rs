@@ -212,6 +212,8 @@ fn describe_error(error: &ClientError) -> String {
             let divergent = divergent.map(|(at, epoch)| format!("; epoch {epoch} ends at offset {at}"));
             format!("{partition} was truncated below offset {offset}{}", divergent.unwrap_or_default())
         }
+        // A consumer retries after `request.timeout.ms`.
+        ClientError::RequestTimedOut => "did not complete within default.api.timeout.ms (60 s)".to_owned(),
         error => error.to_string(),
     }
 }

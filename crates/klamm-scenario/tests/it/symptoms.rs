@@ -9,11 +9,12 @@ fn offline_offsets_partition_leaves_a_group_without_a_coordinator() {
     assert_shows(
         &format!(
             "config offsets.topic.replication.factor=1\n{GROUP}\npoll m at-least=1\ncommit m\n\
-             expect {{ group billing coordinator=3; }}\ncrash 3\nadvance 15s"
+             expect {{ group billing coordinator=3; }}\ncrash 3\nadvance 15s\ncommit m error=REQUEST_TIMED_OUT"
         ),
         &[
             "Group billing has no coordinator, because __consumer_offsets-9 has no leader.",
             "broker 3 crashed",
+            "m: did not complete within default.api.timeout.ms",
         ],
     );
 }

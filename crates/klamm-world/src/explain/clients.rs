@@ -105,8 +105,8 @@ impl Explainer<'_> {
         })
     }
 
-    /// Explains what stops the requests of clients to a broker. Adds nothing if they can succeed, and
-    /// otherwise starts with `prefix`, and calls the broker `role`, such as `its leader`.
+    /// Explains what stops the requests of clients to a broker. Adds nothing if they can succeed,
+    /// and otherwise starts with `prefix`, and calls the broker `role`, such as `its leader`.
     pub(super) fn explain_client_route(
         &mut self,
         broker: NodeId,
@@ -138,7 +138,8 @@ impl Explainer<'_> {
         self.name_client_faults(broker, requests);
     }
 
-    /// Names the faults that disturb the requests of clients to a broker, unless they have been named.
+    /// Names the faults that disturb the requests of clients to a broker, unless they have been
+    /// named.
     pub(super) fn explain_client_delays(&mut self, broker: NodeId, role: &str, requests: ClientRequests<'_>) {
         let faults = self.draft(|draft| draft.name_client_faults(broker, requests));
         if self.adds_cause(&faults) {

@@ -30,8 +30,8 @@ impl World {
         (!explainer.reasons.is_empty()).then(|| explainer.finish())
     }
 
-    /// Explains what keeps brokers from giving a new idempotent producer an id, or returns `None` if
-    /// nothing does.
+    /// Explains what keeps brokers from giving a new idempotent producer an id, or returns `None`
+    /// if nothing does.
     #[doc(hidden)]
     pub fn producer_id_blockers(&self) -> Option<Explanation> {
         let mut explainer = Explainer::new(self, Scope::default());

@@ -8,8 +8,8 @@ use super::Verdicts;
 use super::play::{Play, t0};
 use super::symptom::{SYMPTOMS, Symptom};
 
-/// The time that a client tries before it gives up, in seconds. It is longer than the timeouts after
-/// which a cluster recovers by itself, except for those of a rebalance.
+/// The time that a client tries before it gives up, in seconds. It is longer than the timeouts
+/// after which a cluster recovers by itself, except for those of a rebalance.
 const CLIENT_TIMEOUT: u64 = 100;
 /// The time that a cluster gets to recover, in seconds. It includes a periodic election.
 const RECOVERY_TIME: u64 = 420;

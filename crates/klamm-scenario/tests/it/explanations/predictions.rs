@@ -122,7 +122,8 @@ pub(super) fn check(play: &Play, verdicts: &mut Verdicts) {
     }
 }
 
-/// Checks that the removal of a lagging or silent replica is predicted, if it has one certain cause.
+/// Checks that the removal of a lagging or silent replica is predicted, if it has one certain
+/// cause.
 fn check_completeness(play: &Play, future: &Future, verdicts: &mut Verdicts) {
     let Some(status) = play.partition(&t0()) else { return };
     let is_certain = !["delay", "slow=", "full=", "-response", "one-way", "begin-stop"]

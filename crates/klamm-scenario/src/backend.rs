@@ -139,6 +139,12 @@ pub trait Backend: Transport {
     fn set_client_id(&mut self, client: u32, name: &str);
     /// Takes the unexpected problems since the last call, such as a node that failed to start.
     fn take_problems(&mut self) -> Vec<String>;
+
+    /// Takes the connections that were closed after `connections.max.idle.ms`, each with the name
+    /// of its client, unless that is a simulated one.
+    fn take_idle_closes(&mut self) -> Vec<(klamm_world::IdleClose, Option<String>)> {
+        Vec::new()
+    }
     /// Takes the errors of the faults that were rejected since the last call.
     fn take_rejected_faults(&mut self) -> Vec<String>;
 

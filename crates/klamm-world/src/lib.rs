@@ -96,6 +96,8 @@ pub use status::{
     ClusterStatus, GroupStatus, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus,
 };
 pub use tap::{ClientMessage, ClientTraffic, Tapped, Traffic};
+#[doc(hidden)]
+pub use world::IdleClose;
 pub use world::{ForkError, World, cluster_id};
 
 // Old names, which keep working.

@@ -27,6 +27,7 @@ use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
 use crate::tap::{ClientTraffic, Tapped};
 
+pub use self::idle_connections::IdleClose;
 use self::replication_fast_path::FastPath;
 use self::schema_registry::SchemaRegistry;
 
@@ -548,6 +549,7 @@ mod connections;
 mod fault;
 mod fork;
 mod idle;
+mod idle_connections;
 mod inspect;
 mod lifecycle;
 mod messages;

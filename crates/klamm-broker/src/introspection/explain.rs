@@ -178,6 +178,13 @@ impl Broker {
         replication_factor_of(&self.components.services.config, self.image(), topic)
     }
 
+    /// Returns `connections.max.idle.ms`, or `None` if it is disabled.
+    pub fn max_idle(&self) -> Option<Duration> {
+        let millis =
+            self.components.services.config.get(klamm_common::config::broker::CONNECTIONS_MAX_IDLE_MS);
+        u64::try_from(millis).ok().map(Duration::from_millis)
+    }
+
     /// Returns `true` if this broker has begun a graceful shutdown.
     pub const fn is_shutting_down(&self) -> bool {
         self.components.services.controller_link.lifecycle.is_stopping()

@@ -63,7 +63,7 @@ impl Broker {
         let log = &self.components.replica_manager.replicas.by_name(name)?.log;
         let config = &self.components.services.config;
         let timers = &self.log_maintenance.timers;
-        let offset = offset.unwrap_or(log.log_start_offset());
+        let offset = offset.unwrap_or_else(|| log.log_start_offset());
         Some(RetentionReasons {
             config: Arc::clone(log.config()),
             offsets: log.offsets(),

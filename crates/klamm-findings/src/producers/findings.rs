@@ -236,7 +236,7 @@ fn surviving<'a>(model: &Model, tries: &[Try<'a>]) -> impl Iterator<Item = (Try<
 fn failure(attempt: &Attempt) -> FailedAttempt {
     FailedAttempt {
         broker: attempt.broker.0,
-        error: attempt.other_error.or(attempt.error()).map(|error| error.name().to_owned()),
+        error: attempt.other_error.or_else(|| attempt.error()).map(|error| error.name().to_owned()),
         is_for_other_partition: attempt.other_error.is_some(),
     }
 }

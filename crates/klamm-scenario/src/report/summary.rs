@@ -93,8 +93,13 @@ pub struct BrokerLeaders {
 }
 
 impl LeaderBalance {
-    /// Returns `true` if a running broker leads at least two partitions more than another one.
+    /// Returns `true` if a running broker leads at least two partitions more than another one. A
+    /// few partitions that all have their preferred leader do not count.
     pub fn is_unbalanced(&self) -> bool {
+        let is_as_assigned = self.brokers.values().all(|broker| broker.leads == broker.preferred);
+        if is_as_assigned && self.partitions < 2 * self.brokers.len() {
+            return false;
+        }
         let counts = || self.brokers.values().filter(|broker| broker.up).map(|broker| broker.leads);
         counts().max().zip(counts().min()).is_some_and(|(max, min)| max > min + 1)
     }

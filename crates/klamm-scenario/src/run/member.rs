@@ -134,6 +134,25 @@ impl<T: Backend> Runner<T> {
         });
     }
 
+    /// Reports the requests whose connections were closed after `connections.max.idle.ms`.
+    pub(super) fn report_idle_closes(&mut self) {
+        let mut lines: Vec<String> = Vec::new();
+        for (close, name) in self.backend.take_idle_closes() {
+            let member = self.members.clients.iter().find(|(_, client)| Some(**client) == close.client);
+            let Some(name) = name.or_else(|| member.map(|(name, _)| name.clone())) else { continue };
+            let line = format!(
+                "{name}: broker {} closed the connection, because the {:?} request had waited for longer than connections.max.idle.ms ({})",
+                close.broker,
+                close.api,
+                klamm_common::trace::phrases::seconds(close.max_idle)
+            );
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
+        }
+        self.client_results.extend(lines.into_iter().map(ClientResult::from));
+    }
+
     fn report_op(&mut self, name: &str, client: ClientId, id: OpId) {
         let Some(result) = self.op_result(client, id) else { return };
         let line = match result {

@@ -444,6 +444,7 @@ impl<T: Backend> Runner<T> {
 
     /// Takes the client results since the last timeline entry.
     fn take_client_results(&mut self) -> Vec<ClientResult> {
+        self.report_idle_closes();
         let now: Timestamp = self.backend.now();
         let mut client_results: Vec<_> =
             self.producers.values_mut().flat_map(|producer| producer.take_results(now)).collect();

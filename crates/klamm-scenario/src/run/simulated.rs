@@ -7,7 +7,7 @@ use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId, Timestamp, WallTime};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::{
-    BrokerSpec, CapturedMessage, ClientRequest, Command, DriverInput, FaultId, FaultSpec, Input,
+    BrokerSpec, CapturedMessage, ClientRequest, Command, DriverInput, FaultId, FaultSpec, IdleClose, Input,
     LinkSettings, Output, ResponseCorruption, World, WorldSettings,
 };
 
@@ -19,6 +19,8 @@ use crate::plan::{ClusterSpec, SASL_LISTENER};
 const TRACE_CAPACITY: usize = 1 << 20;
 /// The delay before the next attempt to skip idle time, after an attempt found none.
 const IDLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// The time between two checks for `connections.max.idle.ms`, as in Kafka's network threads.
+const CONNECTION_CHECK_INTERVAL: Duration = Duration::from_millis(300);
 /// The first connection id for an existing world, higher than any that it has used.
 const FIRST_CONNECTION: u64 = 1 << 48;
 /// The initial wall-clock time of a world: 2024-01-01.
@@ -44,6 +46,9 @@ pub struct SimulatedBackend {
     /// The errors of rejected faults.
     rejected_faults: Vec<String>,
     next_idle_check_at: Timestamp,
+    next_connection_check_at: Timestamp,
+    /// The idle connections that brokers have closed, with the names of the runner's own clients.
+    idle_closes: Vec<(IdleClose, Option<String>)>,
     pub(super) observer: Option<Box<Observer>>,
 }
 
@@ -91,6 +96,8 @@ impl SimulatedBackend {
             problems: Vec::new(),
             rejected_faults: Vec::new(),
             next_idle_check_at: Timestamp::ZERO,
+            next_connection_check_at: Timestamp::ZERO,
+            idle_closes: Vec::new(),
             observer: None,
         }
     }
@@ -112,6 +119,8 @@ impl SimulatedBackend {
             problems: self.problems.clone(),
             rejected_faults: self.rejected_faults.clone(),
             next_idle_check_at: self.next_idle_check_at,
+            next_connection_check_at: self.next_connection_check_at,
+            idle_closes: self.idle_closes.clone(),
             observer: None,
         })
     }
@@ -148,11 +157,26 @@ impl SimulatedBackend {
         let observed_input = input.as_basic().filter(|_| self.observer.is_some()).cloned();
         let mut out = Vec::new();
         self.world.drive(at, input, &mut out);
+        self.close_idle_connections(&mut out);
         self.flush(&mut out);
         if let Some(observer) = &mut self.observer {
             observer.observe(&mut self.world, observed_input, &out);
         }
         self.handle_outputs(out);
+    }
+
+    fn close_idle_connections(&mut self, out: &mut Vec<Output>) {
+        if self.world.now() < self.next_connection_check_at {
+            return;
+        }
+        self.next_connection_check_at = self.world.now() + CONNECTION_CHECK_INTERVAL;
+        let mut closed = Vec::new();
+        self.world.close_idle_connections(&mut closed, out);
+        for close in closed {
+            let owner = self.connections.iter().find(|(_, open)| **open == close.connection);
+            let name = owner.and_then(|((client, _), _)| self.names.get(client).cloned());
+            self.idle_closes.push((close, name));
+        }
     }
 
     /// Completes deferred fsyncs immediately. A world that was recorded on real disks leaves them
@@ -350,6 +374,10 @@ impl Backend for SimulatedBackend {
         if now >= self.next_idle_check_at && !self.world.skip_idle(end) {
             self.next_idle_check_at = now + IDLE_CHECK_INTERVAL;
         }
+    }
+
+    fn take_idle_closes(&mut self) -> Vec<(IdleClose, Option<String>)> {
+        std::mem::take(&mut self.idle_closes)
     }
 
     fn take_problems(&mut self) -> Vec<String> {

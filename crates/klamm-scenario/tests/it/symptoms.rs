@@ -145,3 +145,27 @@ fn follower_stays_in_the_isr_without_a_controller() {
     );
     assert!(!text.contains("the leader will remove"), "{text}");
 }
+
+#[test]
+fn rejected_configuration_of_the_offsets_topic_is_named() {
+    assert_shows(
+        &format!("config offsets.topic.segment.bytes=1024\n{GROUP}\npoll m within=10s"),
+        &[
+            "__consumer_offsets does not exist and cannot be created",
+            "segment.bytes",
+            "offsets.topic.* settings",
+        ],
+    );
+}
+
+#[test]
+fn request_that_outlasts_the_idle_timeout_loses_its_connection() {
+    let steps = "topic t\nproducer p\nproduce p a\nfault Produce do=hold\nproduce p b error=DISCONNECTED";
+    let text = assert_shows(
+        &format!("config connections.max.idle.ms=5000\n{steps}"),
+        &[
+            "p: broker 1 closed the connection, because the Produce request had waited for longer than connections.max.idle.ms (5 s)",
+        ],
+    );
+    assert!(text.contains("+5.") && !assert_shows(steps, &["+30."]).contains("max.idle"), "{text}");
+}

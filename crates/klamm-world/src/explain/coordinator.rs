@@ -1,12 +1,16 @@
 //! Explains why a group or a transactional id has no working coordinator.
 
+use klamm_broker::GROUP_METADATA_TOPIC;
 use klamm_common::trace::phrases::count;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
-use klamm_wire::ApiKey;
+use klamm_wire::{ApiKey, ErrorCode};
 
 use super::clients::ClientRequests;
 use super::recovery::{Needs, Replicas};
 use super::{Explainer, Fact, replicas_are};
+
+/// The number of events that are searched for the rejection of an internal topic.
+const RECENT_EVENTS: usize = 1000;
 
 /// A group or a transactional id, and what it needs of its coordinator.
 #[derive(Debug, Clone, Copy)]
@@ -83,13 +87,24 @@ impl Explainer<'_> {
         let brokers = &self.world.settings().brokers;
         let conclusion =
             format!("{subject} has no coordinator, because {topic} does not exist and cannot be created.");
+        // Clients retry continuously, so a rejection that still applies is among the latest events.
+        let mut latest = self.world.trace().events().rev().take(RECENT_EVENTS);
+        let rejection = latest.find(
+            |event| matches!(&event.kind, TraceKind::TopicNotCreated { topic: name, .. } if **name == *topic),
+        );
         if usize::try_from(factor).is_ok_and(|factor| factor > brokers.len()) {
-            let rejection = self.last(EventKind::TopicNotCreated, |event| matches!(&event.kind, TraceKind::TopicNotCreated { topic: name, .. } if **name == *topic));
             self.add_block(conclusion, rejection);
             self.add_fact(
                 Fact::Permanent,
                 format!("{key} is {factor}, but the cluster has only {}.", count(brokers.len(), "broker")),
             );
+            return Some(());
+        }
+        if rejection.is_some_and(|event| matches!(event.kind, TraceKind::TopicNotCreated { error, .. } if error == ErrorCode::InvalidConfig.name())) {
+            self.add_block(conclusion, None);
+            self.add_event(rejection);
+            let key = if topic == GROUP_METADATA_TOPIC { "offsets.topic" } else { "transaction.state.log" };
+            self.add_fact(Fact::Permanent, format!("The topic's configuration comes from the broker's {key}.* settings."));
             return Some(());
         }
         let is_stuck =

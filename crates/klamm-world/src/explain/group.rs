@@ -145,17 +145,16 @@ impl<'a> Explainer<'a> {
                 }
                 let left = reasons.join_deadline.map(|deadline| self.until(coordinator, deadline));
                 self.wait_for(&silent, "JoinGroup", left.filter(|left| *left < horizon));
-                self.add("A consumer joins only when it polls, and the group waits for the longest max.poll.interval.ms of its members.");
+                self.add("A member that keeps sending heartbeats joins at its next poll, and the group waits for the longest max.poll.interval.ms of its members.");
                 for id in silent {
                     let Some(ends) = reasons.session_deadlines.get(id) else { continue };
                     let after = self.until(coordinator, *ends);
+                    let timeout_ms = reasons.group.member(id).map_or(0, |member| member.session_timeout_ms);
+                    let timeout = Duration::from_millis(timeout_ms.unsigned_abs().into());
                     if after < horizon && left.is_none_or(|left| after < left) {
                         self.add_fact(
                             Fact::MemberRemoved { member: id.clone(), after },
-                            format!(
-                                "Member {id} will be removed in {} unless it sends a heartbeat.",
-                                seconds(after)
-                            ),
+                            format!("If member {id} has stopped sending heartbeats, it will be removed in {} (session.timeout.ms is {}).", seconds(after), seconds(timeout)),
                         );
                     }
                 }

@@ -38,7 +38,7 @@ fn millis(value: i64) -> Duration {
 fn span(time: Duration) -> String {
     match time.as_secs() {
         ..7_200 => seconds(time),
-        ..172_800 => format!("{:.1} h", time.as_secs_f64() / 3_600.0),
+        7_200..172_800 => format!("{:.1} h", time.as_secs_f64() / 3_600.0),
         _ => format!("{:.1} days", time.as_secs_f64() / 86_400.0),
     }
 }
@@ -51,7 +51,7 @@ impl Explainer<'_> {
         replica: Option<NodeId>,
     ) -> Option<()> {
         let status = self.world.last_known_partition(at)?;
-        let Some(broker) = replica.or(status.leader).or(status.replicas.first().copied()) else {
+        let Some(broker) = replica.or(status.leader).or_else(|| status.replicas.first().copied()) else {
             return Some(());
         };
         if !status.replicas.contains(&broker) {
@@ -188,17 +188,17 @@ impl Explainer<'_> {
             );
             return self.high_watermark(at);
         }
-        let (task, key) = if config.compact {
-            (reasons.cleaner?, "log.cleaner.backoff.ms")
-        } else {
-            (reasons.retention?, "log.retention.check.interval.ms")
-        };
+        if config.compact {
+            self.add("The cleaner deletes it once it has expired. A compaction can merge it with newer segments first.");
+            return None;
+        }
+        let task = reasons.retention?;
         let after = self.first_run(broker, task, delay)?;
         let condition = if segment.is_active { "Unless the segment gets another record, the" } else { "The" };
         self.add_fact(
             Fact::SegmentDeleted { end: segment.end_offset, after },
             format!(
-                "{condition} broker will delete it at the latest at its check in {} ({key} is {}).",
+                "{condition} broker will delete it at the latest at its check in {} (log.retention.check.interval.ms is {}).",
                 span(after),
                 span(task.interval)
             ),

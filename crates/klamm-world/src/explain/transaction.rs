@@ -9,6 +9,9 @@ use klamm_wire::{ApiKey, StrBytes};
 
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
+use super::fencing::Session;
+use super::fetch::replica_fetch;
+use super::obstacles::{Impact, worst};
 use super::recovery::{Needs, Replicas};
 use super::routes::Route;
 use super::{Explainer, Fact, ago};
@@ -134,15 +137,7 @@ impl Explainer<'_> {
         if view.state == "Ongoing" {
             let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
             let after = limit.saturating_sub(self.age(*broker, view));
-            let can_write = self.leader_reasons(partition, *broker).is_some_and(|facts| {
-                let is_in_sync = |id: &NodeId| {
-                    self.session(*id).lasts_for() == Duration::MAX
-                        && (id == broker
-                            || self.is_clear(super::fetch::replica_fetch(partition, *id, *broker))
-                                && !self.cannot_fetch(partition, *id, *broker))
-                };
-                facts.produce_error.is_none() && facts.isr.iter().all(is_in_sync)
-            });
+            let can_write = self.writes_promptly(partition, *broker);
             let timeout = seconds(limit);
             if can_write
                 && self.leads_for(partition, *broker) > after + EXPIRY_CHECK_INTERVAL
@@ -165,6 +160,23 @@ impl Explainer<'_> {
                 return;
             }
         }
+    }
+
+    /// Returns `true` if nothing delays a coordinator's writes to its partition, now or later.
+    fn writes_promptly(&self, at: &TopicPartition, broker: NodeId) -> bool {
+        let Some(facts) = self.leader_reasons(at, broker).filter(|facts| facts.produce_error.is_none())
+        else {
+            return false;
+        };
+        let is_prompt = |id: &NodeId| {
+            let fetch = replica_fetch(at, *id, broker);
+            if *id == broker {
+                worst(&self.link_obstacles(fetch)) <= Some(Impact::Slight)
+            } else {
+                self.is_clear(fetch) && !self.cannot_fetch(at, *id, broker)
+            }
+        };
+        facts.isr.iter().all(|id| self.session(*id) == Session::Unchanged && is_prompt(id))
     }
 
     /// Explains what keeps a coordinator from writing a transaction marker to a partition.

@@ -14,7 +14,7 @@ use self::histogram::Histogram;
 /// The timestamps of a request's processing stages.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Timing {
-    arrived: Timestamp,
+    pub(crate) arrived: Timestamp,
     /// The time at which the node started handling the request.
     handled: Timestamp,
     /// The time at which the node finished its local processing.

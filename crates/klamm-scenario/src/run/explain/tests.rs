@@ -199,8 +199,8 @@ Group g is rebalancing and waiting for its members to join.
 4 s ago, group g started a rebalance and is waiting for its members to rejoin (PreparingRebalance): new member.
 Member {silent} has not sent JoinGroup yet.
 The group will wait at most another 296 s.
-A consumer joins only when it polls, and the group waits for the longest max.poll.interval.ms of its members.
-Member {silent} will be removed in 6 s unless it sends a heartbeat.
+A member that keeps sending heartbeats joins at its next poll, and the group waits for the longest max.poll.interval.ms of its members.
+If member {silent} has stopped sending heartbeats, it will be removed in 6 s (session.timeout.ms is 10 s).
 Requests to its coordinator (broker 2) can be delayed or fail.
 4 s ago, fault #0 was injected: drop every Heartbeat request from client \"a\"."
         )

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_world::Question;
+use klamm_world::{Question, World};
 
 use super::play::{Play, t0};
 
@@ -82,8 +82,8 @@ produce {name} x to=t-0"
         let end = play.partition(&t0()).and_then(|status| status.log_end());
         for _ in 0..=seconds {
             if let Some(status) = play.partition(&t0()) {
-                let is_served =
-                    status.leader.is_some_and(|leader| play.inspect(|world| world.is_registered(leader)));
+                let nodes = play.inspect(World::nodes);
+                let is_served = nodes.iter().any(|node| Some(node.node) == status.leader && node.ready);
                 let is_done = match self {
                     Self::Isr(replica) => status.isr.contains(&replica),
                     Self::HighWatermark => {
@@ -132,6 +132,8 @@ fn join_and_commit(play: &mut Play, name: &str, seconds: u64) -> bool {
         {
             return true;
         }
+        // A poll that fails takes no time.
+        play.advance(Duration::from_millis(500));
     }
     false
 }

@@ -60,7 +60,12 @@ fn check_remedy(
         repaired.start(causes);
     }
     verdicts.check(name, is_cleared, || {
-        format!("{}\n--- afterwards:\n{}", context(), repaired.why(&symptom.question()))
+        format!(
+            "{}\n--- afterwards:\n{}{}",
+            context(),
+            &repaired.script[play.script.len()..],
+            repaired.why(&symptom.question())
+        )
     });
 }
 

@@ -53,6 +53,9 @@ impl Play {
         self.script.extend([steps, "\n"]);
         let has_passed = entries.iter().all(|entry| entry.failures.is_empty());
         for entry in entries {
+            for failure in &entry.failures {
+                self.script += &format!("// line {} failed: {}\n", entry.line, failure.actual);
+            }
             self.blocked.extend(entry.blocked);
             self.blocked_facts.extend(entry.blocked_facts);
         }

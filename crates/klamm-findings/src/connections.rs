@@ -6,7 +6,7 @@ use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::{Request, StrBytes};
-use klamm_world::fault::FiredRequest;
+use klamm_world::FaultedRequest;
 
 use crate::faults::FaultRef;
 use crate::library::Library;
@@ -167,7 +167,7 @@ impl Connections {
     }
 
     /// Attributes a request fault to its request.
-    pub(crate) fn attribute(&mut self, fired: FiredRequest, fault: FaultRef) -> Option<&Sent> {
+    pub(crate) fn attribute(&mut self, fired: FaultedRequest, fault: FaultRef) -> Option<&Sent> {
         let pending = &mut self.all.get_mut(&fired.connection)?.pending;
         let sent = pending.iter_mut().find(|sent| api_of(&sent.request).key == fired.api)?;
         sent.fault = Some(fault);

@@ -262,6 +262,8 @@ pub struct Finding {
     /// Whether most runs with this evidence are healthy.
     #[cfg_attr(feature = "serialize", serde(skip))]
     pub(crate) is_weak: bool,
+    #[cfg_attr(feature = "serialize", serde(skip))]
+    pub(crate) general_cause: Option<String>,
 }
 
 /// The last attempt to send records that were never written.
@@ -303,6 +305,7 @@ impl Finding {
             fix: fix.map(Fix::text).unwrap_or_default().to_owned(),
             failed_send: None,
             is_weak: false,
+            general_cause: None,
         }
     }
 
@@ -333,7 +336,14 @@ impl Finding {
     }
 
     pub(crate) fn with_cause(self, cause: Cause, fault: Option<FiredFault>) -> Self {
-        Self { cause: Some(printable(&cause.to_string())), cause_detail: Some(cause), fault, ..self }
+        let general_cause = Some(cause.title());
+        Self {
+            cause: Some(printable(&cause.to_string())),
+            cause_detail: Some(cause),
+            general_cause,
+            fault,
+            ..self
+        }
     }
 
     /// Sets the evidence for a diagnosis.
@@ -359,6 +369,12 @@ impl Finding {
     #[doc(hidden)]
     pub const fn is_weak(&self) -> bool {
         self.is_weak
+    }
+
+    /// Returns the cause without what depends on the client's name or library.
+    #[doc(hidden)]
+    pub fn general_cause(&self) -> &str {
+        self.general_cause.as_deref().or(self.cause.as_deref()).unwrap_or_default()
     }
 
     /// Returns the first line of the finding's text.

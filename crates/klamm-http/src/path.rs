@@ -7,7 +7,6 @@ use crate::route::Route;
 
 /// Returns the index of the route for a method and path, and the path parameters. If only the
 /// method does not match, the error includes the allowed methods.
-#[expect(clippy::result_large_err, reason = "returned at most once per request")]
 pub(crate) fn find(
     routes: &[Route],
     method: &str,

@@ -51,6 +51,8 @@ pub use capture::{CapturedMessage, MessageSummary};
 pub use explain::{ChangeOfPartition, ChangeReader};
 pub use explain::{ExplainedChange, Explanation, Fact, Question, Reason, Scope};
 pub use fault::error_phrase::FaultPhrase;
+#[doc(hidden)]
+pub use fault::faulted_request::FaultedRequest;
 pub use fault::release::FormerRelease;
 pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
 /// The selection of request faults, for a proxy in front of another cluster.

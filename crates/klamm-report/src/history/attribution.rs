@@ -2,13 +2,14 @@
 //! broker can handle several pipelined requests in one instant.
 
 use klamm_wire::{ErrorCode, Response};
+use klamm_world::FaultedRequest;
 use klamm_world::Output;
-use klamm_world::fault::{FiredRequest, RequestAction};
+use klamm_world::fault::RequestAction;
 
 use super::fields::error_codes;
 
 /// Returns `true` if a request ended in this instant without showing the fault's effect.
-pub(super) fn ended_unaffected(fired: FiredRequest, request: i32, outputs: &[Output]) -> bool {
+pub(super) fn ended_unaffected(fired: FaultedRequest, request: i32, outputs: &[Output]) -> bool {
     let key = (&fired.connection, &request);
     let is_throttle = matches!(fired.action, RequestAction::Throttle(_));
     for output in outputs {

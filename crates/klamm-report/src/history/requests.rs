@@ -7,7 +7,7 @@ use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId, TopicPartition, TraceK
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
-use klamm_world::fault::FiredRequest;
+use klamm_world::FaultedRequest;
 use klamm_world::request_list::{FetchSessions, RequestFilter, Resources};
 use klamm_world::{ClientRequest, Input, Output, ResponseCorruption};
 use serde::Serialize;
@@ -274,7 +274,7 @@ impl Requests {
     }
 
     /// Attributes a fault to its request.
-    fn attribute(&mut self, fault: u32, fired: FiredRequest, outputs: &[Output]) -> Option<()> {
+    fn attribute(&mut self, fault: u32, fired: FaultedRequest, outputs: &[Output]) -> Option<()> {
         let pending = &mut self.connections.get_mut(&fired.connection)?.pending;
         // A fault fires once per request. Prefer the oldest request that it can have affected.
         let request = pending

@@ -97,7 +97,7 @@ fn entry(entry: &TimelineEntry) -> Value {
             "expected": failure.expected,
             "actual": failure.actual,
             "why": failure.explanation,
-            "line": unfired.map(|fault| fault.line).or((entry.line > 0).then_some(entry.line)),
+            "line": unfired.map(|fault| fault.line).or_else(|| (entry.line > 0).then_some(entry.line)),
             "fault_id": unfired.map(|fault| fault.id.0),
             "error": failure.result.as_ref().map(|result| &result.error),
             "error_message": failure.result.as_ref().map(|result| &result.message),

@@ -1,29 +1,54 @@
-//! The client request at which a fault fired. The released `FaultFired` event has no fields for it.
+//! The released parser for the text of a `FaultFired` event. klamm itself uses `FaultedRequest`.
 
 use klamm_common::ConnectionId;
-use klamm_wire::ApiKey;
 
-use super::RequestAction;
+use super::request_text::NO_RESPONSE;
 
-/// The request of a client at which a fault fired.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct FiredRequest {
-    pub api: ApiKey,
+/// The request of an external client at which a fault fired.
+#[derive(Debug, PartialEq, Eq)]
+pub struct FiredRequest<'a> {
+    /// The name of the request's API.
+    pub api: &'a str,
     pub connection: ConnectionId,
-    pub action: RequestAction,
-    /// Whether the broker handled the request before the fault replaced its response with an error.
-    pub was_handled: bool,
+    /// What the fault did, such as `dropped the request`.
+    pub effect: String,
 }
 
-impl FiredRequest {
-    /// Describes what the fault did, such as `dropped the request`.
-    pub fn effect(&self) -> String {
-        let (_, past, object) = self.action.phrase("the request");
-        format!("{past} {object}{}", timing(self.was_handled))
+impl<'a> FiredRequest<'a> {
+    /// Returns `true` if the text of a `FaultFired` event names a request of the simulated client
+    /// that has this connection.
+    pub fn is_simulated(text: &str, api: &str, connection: ConnectionId) -> bool {
+        let Some(client) = klamm_sim_client::owner(connection) else { return false };
+        let rest = text.split_once(&format!("the {api} request from client {}", client.0));
+        rest.is_some_and(|(_, rest)| !rest.starts_with(|character: char| character.is_ascii_digit()))
+    }
+
+    /// Parses the text of a `FaultFired` event, which has no fields for the request.
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let (before, after) = text.split_once(" request on connection ")?;
+        let (before, api) = before.rsplit_once(' ')?;
+        let (number, after) = after.split_at(after.bytes().take_while(u8::is_ascii_digit).count());
+        let after = after.trim_end_matches(NO_RESPONSE);
+        Some(Self {
+            api,
+            connection: ConnectionId(number.parse().ok()?),
+            effect: format!("{before} request{after}"),
+        })
     }
 }
 
-/// Returns the end of the description of an injected error.
-pub(crate) const fn timing(was_handled: bool) -> &'static str {
-    if was_handled { " after handling it" } else { "" }
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fault::RequestAction;
+
+    #[test]
+    fn fired_request_is_parsed_from_its_description() {
+        let text = RequestAction::Truncate { bytes: 4 }.describe_fired("the Fetch request on connection 17");
+        let effect = "truncated the response to the request to 4 bytes".to_owned();
+        assert_eq!(
+            FiredRequest::parse(&text),
+            Some(FiredRequest { api: "Fetch", connection: ConnectionId(17), effect })
+        );
+    }
 }

@@ -7,11 +7,13 @@ use klamm_common::trace::phrases::ordinal;
 
 use super::{RequestAction, RequestFault, RequestMatch, RequestOrigin};
 
+pub(super) const NO_RESPONSE: &str = ", without sending the response";
+
 impl RequestAction {
     /// Describes what the action has done to a request, such as `the Fetch request from node 1`.
     pub(crate) fn describe_fired(&self, request: &str) -> String {
         let (_, past, object) = self.phrase(request);
-        let outcome = if *self == Self::CloseAfter { ", without sending the response" } else { "" };
+        let outcome = if *self == Self::CloseAfter { NO_RESPONSE } else { "" };
         format!("{past} {object}{outcome}")
     }
 

@@ -531,7 +531,15 @@ fn faults_force_rebalance_and_expire_member() {
     h.step(|coordinator, broker, ctx| coordinator.force_rebalance(broker, ctx, &s("g")));
     converge(&mut h, &mut members);
     assert_eq!((members[0].epoch, members[1].epoch), (epoch + 1, epoch + 1));
-    h.step(|coordinator, broker, ctx| coordinator.expire_member(broker, ctx, &s("g"), &s("b"), "a test"));
+    h.step(|coordinator, broker, ctx| {
+        coordinator.expire_member(
+            broker,
+            ctx,
+            &s("g"),
+            &s("b"),
+            klamm_common::trace::cause::RemovalCause::SessionExpiredByFault,
+        )
+    });
     let [mut a, mut b] = members;
     assert_eq!(b.heartbeat(&mut h), ErrorCode::UnknownMemberId);
     a.heartbeat(&mut h);

@@ -51,7 +51,10 @@ fn run(default: Range<u64>, required: &[&str], check: fn(&mut Rng, &mut Verdicts
         verdicts.seed = seed;
         check(&mut Rng::stream(seed, "explanations"), &mut verdicts);
     }
-    println!("passed: {:?}", verdicts.passed);
+    #[expect(clippy::print_stdout, reason = "shows what a long run has covered")]
+    {
+        println!("passed: {:?}", verdicts.passed);
+    }
     let mut report = String::new();
     for (name, failures) in &verdicts.failed {
         let shortest = failures.iter().min_by_key(|failure| failure.len()).unwrap();

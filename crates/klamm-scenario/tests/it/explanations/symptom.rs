@@ -87,7 +87,7 @@ produce {name} x to=t-0"
                 let is_done = match self {
                     Self::Isr(replica) => status.isr.contains(&replica),
                     Self::HighWatermark => {
-                        let target = status.log_end().min(end.or(status.log_end()));
+                        let target = status.log_end().min(end.or_else(|| status.log_end()));
                         is_served && target.is_some() && status.high_watermark() >= target
                     }
                     Self::LastStableOffset => {

@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
-use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec, FiredRequest};
+use crate::fault::faulted_request::FaultedRequest;
+use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
@@ -13,7 +14,7 @@ pub(crate) struct Registry {
     all: SortedMap<FaultId, Entry>,
     armed: SortedSet<FaultId>,
     /// The requests of the `FaultFired` events that the trace still has, in order.
-    fired_requests: VecDeque<(EventId, FiredRequest)>,
+    fired_requests: VecDeque<(EventId, FaultedRequest)>,
 }
 
 #[derive(Debug, Clone)]
@@ -52,14 +53,14 @@ impl Registry {
     }
 
     /// Attaches a request to the latest event of the trace.
-    pub(crate) fn attach_request(&mut self, trace: &Trace, request: FiredRequest) {
+    pub(crate) fn attach_request(&mut self, trace: &Trace, request: FaultedRequest) {
         let Some(available) = trace.available_ids() else { return };
         let expired = self.fired_requests.partition_point(|(id, _)| id < available.start());
         self.fired_requests.drain(..expired);
         self.fired_requests.push_back((*available.end(), request));
     }
 
-    pub(crate) fn fired_request(&self, event: EventId) -> Option<FiredRequest> {
+    pub(crate) fn fired_request(&self, event: EventId) -> Option<FaultedRequest> {
         let index = self.fired_requests.binary_search_by_key(&event, |(id, _)| *id).ok()?;
         Some(self.fired_requests[index].1)
     }

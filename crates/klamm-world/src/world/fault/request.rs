@@ -9,8 +9,8 @@ use klamm_wire::{ApiKey, FetchResponse, Request, Response};
 
 use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
-use crate::fault::fired_request::timing;
-use crate::fault::{FaultId, FiredRequest, RequestAction, RequestMatch, RequestOrigin};
+use crate::fault::faulted_request::{FaultedRequest, timing};
+use crate::fault::{FaultId, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::{Output, ResponseCorruption};
 use crate::world::World;
 
@@ -243,14 +243,14 @@ impl World {
         has_failed || action == RequestAction::CloseAfter
     }
 
-    /// Records that a fault has fired at a request. See [`FiredRequest`] for `was_handled`.
+    /// Records that a fault has fired at a request. See [`FaultedRequest`] for `was_handled`.
     pub(super) fn fired_at_request(&mut self, fault: PendingResponseFault, to: ReplyTo, was_handled: bool) {
         let PendingResponseFault { id, action, api, node } = fault;
         self.fired(id, Some(node), || {
             action.describe_fired(&describe_request(api, &to)) + timing(was_handled)
         });
         if let ReplyTo::Client { connection, .. } = to {
-            let request = FiredRequest { api, connection, action, was_handled };
+            let request = FaultedRequest { api, connection, action, was_handled };
             self.faults.registry.attach_request(&self.trace, request);
         }
     }
@@ -258,7 +258,7 @@ impl World {
     /// Returns the client request of a `FaultFired` event that is retained, or that a subscriber
     /// has taken since the world last handled an input.
     #[doc(hidden)]
-    pub fn fired_request(&self, event: EventId) -> Option<FiredRequest> {
+    pub fn fired_request(&self, event: EventId) -> Option<FaultedRequest> {
         self.faults.registry.fired_request(event)
     }
 

@@ -14,6 +14,8 @@ pub enum Fact {
     Blocked,
     /// The block would remain if every fault were healed and every node started.
     Permanent,
+    /// The block would remain too if a transaction log has lost records, which cannot be known yet.
+    MayBePermanent,
     /// An armed fault contributes to the block, or to a delay.
     Fault { fault: u32 },
     /// A node that is needed is not running, or is shutting down.
@@ -54,6 +56,7 @@ impl From<Source> for Fact {
         match fact {
             Source::Blocked => Self::Blocked,
             Source::Permanent => Self::Permanent,
+            Source::MayBePermanent => Self::MayBePermanent,
             Source::Fault(id) => Self::Fault { fault: id.0 },
             Source::NodeDown(node) => Self::NodeDown { node: node.0 },
             Source::UncleanShutdown(broker) => Self::UncleanShutdown { broker: broker.0 },

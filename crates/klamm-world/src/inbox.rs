@@ -119,6 +119,11 @@ impl Inbox {
         self.slow.iter().map(|(_, by)| *by).sum()
     }
 
+    /// Returns `true` if the node will begin a graceful shutdown when it can step again.
+    pub(crate) fn has_queued_stop(&self) -> bool {
+        self.queued.iter().any(|(event, _)| matches!(event, Event::Stop(_)))
+    }
+
     /// Returns the number of queued events.
     pub(crate) fn queued(&self) -> usize {
         self.queued.len()

@@ -45,7 +45,7 @@ fn why_explains_partitions_and_events() {
     request_json(at, "POST /v1/steps", "fault Produce client=a do=hold");
     let is_held = |client: &str| {
         let query = format!("partition=t-0&about=produce&client_id={client}");
-        sentences(at, &query)[0].contains("a fault stops the Produce requests")
+        sentences(at, &query)[0].contains("stops the Produce requests")
     };
     assert!(is_held("a") && !is_held("b"));
 

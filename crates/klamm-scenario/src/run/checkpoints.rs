@@ -118,6 +118,7 @@ impl Runner<SimulatedBackend> {
             acknowledged: self.acknowledged.clone(),
             blocked: self.blocked.clone(),
             faults: self.faults.clone(),
+            failed_lookups: self.failed_lookups,
             line: self.line,
             skipped: self.skipped,
             members: self.members.clone(),

@@ -264,6 +264,8 @@ struct Runner<T> {
     acknowledged: AcknowledgedRecords,
     blocked: BlockedPartitions,
     faults: Vec<InjectedFault>,
+    /// The number of coordinator lookups that a broker has rejected. The next one starts elsewhere.
+    failed_lookups: usize,
     /// The line number of the current step.
     line: usize,
     /// The number of expectations that were skipped because the backend cannot observe them.
@@ -330,6 +332,7 @@ impl<T: Backend> Runner<T> {
             acknowledged: AcknowledgedRecords::default(),
             blocked: BlockedPartitions::default(),
             faults: Vec::new(),
+            failed_lookups: 0,
             line: 0,
             skipped: 0,
             members: Members::default(),

@@ -469,10 +469,17 @@ impl<T: Backend> Runner<T> {
         (key, version, request): VersionedRequest,
         timeouts: Timeouts,
     ) -> Result<NodeId, ErrorCode> {
-        for broker in self.backend.brokers() {
+        let mut brokers = self.backend.brokers();
+        let first = self.failed_lookups.checked_rem(brokers.len()).unwrap_or(0);
+        brokers.rotate_left(first);
+        for broker in brokers {
             let ticket = self.backend.send(client, broker, key, version, request.clone());
             if let Some(RequestOutcome::Response(response)) = self.await_response_within(ticket, timeouts) {
-                return metadata::coordinator(&response);
+                let coordinator = metadata::coordinator(&response);
+                // Every broker returns `COORDINATOR_NOT_AVAILABLE` alike.
+                self.failed_lookups +=
+                    usize::from(coordinator.is_err_and(|error| error != ErrorCode::CoordinatorNotAvailable));
+                return coordinator;
             }
         }
         Err(ErrorCode::NetworkException)

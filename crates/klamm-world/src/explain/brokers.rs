@@ -3,6 +3,7 @@
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
 
+use super::fencing::Session;
 use super::{Explainer, Fact};
 use crate::fault::{DiskFault, Fault, FaultId, FaultSpec};
 use crate::status::NodeState;
@@ -33,6 +34,17 @@ impl<'a> Explainer<'a> {
     pub(super) fn explain_broker(&mut self, broker: NodeId) {
         match self.state(broker) {
             NodeState::Down => self.explain_process(broker),
+            _ if self.is_stopping(broker) => {
+                self.explain_process(broker);
+                self.add_fact(Fact::NodeDown(broker), format!("Broker {broker} is in controlled shutdown."));
+                self.explain_controller_route(broker, ApiKey::BrokerRegistration, None);
+                // It may exit only when the other brokers have learned of their new leaders.
+                for (other, _) in self.world.brokers() {
+                    if !self.is_fenced(other) && self.session(other) == Session::Unchanged {
+                        self.explain_controller_route(other, ApiKey::Fetch, None);
+                    }
+                }
+            }
             NodeState::Paused => {
                 self.explain_process(broker);
                 if !self.is_fenced(broker) {
@@ -44,10 +56,6 @@ impl<'a> Explainer<'a> {
                 if !self.world.is_registered(broker) {
                     self.add_event(self.last_since_start(EventKind::RegistrationRefused, broker));
                 }
-            }
-            NodeState::NotReady if self.is_stopping(broker) => {
-                self.add_fact(Fact::NodeDown(broker), format!("Broker {broker} is in controlled shutdown."));
-                self.explain_controller_route(broker, ApiKey::BrokerRegistration, None);
             }
             _ if self.is_fenced(broker) => {
                 self.add(format!("Broker {broker} is running, but the controller has fenced it."));
@@ -76,7 +84,9 @@ impl<'a> Explainer<'a> {
 
     /// Returns `true` if a broker has begun a graceful shutdown.
     pub(super) fn is_stopping(&self, broker: NodeId) -> bool {
-        self.world.broker(broker).is_some_and(klamm_broker::Broker::is_shutting_down)
+        let is_queued =
+            self.world.slot(broker).is_some_and(|slot| self.world.slots[slot].inbox.has_queued_stop());
+        is_queued || self.world.broker(broker).is_some_and(klamm_broker::Broker::is_shutting_down)
     }
 
     /// Returns `true` if a broker serves clients, and fetches as a follower.
@@ -111,7 +121,7 @@ impl<'a> Explainer<'a> {
                 Some(Fault::Disk {
                     node,
                     fault: DiskFault::Full { .. } | DiskFault::Error { .. } | DiskFault::LostDirectory { .. },
-                }) => *node == broker && self.has_fired(id),
+                }) => *node == broker,
                 _ => *spec == FaultSpec::BrokersDown && !self.world.settings().controllers.contains(&broker),
             };
             if stops_it {

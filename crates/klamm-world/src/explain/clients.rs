@@ -9,7 +9,7 @@ use super::obstacles::{Impact, Obstacle, names, worst};
 use super::routes::Route;
 use super::{Explainer, Explanation, Fact, Scope};
 use crate::fault::armed::{ExtraFilter, RequestRule};
-use crate::fault::{Fault, FaultId, RequestOrigin};
+use crate::fault::{Fault, FaultId, RequestAction, RequestOrigin};
 use crate::network::OUTSIDE;
 use crate::world::World;
 
@@ -96,12 +96,12 @@ impl Explainer<'_> {
         obstacles
     }
 
-    /// Returns `true` if no running broker responds to the requests of an API.
-    fn is_unavailable_everywhere(&self, api: ApiKey, requests: ClientRequests<'_>) -> bool {
+    /// Returns `true` if the requests of an API suffer at least this impact at every running broker.
+    fn is_affected_everywhere(&self, api: ApiKey, requests: ClientRequests<'_>, least: Impact) -> bool {
         self.world.brokers().all(|(broker, _)| {
             let impact =
                 worst(&self.client_link(broker, None)).max(worst(&self.client_rules(broker, api, requests)));
-            !self.is_serving(broker) || impact.is_some_and(Impact::is_total)
+            !self.is_serving(broker) || impact >= Some(least)
         })
     }
 
@@ -115,14 +115,29 @@ impl Explainer<'_> {
         prefix: &str,
     ) {
         let is_total = |obstacles: &[Obstacle]| worst(obstacles).is_some_and(Impact::is_total);
-        let stopped = |api: &&ApiKey| is_total(&self.client_rules(broker, **api, requests));
-        let undiscoverable =
-            requests.discovery.iter().find(|api| self.is_unavailable_everywhere(**api, requests));
+        let stopped = |api: &ApiKey| {
+            let obstacle = self
+                .client_rules(broker, *api, requests)
+                .into_iter()
+                .find(|obstacle| obstacle.impact.is_total())?;
+            Some((*api, obstacle.fault))
+        };
+        let undiscoverable = requests
+            .discovery
+            .iter()
+            .find(|api| self.is_affected_everywhere(**api, requests, Impact::LosesResponses));
         if is_total(&self.client_link(broker, requests.partition)) {
             self.add_block(format!("{prefix}, because clients cannot reach {role} (broker {broker})."), None);
-        } else if let Some(api) = requests.apis.iter().find(stopped) {
+        } else if let Some((api, id)) = requests.apis.iter().find_map(stopped) {
+            let rule = self.world.faults.requests.iter().find(|rule| rule.id == id);
+            let effect = match rule.map(|rule| rule.action) {
+                Some(RequestAction::Error(error)) => format!("returns {} for", error.name()),
+                _ => "stops".to_owned(),
+            };
             self.add_block(
-                format!("{prefix}, because a fault stops the {api:?} requests to {role} (broker {broker})."),
+                format!(
+                    "{prefix}, because fault {id} {effect} the {api:?} requests to {role} (broker {broker})."
+                ),
                 None,
             );
         } else if let Some(api) = undiscoverable {
@@ -146,12 +161,37 @@ impl Explainer<'_> {
             self.add(format!("Requests to {role} (broker {broker}) can be delayed or fail."));
             self.reasons.extend(faults);
         }
+        if !self.has_trouble() {
+            self.explain_failed_discovery(requests);
+        }
+    }
+
+    /// Names the faults that have failed the lookups at some brokers. A client can keep asking one.
+    fn explain_failed_discovery(&mut self, requests: ClientRequests<'_>) {
+        for (broker, _) in self.world.brokers() {
+            for api in requests.discovery {
+                let mut obstacles = self.client_rules(broker, *api, requests);
+                obstacles.retain(|obstacle| {
+                    obstacle.impact.is_total()
+                        && self.has_fired(obstacle.fault)
+                        && !self.states(&Fact::Fault(obstacle.fault))
+                });
+                if !obstacles.is_empty() {
+                    self.add(format!(
+                        "A client that sends its {api:?} requests to broker {broker} must try another broker."
+                    ));
+                    self.name_obstacles(obstacles);
+                }
+            }
+        }
     }
 
     /// Names the faults that affect the requests of clients to a broker.
     pub(super) fn name_client_faults(&mut self, broker: NodeId, requests: ClientRequests<'_>) {
         self.name_obstacles(self.client_link(broker, requests.partition));
-        for api in requests.apis.iter().chain(requests.discovery).chain(&HANDSHAKE) {
+        let mut discovery = requests.discovery.to_vec();
+        discovery.retain(|api| self.is_affected_everywhere(*api, requests, Impact::Slight));
+        for api in requests.apis.iter().chain(&discovery).chain(&HANDSHAKE) {
             self.name_obstacles(self.client_rules(broker, *api, requests));
         }
     }

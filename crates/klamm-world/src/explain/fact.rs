@@ -15,6 +15,8 @@ pub enum Fact {
     Blocked,
     /// The block would remain if every fault were healed and every node started.
     Permanent,
+    /// The block would remain too if a transaction log has lost records, which cannot be known yet.
+    MayBePermanent,
     /// An armed fault contributes to the block, or to a delay.
     Fault(FaultId),
     /// A node that is needed is not running, or is shutting down.
@@ -53,7 +55,7 @@ pub enum Fact {
 impl Fact {
     /// Returns `true` if the fact says what must be removed or changed to end a block.
     pub const fn is_cause(&self) -> bool {
-        matches!(self, Self::Permanent | Self::Fault(_) | Self::NodeDown(_))
+        matches!(self, Self::Permanent | Self::MayBePermanent | Self::Fault(_) | Self::NodeDown(_))
     }
 
     /// Returns `true` if the fact is a block or a cause.

@@ -6,9 +6,10 @@ use klamm_common::trace::phrases::seconds;
 use klamm_common::{LegacyBehavior, NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
-use super::obstacles::Impact;
+use super::obstacles::{Impact, worst};
 use super::routes::Route;
 use super::{Explainer, Fact};
+use crate::BrokerSpec;
 use crate::fault::{DiskFault, Fault};
 
 /// What happens to a broker's session if nothing changes.
@@ -45,8 +46,7 @@ impl Explainer<'_> {
         let heartbeats =
             |to: NodeId| Route { api: ApiKey::BrokerHeartbeat, from: broker, to, partition: None };
         let Some(active) = self.working_controller() else {
-            let can_be_elected =
-                2 * controllers.iter().filter(|id| self.is_alive(**id)).count() > controllers.len();
+            let can_be_elected = self.can_elect_controller();
             let reaches_all =
                 controllers.iter().all(|id| !self.is_alive(*id) || self.is_clear(heartbeats(*id)));
             let is_safe = !can_be_elected || (self.sends_heartbeats(broker) && reaches_all);
@@ -90,7 +90,13 @@ impl Explainer<'_> {
             ));
             self.explain_controller_link(broker);
         }
-        let time = seconds(left);
+        // Fencing another broker restarts the period of the controller's checks.
+        let is_earlier = |other: &BrokerSpec| {
+            other.node != broker
+                && matches!(self.session(other.node), Session::ExpiresIn(time) if time <= left)
+        };
+        let about = if self.world.settings().brokers.iter().any(is_earlier) { "about " } else { "" };
+        let time = format!("{about}{}", seconds(left));
         let when = if sends_heartbeats {
             format!("in {time}, unless a heartbeat arrives first")
         } else if self.is_alive(broker) {
@@ -117,7 +123,13 @@ impl Explainer<'_> {
         let can_halt = self.world.faults.registry.armed().any(|(_, fault)| {
             matches!(fault, Fault::Disk { node, fault: DiskFault::Full { .. } | DiskFault::Error { .. } | DiskFault::LostDirectory { .. } } if *node == leader)
         });
-        if self.is_stopping(leader) || can_halt || status.removing_replicas.contains(&leader) {
+        let own_work = Route { api: ApiKey::Produce, from: leader, to: leader, partition: Some(at) };
+        let has_late_timers = worst(&self.link_obstacles(own_work)) > Some(Impact::Slight);
+        if self.is_stopping(leader)
+            || has_late_timers
+            || can_halt
+            || status.removing_replicas.contains(&leader)
+        {
             return Duration::ZERO;
         }
         let session = self.session(leader).lasts_for();

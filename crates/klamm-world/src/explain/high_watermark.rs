@@ -134,7 +134,13 @@ impl Explainer<'_> {
                 "The leader (broker {leader}) has not run its check for lagging followers, which is due."
             ));
         }
+        let may_catch_up =
+            !self.cannot_fetch(at, id, leader) && follower.behind_for < Some(facts.max_lag / 3);
         if !self.can_change_isr(at, leader, facts, left) {
+            if may_catch_up || matches!(self.session(id), Session::ExpiresIn(fenced_in) if fenced_in <= left)
+            {
+                return;
+            }
             self.add(format!(
                 "The leader (broker {leader}) needs the controller to remove a follower from the ISR."
             ));

@@ -100,6 +100,14 @@ impl<'a> Explainer<'a> {
         self.last(EventKind::NodeStopped, |event| event.node == Some(broker))
     }
 
+    /// Returns `true` if a broker's disk may lack records that were written to it.
+    pub(super) fn may_have_lost_data(&self, broker: NodeId) -> bool {
+        let power_loss = TraceKind::NodeStopped { cause: StopCause::PowerLoss.as_str() };
+        let has_lost_power =
+            self.last(EventKind::NodeStopped, |event| event.node == Some(broker) && event.kind == power_loss);
+        has_lost_power.is_some() || self.has_empty_disk(broker)
+    }
+
     fn has_stopped_cleanly(&self, broker: NodeId) -> bool {
         let halt = self.last(EventKind::NodeHalted, |event| event.node == Some(broker));
         let is_graceful =

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
+use klamm_metadata::PartitionRegistration;
 use klamm_wire::ApiKey;
 
 use super::routes::Route;
@@ -157,19 +158,26 @@ impl Explainer<'_> {
         }
         if route.api != ApiKey::Fetch {
             // A leader sends one AlterPartition request at a time.
-            return self.has_fired(rule.id) && self.named_partitions(rule, |leader, _| leader == route.from);
+            let will_change = |partition: &PartitionRegistration| {
+                partition.isr.len() < partition.replicas.len()
+                    || !partition.isr.iter().all(|id| self.is_alive(*id))
+            };
+            return self.named_partitions(rule, |partition| {
+                partition.leader == route.from && (self.has_fired(rule.id) || will_change(partition))
+            });
         }
-        self.named_partitions(rule, |leader, replicas| leader == route.to && replicas.contains(&route.from))
+        self.named_partitions(rule, |partition| {
+            partition.leader == route.to && partition.replicas.contains(&route.from)
+        })
     }
 
-    /// Returns `true` if the leader and replicas of any partition that a rule names satisfy `fits`.
-    fn named_partitions(&self, rule: &RequestRule, fits: impl Fn(NodeId, &[NodeId]) -> bool) -> bool {
+    /// Returns `true` if any partition that a rule names satisfies `fits`.
+    fn named_partitions(&self, rule: &RequestRule, fits: impl Fn(&PartitionRegistration) -> bool) -> bool {
         let topic =
             rule.on.topic.as_ref().and_then(|topic| self.world.last_known_metadata()?.topics.by_name(topic));
         topic.is_some_and(|topic| {
             topic.iter().any(|(index, partition)| {
-                rule.on.partition.is_none_or(|named| named == index)
-                    && fits(partition.leader, &partition.replicas)
+                rule.on.partition.is_none_or(|named| named == index) && fits(partition)
             })
         })
     }
@@ -202,9 +210,12 @@ impl Explainer<'_> {
         }
     }
 
+    /// Names the obstacles of a route. A brief delay does not matter next to a worse one.
     pub(super) fn name_obstacles(&mut self, obstacles: Vec<Obstacle>) {
+        let is_severe = worst(&obstacles) > Some(Impact::Slight);
+        let threshold = if is_severe { Impact::Disturbs } else { self.threshold };
         for obstacle in obstacles {
-            if obstacle.impact >= self.threshold {
+            if obstacle.impact >= threshold {
                 self.name_fault(obstacle.fault);
             }
         }

@@ -4,6 +4,7 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use super::Explainer;
+use super::obstacles::Impact;
 use super::routes::Route;
 
 const fn quorum_fetch(voter: NodeId, leader: NodeId) -> Route<'static> {
@@ -19,6 +20,19 @@ impl Explainer<'_> {
             **voter == active || (self.is_alive(**voter) && self.is_clear(quorum_fetch(**voter, active)))
         };
         (2 * voters.iter().filter(replicates).count() > voters.len()).then_some(active)
+    }
+
+    /// Returns `true` if any controller has a link to a majority, however slow.
+    pub(super) fn can_elect_controller(&self) -> bool {
+        let controllers = &self.world.settings().controllers;
+        let running = Vec::from_iter(controllers.iter().copied().filter(|id| self.is_alive(*id)));
+        running.iter().any(|candidate| {
+            let follows = |voter: &&NodeId| {
+                *voter == candidate
+                    || !self.impact(quorum_fetch(**voter, *candidate)).is_some_and(Impact::is_total)
+            };
+            2 * running.iter().filter(follows).count() > controllers.len()
+        })
     }
 
     /// Explains why no controller can commit a change. Adds nothing if one can.
@@ -62,6 +76,8 @@ impl Explainer<'_> {
         api: ApiKey,
         partition: Option<&TopicPartition>,
     ) {
+        // A brief delay keeps no request from the controller.
+        let threshold = std::mem::replace(&mut self.threshold, Impact::Disturbs);
         self.explain_quorum();
         let working = self.working_controller();
         // Without a working controller, any of them can be the next one.
@@ -74,6 +90,7 @@ impl Explainer<'_> {
         {
             self.explain_route(Route { api, from, to: *to, partition });
         }
+        self.threshold = threshold;
     }
 
     /// Names what keeps a broker from being registered, unfenced and up to date.

@@ -1,6 +1,8 @@
 //! Names the causes that the first one hides: those that would still block a partition after it has
 //! been removed.
 
+use std::time::Duration;
+
 use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
@@ -9,6 +11,9 @@ use super::fencing::Session;
 use super::obstacles::Impact;
 use super::{Explainer, Reason};
 use crate::status::PartitionStatus;
+
+/// The time that a recovery can take with the default timeouts of brokers and groups.
+const RECOVERY_TIME: Duration = Duration::from_secs(60);
 
 /// What a question needs of a partition, besides a leader.
 #[derive(Debug, Clone, Copy)]
@@ -32,11 +37,20 @@ pub(super) enum Replicas {
 impl Explainer<'_> {
     /// Adds the causes that have not been named, if a block or a cause has been.
     pub(super) fn explain_recovery(&mut self, at: &TopicPartition, needs: Needs<'_>) {
-        let Some(status) = self.world.last_known_partition(at).filter(|_| self.has_trouble()) else { return };
+        if self.has_trouble() {
+            self.explain_hidden_causes(at, needs);
+        }
+    }
+
+    /// Adds the causes that have not been named, and that block a partition now or will block it.
+    pub(super) fn explain_hidden_causes(&mut self, at: &TopicPartition, needs: Needs<'_>) {
+        let Some(status) = self.world.last_known_partition(at) else { return };
         // A brief delay keeps nothing from recovering.
         let threshold = std::mem::replace(&mut self.threshold, Impact::Disturbs);
         let mut hidden: Vec<Vec<Reason>> = Vec::new();
-        for leader in self.next_leaders(at, &status) {
+        let mut leaders = self.next_leaders(at, &status);
+        leaders.extend(self.returning_leader(at, &status).filter(|preferred| !leaders.contains(preferred)));
+        for leader in leaders {
             if self.serving_leader(at) != Some(leader) {
                 hidden.push(self.draft(|draft| {
                     draft.explain_replica(at, leader);
@@ -57,11 +71,22 @@ impl Explainer<'_> {
         for reasons in hidden {
             if self.adds_cause(&reasons) {
                 if !std::mem::replace(&mut is_introduced, true) {
-                    self.add(format!("The following can also keep {at} from recovering."));
+                    self.add(format!("The following can also block {at}."));
                 }
                 self.reasons.extend(reasons);
             }
         }
+    }
+
+    /// Returns the preferred leader, if it can get the leadership back before a recovery completes.
+    fn returning_leader(&self, at: &TopicPartition, status: &PartitionStatus) -> Option<NodeId> {
+        let preferred = *status.replicas.first()?;
+        let active = self.working_controller()?;
+        let is_soon =
+            self.until(active, self.world.controller(active)?.next_leader_rebalance()?) < RECOVERY_TIME;
+        let obstacles = self
+            .draft(|draft| draft.explain_fetch_obstacles(at, preferred, status.leader.unwrap_or(preferred)));
+        (is_soon && !self.adds_cause(&obstacles)).then_some(preferred)
     }
 
     /// Returns the brokers that can lead a partition once the named causes are removed.
@@ -82,8 +107,9 @@ impl Explainer<'_> {
                 leaders.push(leader);
             }
         }
-        let trusted = if status.isr.is_empty() { &status.elr } else { &status.isr };
-        for id in status.replicas.iter().filter(|id| trusted.contains(id) && Some(**id) != status.leader) {
+        let in_sync =
+            status.replicas.iter().filter(|id| status.isr.contains(id) && Some(**id) != status.leader);
+        for id in in_sync.chain(status.replicas.iter().filter(|id| status.elr.contains(id))) {
             leaders.push(*id);
             if is_stable(*id) {
                 return leaders;
@@ -115,7 +141,12 @@ impl Explainer<'_> {
         let obstacles = |id: NodeId| {
             self.draft(|draft| {
                 draft.explain_fetch_obstacles(at, id, leader);
-                if !stays_in_isr(&id) || status.leader != Some(leader) {
+                let knows_epoch =
+                    status.logs.get(&id).is_some_and(|log| log.leader_epoch == status.leader_epoch);
+                if !knows_epoch
+                    || draft.serving_leader(at) != Some(leader)
+                    || draft.session(leader) != Session::Unchanged
+                {
                     draft.explain_controller_route(id, ApiKey::Fetch, None);
                 }
                 if !stays_in_isr(&id) || draft.session(id) != Session::Unchanged {

@@ -42,6 +42,12 @@ impl Explainer<'_> {
                 None => self.explain_producer_ids(coordinator.broker),
             }
             self.explain_client_delays(coordinator.broker, "its coordinator", requests);
+        } else if let Some(view) =
+            self.world.brokers().find_map(|(broker, _)| self.transaction_view(broker, id))
+        {
+            self.explain_markers(None, &view);
+        } else if self.has_trouble() {
+            self.explain_hidden_markers();
         }
         (!self.reasons.is_empty()).then_some(())
     }
@@ -104,6 +110,8 @@ impl Explainer<'_> {
         if let Some(coordinator) = coordinator {
             let view = self.transaction_view(coordinator.broker, &id).unwrap_or(view);
             self.explain_end(&coordinator, &view);
+        } else {
+            self.explain_markers(None, &view);
         }
     }
 
@@ -118,13 +126,50 @@ impl Explainer<'_> {
             "Producer {producer} started a transaction at offset {first} that no running coordinator knows about."
         );
         let Some(unavailable) = partitions.find(|at| self.serving_leader(at).is_none()) else {
-            return self.add(format!(
-                "{subject} Unless its coordinator is still loading it, it is a hanging transaction."
-            ));
+            return self.add_fact(
+                Fact::MayBePermanent,
+                format!("{subject} Unless its coordinator is still loading it, it is a hanging transaction."),
+            );
         };
         self.add(subject);
         self.leader_state(&unavailable, "Its coordinator may be unavailable");
         self.explain_recovery(&unavailable, Needs { replicas: Replicas::MinIsr, clients: None });
+        let replicas =
+            self.world.last_known_partition(&unavailable).map(|status| status.replicas).unwrap_or_default();
+        if replicas.iter().all(|id| self.may_have_lost_data(*id)) {
+            self.add_fact(
+                Fact::MayBePermanent,
+                format!("If {unavailable} has lost the transaction's records, it is a hanging transaction."),
+            );
+        }
+        self.explain_hidden_markers();
+    }
+
+    /// Names what would keep an unavailable coordinator from ending a transaction. Only the leaders
+    /// of the partitions show that it is open.
+    fn explain_hidden_markers(&mut self) {
+        let is_known = |producer: i64| {
+            self.world
+                .brokers()
+                .any(|(_, broker)| broker.transactions().values().any(|view| view.producer_id == producer))
+        };
+        for (id, broker) in self.world.brokers() {
+            for (at, view) in broker.partitions() {
+                let is_open = view.last_stable_offset < view.log_end
+                    && self
+                        .leader_reasons(&at, id)
+                        .and_then(|facts| facts.open_transaction)
+                        .is_none_or(|producer| !is_known(producer));
+                if !is_open {
+                    continue;
+                }
+                let obstacles = self.draft(|draft| draft.explain_marker(None, &at));
+                if self.adds_cause(&obstacles) {
+                    self.add(format!("{at} has an open transaction, which may belong to this coordinator."));
+                    return self.reasons.extend(obstacles);
+                }
+            }
+        }
     }
 
     fn age(&self, coordinator: NodeId, view: &TransactionView) -> Duration {
@@ -151,10 +196,16 @@ impl Explainer<'_> {
                 self.add(format!(
                     "Its transaction.timeout.ms is {timeout}, but aborting it takes a write to {partition}."
                 ));
+                self.explain_hidden_causes(partition, Needs { replicas: Replicas::MinIsr, clients: None });
             }
         }
+        self.explain_markers(Some(*broker), view);
+    }
+
+    /// Explains the first partition of a transaction that cannot get its marker.
+    fn explain_markers(&mut self, coordinator: Option<NodeId>, view: &TransactionView) {
         for at in &view.partitions {
-            let obstacles = self.draft(|draft| draft.explain_marker(*broker, at));
+            let obstacles = self.draft(|draft| draft.explain_marker(coordinator, at));
             if obstacles.iter().any(|reason| reason.fact.as_ref().is_some_and(Fact::is_trouble)) {
                 self.reasons.extend(obstacles);
                 return;
@@ -180,12 +231,16 @@ impl Explainer<'_> {
     }
 
     /// Explains what keeps a coordinator from writing a transaction marker to a partition.
-    fn explain_marker(&mut self, coordinator: NodeId, at: &TopicPartition) {
+    fn explain_marker(&mut self, coordinator: Option<NodeId>, at: &TopicPartition) {
         if let Some(Some((leader, facts))) =
             self.leader_state(at, &format!("The transaction's marker cannot be written to {at}"))
         {
-            let route =
-                Route { api: ApiKey::WriteTxnMarkers, from: coordinator, to: leader, partition: Some(at) };
+            let route = Route {
+                api: ApiKey::WriteTxnMarkers,
+                from: coordinator.unwrap_or(leader),
+                to: leader,
+                partition: Some(at),
+            };
             if !self.is_clear(route) {
                 self.add(format!("The coordinator's WriteTxnMarkers requests to broker {leader}, which leads {at}, are delayed or fail."));
                 self.explain_route(route);
@@ -197,6 +252,6 @@ impl Explainer<'_> {
                 self.explain_next_write(at, leader, &facts, &format!("The transaction's marker in {at}"));
             }
         }
-        self.explain_recovery(at, Needs { replicas: Replicas::MinIsr, clients: None });
+        self.explain_hidden_causes(at, Needs { replicas: Replicas::MinIsr, clients: None });
     }
 }

@@ -1,5 +1,6 @@
 //! Checks that an explanation names no fault that has no effect on its question. A fault has none
-//! if the run without it is the same: now, later, and after the effective fault has been removed.
+//! if the run without it is the same: now, later, and after the effective fault has been removed,
+//! either now or a little later.
 
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ fn behavior(play: &Play, symptom: Symptom) -> String {
     };
     let mut fork = play.fork();
     let mut text = String::new();
-    for wait in [Duration::from_millis(1), Duration::from_secs(50)] {
+    for wait in [Duration::from_millis(1), Duration::from_secs(70)] {
         fork.advance(wait);
         for at in [&at, &t0()] {
             let status = fork.partition(at);
@@ -39,6 +40,11 @@ fn behavior(play: &Play, symptom: Symptom) -> String {
             let has_succeeded = symptom.attempt(&mut probed, 20);
             text += &format!("{has_succeeded} {:?}\n", probed.now().since(fork.now()));
         }
+    }
+    if symptom == Symptom::Transaction {
+        let steps = "producer last transactional-id=T request-timeout=4s\ntransaction last init within=20s\ntransaction last begin\n\
+                     produce last x to=t-0\ntransaction last commit within=20s";
+        text += &format!("{:?}", fork.try_run(steps).ok());
     }
     text
 }
@@ -55,7 +61,10 @@ fn outcome(
     play.try_run(&format!("{faults}{later}")).ok()?;
     let mut repaired = play.fork();
     repaired.remove(effective);
-    let text = behavior(&play, symptom) + &behavior(&repaired, symptom);
+    let mut repaired_later = play.fork();
+    repaired_later.advance(Duration::from_secs(15));
+    repaired_later.remove(effective);
+    let text = behavior(&play, symptom) + &behavior(&repaired, symptom) + &behavior(&repaired_later, symptom);
     Some((play, text))
 }
 

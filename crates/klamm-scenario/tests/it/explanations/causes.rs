@@ -15,7 +15,13 @@ const CLIENT_TIMEOUT: u64 = 100;
 const RECOVERY_TIME: u64 = 420;
 
 pub(super) fn check(play: &Play, verdicts: &mut Verdicts) {
+    let answer = |symptom: Symptom| play.why(&symptom.question()).reasons.into_iter().next();
+    let is_unreadable = answer(Symptom::Consume) == answer(Symptom::LastStableOffset);
     for symptom in SYMPTOMS {
+        // The answer is then about the leader, as for any other consumer.
+        if symptom == Symptom::LastStableOffset && is_unreadable {
+            continue;
+        }
         let explanation = play.why(&symptom.question());
         let facts = Vec::from_iter(explanation.facts().cloned());
         let context = || format!("{symptom:?}\n{}\n{explanation}", play.script);
@@ -54,10 +60,15 @@ fn check_remedy(
     let mut repaired = play.fork();
     repaired.remove(causes);
     let mut is_cleared = false;
-    for seconds in [30, RECOVERY_TIME] {
+    // A node that is shutting down can be started only between two attempts.
+    for seconds in [30, 60, 120, RECOVERY_TIME] {
         is_cleared = is_cleared || symptom.attempt(&mut repaired, seconds);
         repaired.advance(Duration::from_millis(1));
         repaired.start(causes);
+    }
+    if causes.contains(&Fact::MayBePermanent) && !is_cleared {
+        let is_hanging = repaired.why(&symptom.question()).facts().any(|fact| *fact == Fact::MayBePermanent);
+        return verdicts.check("hanging transaction", is_hanging, context);
     }
     verdicts.check(name, is_cleared, || {
         format!(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::{IncrementalRunner, OpenOptions, ScenarioErrors, Session, SimulatedBackend};
-use klamm_world::{Command, Explanation, Fact, PartitionStatus, Question, World};
+use klamm_world::{Command, Explanation, Fact, NodeState, PartitionStatus, Question, World};
 
 pub(super) fn t0() -> TopicPartition {
     TopicPartition::new("t", 0)
@@ -108,12 +108,14 @@ impl Play {
                 self.session.backend().command(Command::Start(*node));
             }
         }
+        // A node that fails to start would fail the next step, whether or not that needs it.
+        self.session.backend().take_problems();
     }
 
     /// Returns the armed faults, and the nodes that are not ready.
     pub(super) fn everything(&self) -> Vec<Fact> {
         let faults = self.inspect(World::fault_infos).into_iter().filter(|fault| fault.armed);
-        let nodes = self.inspect(World::nodes).into_iter().filter(|node| !node.ready);
+        let nodes = self.inspect(World::nodes).into_iter().filter(|node| node.state != NodeState::Up);
         faults.map(|fault| Fact::Fault(fault.id)).chain(nodes.map(|node| Fact::NodeDown(node.node))).collect()
     }
 }

@@ -13,6 +13,7 @@ use super::symptom::SYMPTOMS;
 const TOLERANCE: Duration = Duration::from_millis(2500);
 /// The longest time for which a follower lags before it leaves the ISR.
 const MAX_LAG: Duration = Duration::from_secs(45);
+const FENCING_CHECK_INTERVAL: Duration = Duration::from_millis(1125);
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What a fork of the cluster did when it was left alone.
@@ -131,7 +132,8 @@ fn check_completeness(play: &Play, future: &Future, verdicts: &mut Verdicts) {
         .any(|word| play.script.contains(word));
     let explanation = play.why(&Question::Isr(t0(), None));
     let election = future.first(|kind| matches!(kind, TraceKind::LeaderElected { partition, leader, .. } if *partition == t0() && Some(*leader) != status.leader));
-    for id in status.isr.iter().filter(|_| is_certain) {
+    let keeps_controller = future.first(|kind| matches!(kind, TraceKind::ControllerElected { .. })).is_none();
+    for id in status.isr.iter().filter(|_| is_certain && keeps_controller) {
         let Some(time) = future.first(|kind| leaves(kind, *id)) else { continue };
         let is_lagging =
             explanation.facts().any(|fact| matches!(fact, Fact::Lagging { replica, .. } if replica == id));
@@ -166,7 +168,13 @@ fn judge(fact: &Fact, play: &Play, future: &Future) -> Option<(&'static str, boo
                 |kind: &TraceKind| matches!(kind, TraceKind::BrokerFenced { broker: id, .. } if id == broker);
             let has_restarted = play.inspect(|world| world.is_up(*broker) && !world.is_registered(*broker));
             let is_earlier = future.first(is_fenced).is_some_and(|time| time <= *after);
-            ("fenced", future.happens(*after, is_fenced) || (has_restarted && is_earlier))
+            // The sentence says "about" if another broker is fenced first.
+            let is_second = future
+                .first(|kind| matches!(kind, TraceKind::BrokerFenced { broker: id, .. } if id != broker))
+                .is_some_and(|time| time <= *after);
+            let is_about_right =
+                is_second && future.happens(after.saturating_sub(FENCING_CHECK_INTERVAL), is_fenced);
+            ("fenced", future.happens(*after, is_fenced) || is_about_right || (has_restarted && is_earlier))
         }
         Fact::UncleanElection { after } => {
             let is_elected = |kind: &TraceKind| matches!(kind, TraceKind::LeaderElected { partition, leader, .. } if *partition == t0() && leader.0 >= 0);

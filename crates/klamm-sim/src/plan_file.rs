@@ -52,7 +52,7 @@ impl PlanFile {
         let breaks = self.breaks.as_ref().map(|id| format!(" breaks={id:?}")).unwrap_or_default();
         let faults = if o.has_former_faults { String::new() } else { format!(" faults={FAULTS:?}") };
         let _ =
-            writeln!(text, "simulation seed={} profile={:?}{faults}{breaks} {{", o.seed, o.profile.name());
+            writeln!(text, "simulation seed={} profile={:?}{breaks}{faults} {{", o.seed, o.profile.name());
         let _ = writeln!(
             text,
             "    cluster brokers={} controllers={} latency-us={} jitter-us={} duration-ms={}",
@@ -499,6 +499,16 @@ mod tests {
                 "{text}"
             );
         }
+    }
+
+    #[test]
+    fn file_of_an_earlier_release_keeps_its_faults() {
+        let text = PlanFile { plan: Plan::from_seed(1, &PlanParams::default()), breaks: None }.render();
+        let has_former_faults =
+            |text: &str| PlanFile::parse(text).map(|file| file.plan.options.has_former_faults);
+        assert_eq!(has_former_faults(&text), Ok(false));
+        assert_eq!(has_former_faults(&text.replace(" faults=\"0.5\"", "")), Ok(true));
+        assert!(has_former_faults(&text.replace("faults=\"0.5\"", "faults=\"9\"")).is_err());
     }
 
     #[test]

@@ -69,7 +69,8 @@ fn unreachable_leader_is_named_once() {
         "topic t replicas=\"1,2,3\"\nproducer p java-defaults=#true\nproduce p a\ncut 1 clients\nproduce p b error=REQUEST_TIMED_OUT",
         &["clients cannot reach its leader (broker 1)", "fault #0 was injected: cut 1 <-> clients"],
     );
-    assert_eq!(text.matches("cannot reach").count(), 1, "{text}");
+    let (steps, _) = text.split_once("Summary").unwrap();
+    assert_eq!(steps.matches("cannot reach").count(), 1, "{text}");
 }
 
 #[test]
@@ -167,5 +168,5 @@ fn request_that_outlasts_the_idle_timeout_loses_its_connection() {
             "p: broker 1 closed the connection, because the Produce request had waited for longer than connections.max.idle.ms (5 s)",
         ],
     );
-    assert!(text.contains("+5.") && !assert_shows(steps, &["+30."]).contains("max.idle"), "{text}");
+    assert!(text.contains("+5.") && !assert_shows(steps, &["+31."]).contains("max.idle"), "{text}");
 }

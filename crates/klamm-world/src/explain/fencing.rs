@@ -116,6 +116,13 @@ impl Explainer<'_> {
         );
     }
 
+    /// Returns the earliest time at which the controller can move leaders back to their preferred
+    /// replicas. The schedule of a future controller is unknown.
+    pub(super) fn earliest_rebalance(&self) -> Option<Duration> {
+        let Some(active) = self.working_controller() else { return Some(Duration::ZERO) };
+        Some(self.until(active, self.world.controller(active)?.next_leader_rebalance()?))
+    }
+
     /// Returns the time for which a partition's leader is certain to keep its role. Its own timers
     /// predict nothing beyond that.
     pub(super) fn leads_for(&self, at: &TopicPartition, leader: NodeId) -> Duration {
@@ -138,8 +145,7 @@ impl Explainer<'_> {
                 && (status.isr.contains(preferred) || !self.cannot_fetch(at, **preferred, leader))
         };
         let rebalance = status.replicas.first().filter(can_take_over).and_then(|preferred| {
-            let active = self.working_controller()?;
-            let time = self.until(active, self.world.controller(active)?.next_leader_rebalance()?);
+            let time = self.earliest_rebalance().filter(|_| self.can_elect_controller())?;
             let is_fenced_before =
                 matches!(self.session(*preferred), Session::ExpiresIn(left) if left < time);
             (!is_fenced_before || self.is_alive(*preferred)).then_some(time)

@@ -81,9 +81,7 @@ impl Explainer<'_> {
     /// Returns the preferred leader, if it can get the leadership back before a recovery completes.
     fn returning_leader(&self, at: &TopicPartition, status: &PartitionStatus) -> Option<NodeId> {
         let preferred = *status.replicas.first()?;
-        let active = self.working_controller()?;
-        let is_soon =
-            self.until(active, self.world.controller(active)?.next_leader_rebalance()?) < RECOVERY_TIME;
+        let is_soon = self.earliest_rebalance()? < RECOVERY_TIME;
         let obstacles = self
             .draft(|draft| draft.explain_fetch_obstacles(at, preferred, status.leader.unwrap_or(preferred)));
         (is_soon && !self.adds_cause(&obstacles)).then_some(preferred)

@@ -77,7 +77,9 @@ fn html_report_is_written_for_each_cluster() {
     assert!(html.contains(r#""code":"assert_eq!(cluster.partition("#), "{html}");
     let other = std::fs::read_to_string(dir.join("report-two_orders-2.html")).unwrap();
     assert!(
-        other.contains(r#"{"text":"crash broker 1","source":{"file":"crates/klamm/tests/it/report.rs""#),
+        other.contains(
+            r#"{"text":"crash broker 1","label":"crash","source":{"file":"crates/klamm/tests/it/report.rs""#
+        ),
         "{other}"
     );
     assert!(other.contains(r#""code":"other.broker(1).unwrap().crash().unwrap();""#), "{other}");

@@ -96,7 +96,8 @@ impl Explainer<'_> {
         obstacles
     }
 
-    /// Returns `true` if the requests of an API suffer at least this impact at every running broker.
+    /// Returns `true` if the requests of an API suffer at least this impact at every running
+    /// broker.
     fn is_affected_everywhere(&self, api: ApiKey, requests: ClientRequests<'_>, least: Impact) -> bool {
         self.world.brokers().all(|(broker, _)| {
             let impact =

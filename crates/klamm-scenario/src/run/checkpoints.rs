@@ -119,6 +119,7 @@ impl Runner<SimulatedBackend> {
             blocked: self.blocked.clone(),
             faults: self.faults.clone(),
             failed_lookups: self.failed_lookups,
+            lookups_in_step: self.lookups_in_step,
             line: self.line,
             skipped: self.skipped,
             members: self.members.clone(),

@@ -266,6 +266,8 @@ struct Runner<T> {
     faults: Vec<InjectedFault>,
     /// The number of coordinator lookups that a broker has rejected. The next one starts elsewhere.
     failed_lookups: usize,
+    /// The number of coordinator lookups in the current step.
+    lookups_in_step: usize,
     /// The line number of the current step.
     line: usize,
     /// The number of expectations that were skipped because the backend cannot observe them.
@@ -333,6 +335,7 @@ impl<T: Backend> Runner<T> {
             blocked: BlockedPartitions::default(),
             faults: Vec::new(),
             failed_lookups: 0,
+            lookups_in_step: 0,
             line: 0,
             skipped: 0,
             members: Members::default(),
@@ -382,6 +385,7 @@ impl<T: Backend> Runner<T> {
     /// Runs a step, and explains its failures and the partitions that are blocked after it.
     fn run_step(&mut self, step: &Step) -> Vec<Failure> {
         let started_at = self.backend.now();
+        self.lookups_in_step = 0;
         let mut failures = self.step(step);
         self.explain_step(step, &mut failures);
         failures.extend(self.producers.values_mut().filter_map(Producer::take_load_failure));

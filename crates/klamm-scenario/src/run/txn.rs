@@ -63,6 +63,9 @@ pub(super) fn with_epoch(producer: ProducerIdAndEpoch, epoch: Option<i16>) -> Pr
 }
 
 /// Builds a FindCoordinator request for a transactional id or a group.
+/// The number of coordinator lookups that one step sends to a broker before it tries the next one.
+const LOOKUPS_PER_BROKER: usize = 10;
+
 pub(super) fn find_coordinator(kind: CoordinatorType, key: &str) -> VersionedRequest {
     let version = metadata::BATCHED_FIND_COORDINATOR_VERSION;
     (ApiKey::FindCoordinator, version, metadata::find_coordinator(kind, text(key), version))
@@ -470,13 +473,16 @@ impl<T: Backend> Runner<T> {
         timeouts: Timeouts,
     ) -> Result<NodeId, ErrorCode> {
         let mut brokers = self.backend.brokers();
-        let first = self.failed_lookups.checked_rem(brokers.len()).unwrap_or(0);
+        // A broker with stale metadata keeps giving the same useless response.
+        let moves = self.failed_lookups + self.lookups_in_step / LOOKUPS_PER_BROKER;
+        self.lookups_in_step += 1;
+        let first = moves.checked_rem(brokers.len()).unwrap_or(0);
         brokers.rotate_left(first);
         for broker in brokers {
             let ticket = self.backend.send(client, broker, key, version, request.clone());
             if let Some(RequestOutcome::Response(response)) = self.await_response_within(ticket, timeouts) {
                 let coordinator = metadata::coordinator(&response);
-                // Every broker returns `COORDINATOR_NOT_AVAILABLE` alike.
+                // `COORDINATOR_NOT_AVAILABLE` is normal while the coordinator's topic is created.
                 self.failed_lookups +=
                     usize::from(coordinator.is_err_and(|error| error != ErrorCode::CoordinatorNotAvailable));
                 return coordinator;

@@ -5,7 +5,7 @@ use klamm_wire::ApiKey;
 
 use super::fencing::Session;
 use super::{Explainer, Fact};
-use crate::fault::{DiskFault, Fault, FaultId, FaultSpec};
+use crate::fault::{DiskFault, DiskScope, Fault, FaultId, FaultSpec};
 use crate::status::NodeState;
 
 impl<'a> Explainer<'a> {
@@ -34,7 +34,7 @@ impl<'a> Explainer<'a> {
     pub(super) fn explain_broker(&mut self, broker: NodeId) {
         match self.state(broker) {
             NodeState::Down => self.explain_process(broker),
-            _ if self.is_stopping(broker) => {
+            _ if self.will_stop(broker) => {
                 self.explain_process(broker);
                 self.add_fact(Fact::NodeDown(broker), format!("Broker {broker} is in controlled shutdown."));
                 self.explain_controller_route(broker, ApiKey::BrokerRegistration, None);
@@ -64,7 +64,50 @@ impl<'a> Explainer<'a> {
             }
             NodeState::NotReady | NodeState::Up => return,
         }
-        self.explain_controller_link(broker);
+        // A broker that has been unfenced before needs no further metadata to be unfenced again.
+        if self.is_registered(broker) && self.world.broker(broker).is_some_and(|broker| !broker.is_starting())
+        {
+            self.explain_controller_route(broker, ApiKey::BrokerHeartbeat, None);
+        } else {
+            self.explain_controller_link(broker);
+        }
+    }
+
+    /// Returns `true` if a broker is shutting down. While no controller can let it go, it keeps
+    /// serving, and does not hinder a recovery.
+    pub(super) fn will_stop(&self, broker: NodeId) -> bool {
+        if !self.is_stopping(broker) {
+            return false;
+        }
+        if !self.is_about_recovery || self.can_elect_controller() {
+            return true;
+        }
+        let quorum = self.draft(Self::explain_quorum);
+        quorum.iter().filter_map(|reason| reason.fact.as_ref()).any(|cause| self.is_named(cause))
+    }
+
+    /// Names the disk faults of other partitions that will halt a broker, because it is about to
+    /// start a leader epoch in them, or to load their logs.
+    pub(super) fn explain_pending_halt(&mut self, broker: NodeId) {
+        for (id, fault) in self.world.faults.registry.armed() {
+            let Fault::Disk { node, fault: DiskFault::Full { scope, .. } | DiskFault::Error { scope, .. } } =
+                fault
+            else {
+                continue;
+            };
+            let DiskScope::Partition(at) = scope else { continue };
+            let Some(status) = self.world.last_known_partition(at).filter(|_| *node == broker) else {
+                continue;
+            };
+            let keeps_leader = status.leader.is_some_and(|leader| self.is_stable(leader));
+            let is_elected = !keeps_leader && self.next_leaders(at, &status).contains(&broker);
+            let is_preferred =
+                status.leader != Some(broker) && self.returning_leader(at, &status) == Some(broker);
+            let will_restart = self.will_stop(broker) && status.replicas.contains(&broker);
+            if is_elected || is_preferred || will_restart {
+                self.name_fault(id);
+            }
+        }
     }
 
     /// Explains why the process of a broker or a controller is not running. Adds nothing if it is.
@@ -120,14 +163,23 @@ impl<'a> Explainer<'a> {
             let stops_it = match spec.as_basic() {
                 Some(Fault::Disk {
                     node,
-                    fault: DiskFault::Full { .. } | DiskFault::Error { .. } | DiskFault::LostDirectory { .. },
-                }) => *node == broker,
+                    fault:
+                        DiskFault::Full { scope, .. }
+                        | DiskFault::Error { scope, .. }
+                        | DiskFault::LostDirectory { scope },
+                }) => *node == broker && self.has_files(broker, scope),
                 _ => *spec == FaultSpec::BrokersDown && !self.world.settings().controllers.contains(&broker),
             };
             if stops_it {
                 self.name_fault(id);
             }
         }
+    }
+
+    /// Returns `true` if a broker has files in the scope of a disk fault.
+    fn has_files(&self, broker: NodeId, scope: &DiskScope) -> bool {
+        let DiskScope::Partition(at) = scope else { return true };
+        self.world.last_known_partition(at).is_none_or(|status| status.replicas.contains(&broker))
     }
 
     /// Returns `true` if a broker's disk has been replaced since the broker was last unfenced.
@@ -157,9 +209,12 @@ impl<'a> Explainer<'a> {
     pub(super) fn explain_replica(&mut self, at: &TopicPartition, broker: NodeId) {
         self.explain_broker(broker);
         if self.world.is_replica_offline(broker, at) {
-            self.add_fact(Fact::Permanent, format!(
+            self.add(format!(
                 "The replica of {at} on broker {broker} is offline until the broker restarts, because a log directory failed."
             ));
+            if !self.is_stopping(broker) {
+                self.state_fact(Fact::Permanent);
+            }
             self.add_event(self.last_since_start(EventKind::LogDirectoryOffline, broker));
         }
     }

@@ -30,8 +30,7 @@ impl Explainer<'_> {
             }
             self.explain_client_delays(leader, "its leader", requests);
         }
-        self.explain_recovery(at, Needs { replicas, clients: Some(requests) });
-        self.explain_detours(at)
+        self.explain_recovery_and_detours(at, Needs { replicas, clients: Some(requests) })
     }
 
     /// Explains why consumers cannot fetch from a partition at all. Adds nothing if they can.

@@ -72,9 +72,11 @@ impl Explainer<'_> {
                 }
             }
         }
-        self.explain_recovery(&at, Needs { replicas: Replicas::MinIsr, clients });
+        let needs = Needs { replicas: Replicas::MinIsr, clients };
         if clients.is_some() {
-            self.explain_detours(&at);
+            self.explain_recovery_and_detours(&at, needs);
+        } else {
+            self.explain_recovery(&at, needs);
         }
         leader.map(|(broker, _)| Coordinator { broker, partition: at })
     }

@@ -53,11 +53,17 @@ impl Explainer<'_> {
             return if is_safe { Session::Unchanged } else { Session::Uncertain };
         };
         // A delayed heartbeat can still be on its way.
-        if self.obstacles(heartbeats(active)).iter().any(|obstacle| obstacle.impact == Impact::Disturbs) {
+        let is_delayed =
+            self.obstacles(heartbeats(active)).iter().any(|obstacle| obstacle.impact == Impact::Disturbs);
+        if is_delayed || self.has_backlog(heartbeats(active)) {
             return Session::Uncertain;
         }
         if self.sends_heartbeats(broker) {
             match self.impact(heartbeats(active)) {
+                // Without responses, a broker may look for the active controller at one that is down.
+                Some(Impact::LosesResponses) if !controllers.iter().all(|id| self.is_alive(*id)) => {
+                    return Session::Uncertain;
+                }
                 // A broker repeats a heartbeat that gets no response before its session expires.
                 None | Some(Impact::Slight | Impact::LosesResponses) => return Session::Unchanged,
                 Some(Impact::Disturbs) => return Session::Uncertain,
@@ -141,8 +147,11 @@ impl Explainer<'_> {
         }
         let session = self.session(leader).lasts_for();
         let can_take_over = |preferred: &&NodeId| {
+            let is_restarting = self.is_alive(**preferred) && !self.is_registered(**preferred);
             **preferred != leader
-                && (status.isr.contains(preferred) || !self.cannot_fetch(at, **preferred, leader))
+                && (status.isr.contains(preferred)
+                    || is_restarting
+                    || !self.cannot_fetch(at, **preferred, leader))
         };
         let rebalance = status.replicas.first().filter(can_take_over).and_then(|preferred| {
             let time = self.earliest_rebalance().filter(|_| self.can_elect_controller())?;

@@ -20,6 +20,15 @@ impl<'a> Explainer<'a> {
             || self.impact(replica_fetch(at, follower, leader)).is_some_and(Impact::is_total)
     }
 
+    /// Returns `true` if a follower does not know the current leader epoch, and cannot learn it.
+    pub(super) fn misses_leader_epoch(&self, at: &TopicPartition, follower: NodeId) -> bool {
+        let current = self.world.last_known_partition(at).map(|status| status.leader_epoch);
+        let replica =
+            self.world.broker(follower).and_then(|broker| broker.partition(&at.topic, at.partition));
+        replica.map(|view| view.leader_epoch) < current
+            && !self.reaches_controller(follower, ApiKey::Fetch, None)
+    }
+
     /// Names what would affect a follower's fetches from a current or future leader.
     pub(super) fn explain_fetch_obstacles(&mut self, at: &TopicPartition, follower: NodeId, leader: NodeId) {
         self.explain_replica(at, follower);

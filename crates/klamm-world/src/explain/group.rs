@@ -9,6 +9,7 @@ use klamm_wire::{ApiKey, StrBytes};
 
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
+use super::recovery::{Needs, Replicas};
 use super::{Explainer, Explanation, Fact, Scope};
 use crate::world::World;
 
@@ -78,6 +79,7 @@ impl<'a> Explainer<'a> {
                 (Some(_), _) => {}
             }
             self.explain_client_delays(*broker, "its coordinator", requests);
+            self.explain_recovery(partition, Needs { replicas: Replicas::MinIsr, clients: Some(requests) });
         }
         (!self.reasons.is_empty()).then_some(())
     }
@@ -85,12 +87,14 @@ impl<'a> Explainer<'a> {
     /// Returns the requests that a group's members send to its coordinator.
     fn group_apis(&self, id: &StrBytes, lookup: &GroupLookup) -> &'static [ApiKey] {
         match lookup {
-            GroupLookup::Found(details) if !details.view.members.is_empty() => match details.view.kind {
-                "classic" => &CLASSIC_APIS,
-                "share" => &[ApiKey::ShareGroupHeartbeat],
-                "streams" => &STREAMS_APIS,
-                _ => &CONSUMER_APIS,
-            },
+            GroupLookup::Found(details) if !details.view.members.is_empty() || !details.is_simple => {
+                match details.view.kind {
+                    "classic" => &CLASSIC_APIS,
+                    "share" => &[ApiKey::ShareGroupHeartbeat],
+                    "streams" => &STREAMS_APIS,
+                    _ => &CONSUMER_APIS,
+                }
+            }
             GroupLookup::NoCoordinator => {
                 match (self.last_bump(id), self.last_state(id, "PreparingRebalance")) {
                     (Some(_), None) => &CONSUMER_APIS,

@@ -168,22 +168,41 @@ struct Explainer<'a> {
     /// The mildest impact for which a fault is named.
     threshold: Impact,
     reasons: Vec<Reason>,
+    /// For a draft, the causes that its explanation has already named.
+    earlier_causes: Vec<Fact>,
+    /// Whether the explanation is about what happens once the named causes are removed.
+    is_about_recovery: bool,
 }
 
 impl<'a> Explainer<'a> {
     const fn new(world: &'a World, scope: Scope<'a>) -> Self {
-        Self { world, scope, threshold: Impact::Slight, reasons: Vec::new() }
+        Self {
+            world,
+            scope,
+            threshold: Impact::Slight,
+            reasons: Vec::new(),
+            earlier_causes: Vec::new(),
+            is_about_recovery: false,
+        }
     }
 
     /// Returns the sentences that `explain` would add.
     fn draft(&self, explain: impl FnOnce(&mut Self)) -> Vec<Reason> {
-        let mut draft = Self { reasons: Vec::new(), ..*self };
+        let own =
+            self.reasons.iter().filter_map(|reason| reason.fact.as_ref()).filter(|fact| fact.is_cause());
+        let earlier_causes: Vec<Fact> = self.earlier_causes.iter().chain(own).cloned().collect();
+        let mut draft = Self { reasons: Vec::new(), earlier_causes, ..*self };
         explain(&mut draft);
         draft.reasons
     }
 
     fn states(&self, fact: &Fact) -> bool {
         self.reasons.iter().any(|reason| reason.fact.as_ref() == Some(fact))
+    }
+
+    /// Returns `true` if a cause has been named here, or in the explanation that this is a draft for.
+    fn is_named(&self, cause: &Fact) -> bool {
+        self.states(cause) || self.earlier_causes.contains(cause)
     }
 
     /// Returns `true` if these sentences name a cause that has not been named yet.

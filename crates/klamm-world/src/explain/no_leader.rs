@@ -118,10 +118,20 @@ impl<'a> Explainer<'a> {
 
     /// Explains why a partition has no leader although a broker qualifies.
     fn explain_missed_election(&mut self, broker: NodeId) {
-        self.add_fact(Fact::Permanent, format!(
+        self.add(format!(
             "Broker {broker} qualifies as the leader now, but the controller has not run an election since. It runs \
              one when it unfences a broker or rebalances leaders, and on request."
         ));
+        let absent =
+            self.world.settings().brokers.iter().map(|spec| spec.node).find(|id| !self.is_stable(*id));
+        match absent {
+            Some(absent) => {
+                self.add(format!("Its next election can follow the return of broker {absent}."));
+                self.explain_broker(absent);
+                self.explain_fencing(absent);
+            }
+            None => self.state_fact(Fact::Permanent),
+        }
         if self.world.faults.registry.infos().any(|fault| fault.spec == FaultSpec::replace_disk(broker)) {
             self.add(format!(
                 "Broker {broker} has a new disk. As in Kafka, such a broker misses its election if it is unfenced \

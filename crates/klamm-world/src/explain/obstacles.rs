@@ -4,15 +4,14 @@ use std::time::Duration;
 
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
-use klamm_metadata::PartitionRegistration;
 use klamm_wire::ApiKey;
 
 use super::routes::Route;
 use super::{Explainer, Fact};
 use crate::fault::armed::{ExtraFilter, RequestRule};
 use crate::fault::{
-    DiskFault, DiskScope, Fault, FaultId, MatchedRequest, MessageFilter, NetworkFault, NodeFault,
-    RequestAction,
+    DiskFault, DiskOperation, DiskScope, Fault, FaultId, MatchedRequest, MessageFilter, NetworkFault,
+    NodeFault, RequestAction,
 };
 use crate::network::OUTSIDE;
 
@@ -112,9 +111,14 @@ impl Explainer<'_> {
 
     fn disk_impact(&self, route: Route<'_>, node: NodeId, fault: &DiskFault) -> Option<Impact> {
         let is_controller = self.world.settings().controllers.contains(&node);
+        let serves_follower = route.api == ApiKey::Fetch && node == route.to && route.from != OUTSIDE;
+        let needs_write = !serves_follower && route.api != ApiKey::AlterPartition;
         match fault {
             // A broker sends its heartbeats from a thread that does not use the disk.
             DiskFault::Slow { .. } if route.api == ApiKey::BrokerHeartbeat && !is_controller => None,
+            DiskFault::Slow { scope, on: DiskOperation::Write, .. } if !is_controller && !needs_write => {
+                covers(scope, route.partition).then_some(Impact::Slight)
+            }
             DiskFault::Slow { scope, by, .. } => {
                 covers(scope, route.partition).then(|| Impact::of_delay(*by))
             }
@@ -156,30 +160,40 @@ impl Explainer<'_> {
         if matches!(rule.action, RequestAction::Error(_)) || route.partition.is_none() {
             return false;
         }
-        if route.api != ApiKey::Fetch {
-            // A leader sends one AlterPartition request at a time.
-            let will_change = |partition: &PartitionRegistration| {
-                partition.isr.len() < partition.replicas.len()
-                    || !partition.isr.iter().all(|id| self.is_alive(*id))
+        for at in self.named_partitions(rule) {
+            let Some(status) = self.world.last_known_partition(&at) else { continue };
+            let may_lead =
+                |id: NodeId| status.leader == Some(id) || self.next_leaders(&at, &status).contains(&id);
+            let is_shared = if route.api == ApiKey::Fetch {
+                status.replicas.contains(&route.from) && may_lead(route.to)
+            } else {
+                // A leader sends one AlterPartition request at a time.
+                let will_rejoin = |id: &NodeId| {
+                    let is_coming_back = self.world.is_up(*id) || self.is_named(&Fact::NodeDown(*id));
+                    is_coming_back && !(status.isr.contains(id) && self.is_serving(*id))
+                };
+                let will_change = status.replicas.iter().any(will_rejoin);
+                (self.has_fired(rule.id) || will_change) && may_lead(route.from)
             };
-            return self.named_partitions(rule, |partition| {
-                partition.leader == route.from && (self.has_fired(rule.id) || will_change(partition))
-            });
+            if is_shared {
+                return true;
+            }
         }
-        self.named_partitions(rule, |partition| {
-            partition.leader == route.to && partition.replicas.contains(&route.from)
-        })
+        false
     }
 
-    /// Returns `true` if any partition that a rule names satisfies `fits`.
-    fn named_partitions(&self, rule: &RequestRule, fits: impl Fn(&PartitionRegistration) -> bool) -> bool {
+    /// Returns the existing partitions that a rule names.
+    fn named_partitions(&self, rule: &RequestRule) -> Vec<TopicPartition> {
         let topic =
             rule.on.topic.as_ref().and_then(|topic| self.world.last_known_metadata()?.topics.by_name(topic));
-        topic.is_some_and(|topic| {
-            topic.iter().any(|(index, partition)| {
-                rule.on.partition.is_none_or(|named| named == index) && fits(partition)
-            })
-        })
+        let Some(topic) = topic else { return Vec::new() };
+        let mut partitions = Vec::new();
+        for (index, _) in topic.iter() {
+            if rule.on.partition.is_none_or(|named| named == index) {
+                partitions.push(TopicPartition::new(topic.name.clone(), index));
+            }
+        }
+        partitions
     }
 
     pub(super) fn has_fired(&self, id: FaultId) -> bool {
@@ -190,7 +204,14 @@ impl Explainer<'_> {
     pub(super) fn impact(&self, route: Route<'_>) -> Option<Impact> {
         let latency =
             self.world.network.round_trip(route.from, route.to).filter(|time| *time > 2 * SLIGHT_DELAY);
-        worst(&self.obstacles(route)).max(latency.map(|_| Impact::Disturbs))
+        let is_slow = latency.is_some() || self.has_backlog(route);
+        worst(&self.obstacles(route)).max(is_slow.then_some(Impact::Disturbs))
+    }
+
+    /// Returns `true` if delayed messages are on their way, even if their fault has been healed.
+    pub(super) fn has_backlog(&self, Route { from, to, .. }: Route<'_>) -> bool {
+        let (network, now) = (&self.world.network, self.world.now());
+        network.backlog(now, from, to).max(network.backlog(now, to, from)) > 2 * SLIGHT_DELAY
     }
 
     /// Returns `true` if the requests of a node complete promptly.

@@ -27,15 +27,23 @@ impl Explainer<'_> {
             }
             self.explain_client_delays(leader, "its leader", requests);
         }
-        self.explain_recovery(at, Needs { replicas: Replicas::MinIsr, clients: Some(requests) });
-        self.explain_detours(at)
+        self.explain_recovery_and_detours(at, Needs { replicas: Replicas::MinIsr, clients: Some(requests) })
     }
 
-    /// Explains why clients may not find a partition's working leader.
-    pub(super) fn explain_detours(&mut self, at: &TopicPartition) -> Option<()> {
+    /// Adds the hidden causes, and explains why clients may not find a partition's working leader.
+    pub(super) fn explain_recovery_and_detours(
+        &mut self,
+        at: &TopicPartition,
+        needs: Needs<'_>,
+    ) -> Option<()> {
+        self.explain_recovery(at, needs);
         self.explain_stale_leaders(at, &self.world.last_known_partition(at)?);
         if let Some(leader) = self.serving_leader(at).filter(|_| !self.states(&Fact::Blocked)) {
             self.explain_stale_metadata(at, leader);
+        }
+        // A former leader can return once its cause is removed.
+        if self.states(&Fact::Blocked) {
+            self.explain_recovery(at, needs);
         }
         Some(())
     }
@@ -106,18 +114,15 @@ impl Explainer<'_> {
         facts: &LeaderReasons,
         write: &str,
     ) {
-        let leader_epoch = self.world.last_known_partition(at).map(|status| status.leader_epoch);
-        for follower in facts.followers.iter().filter(|follower| facts.isr.contains(&follower.id)) {
+        for follower in &facts.followers {
             let id = follower.id;
-            let known_epoch = self
-                .world
-                .broker(id)
-                .and_then(|broker| broker.partition(&at.topic, at.partition))
-                .map(|view| view.leader_epoch);
-            let misses_metadata =
-                known_epoch < leader_epoch && !self.reaches_controller(id, ApiKey::Fetch, None);
-            if self.cannot_fetch(at, id, leader) || misses_metadata {
-                self.add_block(format!("{write} must wait, because replica {id}, which is in the ISR, cannot fetch from broker {leader}."), None);
+            let role = match facts.isr.contains(&id) {
+                true => "is in the ISR",
+                false if follower.limits_high_watermark => "is about to join the ISR",
+                false => continue,
+            };
+            if self.cannot_fetch(at, id, leader) || self.misses_leader_epoch(at, id) {
+                self.add_block(format!("{write} must wait, because replica {id}, which {role}, cannot fetch from broker {leader}."), None);
             } else if self.impact(replica_fetch(at, id, leader)).is_some() {
                 self.add(format!(
                     "{write} waits for the fetches of replica {id}, which can be delayed or fail."

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, TopicPartition};
+use klamm_common::{LegacyBehavior, NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use super::clients::ClientRequests;
@@ -44,42 +44,73 @@ impl Explainer<'_> {
 
     /// Adds the causes that have not been named, and that block a partition now or will block it.
     pub(super) fn explain_hidden_causes(&mut self, at: &TopicPartition, needs: Needs<'_>) {
-        let Some(status) = self.world.last_known_partition(at) else { return };
+        let mut is_introduced = false;
+        // Removing a hidden cause can uncover another one.
+        loop {
+            let before = self.reasons.len();
+            for reasons in self.hidden_causes(at, needs) {
+                if self.adds_cause(&reasons) {
+                    if !std::mem::replace(&mut is_introduced, true) {
+                        self.add(format!("The following can also block {at}."));
+                    }
+                    self.reasons.extend(reasons);
+                }
+            }
+            if self.reasons.len() == before {
+                return;
+            }
+        }
+    }
+
+    /// Returns the sentences about each broker and link that a recovery needs.
+    fn hidden_causes(&mut self, at: &TopicPartition, needs: Needs<'_>) -> Vec<Vec<Reason>> {
+        let Some(status) = self.world.last_known_partition(at) else { return Vec::new() };
         // A brief delay keeps nothing from recovering.
         let threshold = std::mem::replace(&mut self.threshold, Impact::Disturbs);
+        let was_about_recovery = std::mem::replace(&mut self.is_about_recovery, true);
         let mut hidden: Vec<Vec<Reason>> = Vec::new();
-        let mut leaders = self.next_leaders(at, &status);
-        leaders.extend(self.returning_leader(at, &status).filter(|preferred| !leaders.contains(preferred)));
-        for leader in leaders {
+        for leader in self.leaders_during_recovery(at, &status) {
             if self.serving_leader(at) != Some(leader) {
                 hidden.push(self.draft(|draft| {
                     draft.explain_replica(at, leader);
                     draft.explain_controller_link(leader);
                 }));
-            } else if self.is_stopping(leader) {
+            } else if self.will_stop(leader) {
                 hidden.push(self.draft(|draft| draft.explain_broker(leader)));
             } else {
                 hidden.push(self.draft(|draft| draft.explain_fencing(leader)));
             }
+            hidden.push(self.draft(|draft| draft.explain_pending_halt(leader)));
             if let Some(requests) = needs.clients {
                 hidden.push(self.draft(|draft| draft.name_client_faults(leader, requests)));
             }
             hidden.extend(self.needed_followers(at, &status, leader, needs.replicas));
         }
-        self.threshold = threshold;
-        let mut is_introduced = false;
-        for reasons in hidden {
-            if self.adds_cause(&reasons) {
-                if !std::mem::replace(&mut is_introduced, true) {
-                    self.add(format!("The following can also block {at}."));
-                }
-                self.reasons.extend(reasons);
-            }
-        }
+        (self.threshold, self.is_about_recovery) = (threshold, was_about_recovery);
+        hidden
+    }
+
+    /// Returns `true` if a broker serves clients, and will go on doing so.
+    pub(super) fn is_stable(&self, id: NodeId) -> bool {
+        self.is_serving(id)
+            && !self.will_stop(id)
+            && self.session(id) == Session::Unchanged
+            && !self.is_fenced(id)
+    }
+
+    /// Returns the brokers that can lead a partition before it has recovered.
+    pub(super) fn leaders_during_recovery(
+        &self,
+        at: &TopicPartition,
+        status: &PartitionStatus,
+    ) -> Vec<NodeId> {
+        let mut leaders = self.next_leaders(at, status);
+        leaders.extend(self.returning_leader(at, status).filter(|preferred| !leaders.contains(preferred)));
+        leaders
     }
 
     /// Returns the preferred leader, if it can get the leadership back before a recovery completes.
-    fn returning_leader(&self, at: &TopicPartition, status: &PartitionStatus) -> Option<NodeId> {
+    pub(super) fn returning_leader(&self, at: &TopicPartition, status: &PartitionStatus) -> Option<NodeId> {
         let preferred = *status.replicas.first()?;
         let is_soon = self.earliest_rebalance()? < RECOVERY_TIME;
         let obstacles = self
@@ -88,16 +119,10 @@ impl Explainer<'_> {
     }
 
     /// Returns the brokers that can lead a partition once the named causes are removed.
-    fn next_leaders(&self, at: &TopicPartition, status: &PartitionStatus) -> Vec<NodeId> {
-        let is_stable = |id: NodeId| {
-            self.is_serving(id)
-                && !self.is_stopping(id)
-                && self.session(id) == Session::Unchanged
-                && !self.is_fenced(id)
-        };
+    pub(super) fn next_leaders(&self, at: &TopicPartition, status: &PartitionStatus) -> Vec<NodeId> {
         let mut leaders = Vec::new();
         if let Some(leader) = status.leader {
-            if is_stable(leader) && !self.world.is_replica_offline(leader, at) {
+            if self.is_stable(leader) && !self.world.is_replica_offline(leader, at) {
                 return vec![leader];
             }
             // A process that has ended loses its session, and so its leadership.
@@ -108,17 +133,41 @@ impl Explainer<'_> {
         let in_sync =
             status.replicas.iter().filter(|id| status.isr.contains(id) && Some(**id) != status.leader);
         for id in in_sync.chain(status.replicas.iter().filter(|id| status.elr.contains(id))) {
+            if self.is_fenced_with_leader(at, status, *id) {
+                continue;
+            }
             leaders.push(*id);
-            if is_stable(*id) {
+            if self.is_stable(*id) {
                 return leaders;
             }
         }
-        for id in status.leader.iter().chain(&status.last_known_elr) {
+        // An unclean election chooses whichever replica is unfenced first.
+        let is_unclean =
+            self.world.log_config(at).is_some_and(|config| config.unclean_leader_election_enable);
+        let others = status.replicas.iter().filter(|_| is_unclean);
+        for id in status.leader.iter().chain(&status.last_known_elr).chain(others) {
             if !leaders.contains(id) {
                 leaders.push(*id);
             }
         }
         leaders
+    }
+
+    /// Returns `true` if a follower's session expires together with the leader's, and the controller
+    /// will then trust other replicas instead.
+    fn is_fenced_with_leader(&self, at: &TopicPartition, status: &PartitionStatus, id: NodeId) -> bool {
+        let session = self.session(id);
+        if !matches!(session, Session::ExpiresIn(_))
+            || status.leader.map(|leader| self.session(leader)) != Some(session)
+        {
+            return false;
+        }
+        let has_elr = self.world.settings().eras.on(LegacyBehavior::Elr);
+        let trusted = if has_elr { self.min_isr(at, status) } else { 1 };
+        // The controller fences brokers with equal sessions in the order of their ids.
+        let remains =
+            |other: &&NodeId| (self.session(**other).lasts_for(), **other) > (session.lasts_for(), id);
+        status.isr.iter().filter(remains).count() >= trusted
     }
 
     /// Returns, for each follower that a leader needs, what keeps it from being in sync.
@@ -136,9 +185,16 @@ impl Explainer<'_> {
                 && self.is_registered(*id)
                 && self.is_registered(leader)
         };
+        // The leader needs no metadata as long as only its own proposals change the partition.
+        let is_leader_informed = status.replicas.iter().all(|id| self.is_stable(*id))
+            && self.leader_reasons(at, leader).is_some_and(|facts| {
+                facts.isr == status.isr && facts.followers.iter().all(|follower| follower.is_eligible)
+            })
+            && status.logs.get(&leader).is_some_and(|log| log.leader_epoch == status.leader_epoch);
         let obstacles = |id: NodeId| {
             self.draft(|draft| {
                 draft.explain_fetch_obstacles(at, id, leader);
+                draft.explain_pending_halt(id);
                 let knows_epoch =
                     status.logs.get(&id).is_some_and(|log| log.leader_epoch == status.leader_epoch);
                 if !knows_epoch
@@ -150,7 +206,9 @@ impl Explainer<'_> {
                 if !stays_in_isr(&id) || draft.session(id) != Session::Unchanged {
                     draft.explain_controller_route(id, ApiKey::BrokerHeartbeat, None);
                     draft.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
-                    draft.explain_controller_route(leader, ApiKey::Fetch, None);
+                    if !is_leader_informed {
+                        draft.explain_controller_route(leader, ApiKey::Fetch, None);
+                    }
                 }
             })
         };
@@ -171,7 +229,15 @@ impl Explainer<'_> {
         // Prefer the followers that need nothing more than has been named.
         others.sort_by_key(|id| self.adds_cause(&obstacles(*id)));
         others.truncate(missing);
-        members.into_iter().chain(others).map(obstacles).collect()
+        let has_departing_member =
+            status.isr.iter().any(|id| *id != leader && !members.contains(id) && !others.contains(id));
+        let mut needed: Vec<Vec<Reason>> = members.into_iter().chain(others).map(obstacles).collect();
+        let is_leader_behind = self.leader_reasons(at, leader).is_some_and(|facts| facts.isr != status.isr);
+        if has_departing_member || is_leader_behind {
+            // A replica holds back the high watermark until the leader has learned of its removal.
+            needed.push(self.draft(|draft| draft.explain_controller_route(leader, ApiKey::Fetch, None)));
+        }
+        needed
     }
 
     /// Returns `min.insync.replicas`, or the number of replicas if no running broker has the value.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use klamm_broker::{LeaderReasons, TRANSACTION_STATE_TOPIC, TransactionView};
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind, TransactionEvent, WallTime};
+use klamm_sorted::SortedSet;
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::clients::ClientRequests;
@@ -42,6 +43,8 @@ impl Explainer<'_> {
                 None => self.explain_producer_ids(coordinator.broker),
             }
             self.explain_client_delays(coordinator.broker, "its coordinator", requests);
+            let needs = Needs { replicas: Replicas::MinIsr, clients: Some(requests) };
+            self.explain_recovery(&coordinator.partition, needs);
         } else if let Some(view) =
             self.world.brokers().find_map(|(broker, _)| self.transaction_view(broker, id))
         {
@@ -224,10 +227,14 @@ impl Explainer<'_> {
             if *id == broker {
                 worst(&self.link_obstacles(fetch)) <= Some(Impact::Slight)
             } else {
-                self.is_clear(fetch) && !self.cannot_fetch(at, *id, broker)
+                self.is_clear(fetch)
+                    && !self.cannot_fetch(at, *id, broker)
+                    && !self.misses_leader_epoch(at, *id)
             }
         };
-        facts.isr.iter().all(|id| self.session(*id) == Session::Unchanged && is_prompt(id))
+        let joining = facts.followers.iter().filter(|follower| follower.limits_high_watermark);
+        let mut awaited = facts.isr.iter().chain(joining.map(|follower| &follower.id));
+        awaited.all(|id| self.session(*id) == Session::Unchanged && is_prompt(id))
     }
 
     /// Explains what keeps a coordinator from writing a transaction marker to a partition.
@@ -253,5 +260,35 @@ impl Explainer<'_> {
             }
         }
         self.explain_hidden_causes(at, Needs { replicas: Replicas::MinIsr, clients: None });
+        let Some(status) = self.world.last_known_partition(at) else { return };
+        for leader in self.leaders_during_recovery(at, &status) {
+            for from in self.next_coordinators(coordinator) {
+                let route = Route { api: ApiKey::WriteTxnMarkers, from, to: leader, partition: Some(at) };
+                let obstacles = self.draft(|draft| draft.explain_route(route));
+                if !self.is_clear(route) && self.adds_cause(&obstacles) {
+                    self.add(format!("WriteTxnMarkers requests from broker {from} to broker {leader} would also be delayed or fail."));
+                    self.reasons.extend(obstacles);
+                }
+            }
+        }
+    }
+
+    /// Returns a transaction's coordinator, and the brokers that can replace one that is unavailable.
+    fn next_coordinators(&self, coordinator: Option<NodeId>) -> SortedSet<NodeId> {
+        let mut brokers = SortedSet::from_iter(coordinator);
+        let topic =
+            self.world.last_known_metadata().and_then(|image| image.topics.by_name(TRANSACTION_STATE_TOPIC));
+        for (index, _) in topic.into_iter().flat_map(|topic| topic.iter()) {
+            let at = TopicPartition::new(TRANSACTION_STATE_TOPIC, index);
+            let Some(status) = self.world.last_known_partition(&at) else { continue };
+            let is_candidate = match coordinator {
+                Some(_) => status.leader == coordinator,
+                None => self.serving_leader(&at).is_none(),
+            };
+            if is_candidate {
+                brokers.extend(self.next_leaders(&at, &status));
+            }
+        }
+        brokers
     }
 }

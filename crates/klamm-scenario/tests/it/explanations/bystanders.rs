@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{Rng, TopicPartition};
+use klamm_common::{Rng, TopicPartition, TraceKind};
 use klamm_world::Fact;
 
 use super::Verdicts;
@@ -12,18 +12,18 @@ use super::generate::{self, pick};
 use super::play::{Play, t0};
 use super::symptom::{SYMPTOMS, Symptom};
 
-/// Describes the state that a symptom depends on, and how long progress takes from there.
+/// Describes the state that a symptom depends on, when its ISR has changed, and how long progress takes from there.
 fn behavior(play: &Play, symptom: Symptom) -> String {
     let at = match symptom {
         Symptom::Group => TopicPartition::new("__consumer_offsets", 0),
         Symptom::Transaction | Symptom::LastStableOffset => TopicPartition::new("__transaction_state", 0),
         _ => t0(),
     };
-    // A group's members also read, and a transaction ends with a write.
+    // A group's members also read, a transaction ends with writes, and a write moves the high watermark.
     let symptoms = match symptom {
         Symptom::Group => vec![symptom, Symptom::Consume],
-        Symptom::LastStableOffset => vec![symptom, Symptom::Consume, Symptom::Produce],
-        Symptom::Transaction => vec![symptom, Symptom::Produce],
+        Symptom::LastStableOffset => vec![symptom, Symptom::Consume, Symptom::Produce, Symptom::Transaction],
+        Symptom::Transaction | Symptom::HighWatermark => vec![symptom, Symptom::Produce],
         _ => vec![symptom],
     };
     let mut fork = play.fork();
@@ -41,6 +41,15 @@ fn behavior(play: &Play, symptom: Symptom) -> String {
             text += &format!("{has_succeeded} {:?}\n", probed.now().since(fork.now()));
         }
     }
+    fork.inspect(|world| {
+        for event in world.trace().events() {
+            if let TraceKind::IsrChanged { partition, to, .. } = &event.kind
+                && [&at, &t0()].contains(&partition)
+            {
+                text += &format!("{:?} {to:?}\n", event.at);
+            }
+        }
+    });
     if symptom == Symptom::Transaction {
         let steps = "producer last transactional-id=T request-timeout=4s\ntransaction last init within=20s\ntransaction last begin\n\
                      produce last x to=t-0\ntransaction last commit within=20s";

@@ -89,11 +89,13 @@ impl Play {
 
     /// Heals the faults and starts the nodes that these facts name.
     pub(super) fn remove(&mut self, causes: &[Fact]) {
-        for cause in causes {
-            if let Fact::Fault(id) = cause
-                && self.inspect(|world| world.fault_info(*id).unwrap().armed)
-            {
-                self.session.backend().command(Command::Heal(*id));
+        let mut faults = self.inspect(World::fault_infos);
+        faults.retain(|fault| fault.armed && causes.contains(&Fact::Fault(fault.id)));
+        // Healing another fault releases messages, which a disk that is still full would turn into a halt.
+        faults.sort_by_key(|fault| !matches!(fault.spec.as_basic(), Some(klamm_world::Fault::Disk { .. })));
+        for fault in faults {
+            if self.inspect(|world| world.fault_info(fault.id).unwrap().armed) {
+                self.session.backend().command(Command::Heal(fault.id));
             }
         }
         self.start(causes);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{GroupEvent, NodeId, Timestamp, TraceEvent, TraceKind};
+use klamm_common::{GroupEvent, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
 use klamm_world::{Fact, Question};
 
 use super::Verdicts;
@@ -45,8 +45,17 @@ impl Future {
                 }
             }
         }
-        let events = fork
+        let mut events: Vec<TraceEvent> = fork
             .inspect(|world| world.trace().events().filter(|event| event.id.0 > recorded).cloned().collect());
+        // A deposed controller that is cut off still appends changes, which are never committed.
+        let mut deposed = play.inspect(|world| world.settings().controllers.clone());
+        deposed.retain(|id| Some(*id) != play.inspect(klamm_world::World::active_controller));
+        events.retain(|event| {
+            if matches!(event.kind, TraceKind::ControllerElected { .. }) {
+                deposed.retain(|id| Some(*id) != event.node);
+            }
+            event.node.is_none_or(|node| !deposed.contains(&node))
+        });
         Self { start, events, caught_up }
     }
 
@@ -127,7 +136,7 @@ pub(super) fn check(play: &Play, verdicts: &mut Verdicts) {
 /// cause.
 fn check_completeness(play: &Play, future: &Future, verdicts: &mut Verdicts) {
     let Some(status) = play.partition(&t0()) else { return };
-    let is_certain = !["delay", "slow=", "full=", "-response", "one-way", "begin-stop"]
+    let is_certain = !["delay", "slow=", "full=", "-response", "one-way", "begin-stop", "heal"]
         .iter()
         .any(|word| play.script.contains(word));
     let explanation = play.why(&Question::Isr(t0(), None));
@@ -140,7 +149,7 @@ fn check_completeness(play: &Play, future: &Future, verdicts: &mut Verdicts) {
         let is_fenced = future
             .happens(time, |kind| matches!(kind, TraceKind::BrokerFenced { broker, .. } if broker == id));
         let is_due = time > TOLERANCE
-            && election.is_none_or(|election| election >= time)
+            && election.is_none_or(|election| election > time + TOLERANCE)
             && !future.catches_up(*id, time);
         if (is_lagging && is_due) || (is_fenced && time < Duration::from_secs(11)) {
             let is_predicted = explanation.facts().any(|fact| matches!(fact, Fact::LeavesIsr { replica, .. } | Fact::Fenced { broker: replica, .. } if replica == id));
@@ -214,7 +223,11 @@ fn judge(fact: &Fact, play: &Play, future: &Future) -> Option<(&'static str, boo
                 return None;
             }
             let is_removed = |kind: &TraceKind| matches!(kind, TraceKind::Group(GroupEvent::MemberRemoved { member: id, .. }) if id == member);
-            ("member removed", future.happens(*after, is_removed))
+            // A former coordinator that misses the metadata has its own copy of the group.
+            let coordinator = play.partition(&TopicPartition::new("__consumer_offsets", 0))?.leader;
+            let events = future.events.iter().filter(|event| event.node == coordinator).cloned().collect();
+            let at_coordinator = Future { events, caught_up: Vec::new(), ..*future };
+            ("member removed", at_coordinator.happens(*after, is_removed))
         }
         Fact::RebalanceProceeds { within } => {
             let proceeds =

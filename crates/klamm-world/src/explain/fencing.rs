@@ -60,7 +60,8 @@ impl Explainer<'_> {
         }
         if self.sends_heartbeats(broker) {
             match self.impact(heartbeats(active)) {
-                // Without responses, a broker may look for the active controller at one that is down.
+                // Without responses, a broker may look for the active controller at one that is
+                // down.
                 Some(Impact::LosesResponses) if !controllers.iter().all(|id| self.is_alive(*id)) => {
                     return Session::Uncertain;
                 }

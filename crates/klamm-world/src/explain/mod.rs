@@ -200,7 +200,8 @@ impl<'a> Explainer<'a> {
         self.reasons.iter().any(|reason| reason.fact.as_ref() == Some(fact))
     }
 
-    /// Returns `true` if a cause has been named here, or in the explanation that this is a draft for.
+    /// Returns `true` if a cause has been named here, or in the explanation that this is a draft
+    /// for.
     fn is_named(&self, cause: &Fact) -> bool {
         self.states(cause) || self.earlier_causes.contains(cause)
     }

@@ -153,8 +153,8 @@ impl Explainer<'_> {
         leaders
     }
 
-    /// Returns `true` if a follower's session expires together with the leader's, and the controller
-    /// will then trust other replicas instead.
+    /// Returns `true` if a follower's session expires together with the leader's, and the
+    /// controller will then trust other replicas instead.
     fn is_fenced_with_leader(&self, at: &TopicPartition, status: &PartitionStatus, id: NodeId) -> bool {
         let session = self.session(id);
         if !matches!(session, Session::ExpiresIn(_))

@@ -273,7 +273,8 @@ impl Explainer<'_> {
         }
     }
 
-    /// Returns a transaction's coordinator, and the brokers that can replace one that is unavailable.
+    /// Returns a transaction's coordinator, and the brokers that can replace one that is
+    /// unavailable.
     fn next_coordinators(&self, coordinator: Option<NodeId>) -> SortedSet<NodeId> {
         let mut brokers = SortedSet::from_iter(coordinator);
         let topic =

@@ -12,14 +12,16 @@ use super::generate::{self, pick};
 use super::play::{Play, t0};
 use super::symptom::{SYMPTOMS, Symptom};
 
-/// Describes the state that a symptom depends on, when its ISR has changed, and how long progress takes from there.
+/// Describes the state that a symptom depends on, when its ISR has changed, and how long progress
+/// takes from there.
 fn behavior(play: &Play, symptom: Symptom) -> String {
     let at = match symptom {
         Symptom::Group => TopicPartition::new("__consumer_offsets", 0),
         Symptom::Transaction | Symptom::LastStableOffset => TopicPartition::new("__transaction_state", 0),
         _ => t0(),
     };
-    // A group's members also read, a transaction ends with writes, and a write moves the high watermark.
+    // A group's members also read, a transaction ends with writes, and a write moves the high
+    // watermark.
     let symptoms = match symptom {
         Symptom::Group => vec![symptom, Symptom::Consume],
         Symptom::LastStableOffset => vec![symptom, Symptom::Consume, Symptom::Produce, Symptom::Transaction],

@@ -91,7 +91,8 @@ impl Play {
     pub(super) fn remove(&mut self, causes: &[Fact]) {
         let mut faults = self.inspect(World::fault_infos);
         faults.retain(|fault| fault.armed && causes.contains(&Fact::Fault(fault.id)));
-        // Healing another fault releases messages, which a disk that is still full would turn into a halt.
+        // Healing another fault releases messages, which a disk that is still full would turn into
+        // a halt.
         faults.sort_by_key(|fault| !matches!(fault.spec.as_basic(), Some(klamm_world::Fault::Disk { .. })));
         for fault in faults {
             if self.inspect(|world| world.fault_info(fault.id).unwrap().armed) {

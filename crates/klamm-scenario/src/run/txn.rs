@@ -62,10 +62,10 @@ pub(super) fn with_epoch(producer: ProducerIdAndEpoch, epoch: Option<i16>) -> Pr
     ProducerIdAndEpoch { epoch: epoch.unwrap_or(producer.epoch), ..producer }
 }
 
-/// Builds a FindCoordinator request for a transactional id or a group.
 /// The number of coordinator lookups that one step sends to a broker before it tries the next one.
 const LOOKUPS_PER_BROKER: usize = 10;
 
+/// Builds a FindCoordinator request for a transactional id or a group.
 pub(super) fn find_coordinator(kind: CoordinatorType, key: &str) -> VersionedRequest {
     let version = metadata::BATCHED_FIND_COORDINATOR_VERSION;
     (ApiKey::FindCoordinator, version, metadata::find_coordinator(kind, text(key), version))

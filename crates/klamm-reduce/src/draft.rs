@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
+use klamm_scenario::syntax::grammar::{self, Keyword, Scope};
 use klamm_scenario::{Line, Value};
 use klamm_sorted::SortedSet;
 
 /// The name of the client that commits without consuming.
 pub(crate) const ADMIN: &str = "admin";
+
+/// The properties whose values are offsets of the recording, until the draft is rendered.
+const RECORDED_OFFSETS: [&str; 4] = ["offset", "before", "below", "rot"];
 
 /// A line of a scenario, and what it stands for in the recording.
 #[derive(Debug, Clone, PartialEq)]
@@ -43,10 +47,20 @@ impl Step {
 
     /// Returns `true` if the line describes the cluster.
     pub(crate) fn is_header(&self) -> bool {
-        matches!(
-            &*self.line.keyword,
-            "scenario" | "versions" | "legacy-behavior" | "cluster" | "config" | "topic"
-        )
+        self.keyword().is_some_and(Keyword::describes_cluster)
+    }
+
+    fn keyword(&self) -> Option<&'static Keyword> {
+        grammar::keyword(Scope::Step, &self.line.keyword)
+    }
+
+    /// Returns the name of the client that the line declares, drives or selects for a fault.
+    fn client_mut(&mut self) -> Option<&mut Value> {
+        let name = match self.keyword()?.client_position() {
+            Some(position) => self.line.args.get_mut(position)?,
+            None => &mut self.line.props.iter_mut().find(|(name, _)| name == "client")?.1,
+        };
+        Some(&mut name.value)
     }
 
     pub(crate) fn remove_prop(&mut self, name: &str) {
@@ -72,45 +86,62 @@ impl Draft {
         }
     }
 
-    /// Removes repeated subscriptions, and merges consecutive pauses.
+    /// Removes the steps that have no effect after others were removed.
     pub(crate) fn normalize(&mut self) {
+        self.remove_repeated_subscriptions();
+        self.merge_pauses();
+    }
+
+    fn remove_repeated_subscriptions(&mut self) {
         let mut subscribed = SortedSet::new();
-        self.steps.retain(|Step { line, .. }| match &*line.keyword {
-            "subscribe" | "assign" => subscribed.insert(line.args[0].value.to_string()),
-            "unsubscribe" | "kill-consumer" => subscribed.remove(&line.args[0].value.to_string()),
-            _ => true,
+        self.steps.retain_mut(|step| {
+            let Some(client) = step.client_mut().map(|name| name.to_string()) else { return true };
+            match &*step.line.keyword {
+                "subscribe" | "assign" => subscribed.insert(client),
+                "unsubscribe" | "kill-consumer" => subscribed.remove(&client),
+                _ => true,
+            }
         });
-        self.steps.dedup_by(|next, previous| {
-            let Some((next, first)) = next.pause().zip(previous.pause()) else { return false };
-            *previous = Step::advance(first + next);
-            true
-        });
+    }
+
+    fn merge_pauses(&mut self) {
+        let mut merged: Vec<Step> = Vec::new();
+        for step in self.steps.drain(..) {
+            if let Some(pause) = step.pause()
+                && let Some(previous) = merged.last_mut()
+                && let Some(previous_pause) = previous.pause()
+            {
+                *previous = Step::advance(previous_pause + pause);
+            } else {
+                merged.push(step);
+            }
+        }
+        self.steps = merged;
     }
 
     /// Replaces the name of a client in all steps.
     pub(crate) fn rename_client(&mut self, old: &Value, new: &Value) {
-        for Step { line, .. } in &mut self.steps {
-            let name = match &*line.keyword {
-                "producer" | "send" | "produce" | "await" | "resend" | "consumer" | "subscribe"
-                | "assign" | "unsubscribe" | "kill-consumer" | "poll" | "seek" | "commit" => {
-                    line.args.first_mut()
-                }
-                "expire-member" => line.args.last_mut(),
-                _ => line.props.iter_mut().find(|(name, _)| name == "client").map(|(_, value)| value),
-            };
-            if let Some(name) = name.filter(|name| name.value == *old) {
-                name.value = new.clone();
+        for step in &mut self.steps {
+            if let Some(name) = step.client_mut()
+                && name == old
+            {
+                *name = new.clone();
             }
         }
     }
 
-    /// Returns the names of the producers or of the consumers.
+    /// Returns the names that a keyword, `producer` or `consumer`, declares, except for [`ADMIN`].
     pub(crate) fn clients(&self, keyword: &str) -> Vec<Value> {
-        let declarations = self.steps.iter().filter(|step| step.line.keyword == keyword);
-        declarations
-            .map(|step| step.line.args[0].value.clone())
-            .filter(|name| *name != Value::from(ADMIN))
-            .collect()
+        let mut names = Vec::new();
+        for Step { line, .. } in &self.steps {
+            if line.keyword == keyword
+                && let Some(name) = line.args.first()
+                && name.value != Value::from(ADMIN)
+            {
+                names.push(name.value.clone());
+            }
+        }
+        names
     }
 
     pub(crate) fn render(&self) -> String {
@@ -129,14 +160,23 @@ impl Draft {
     fn head(&self, line: &Line) -> String {
         let mut line = line.clone();
         for (name, prop) in &mut line.props {
-            if let ("offset" | "before" | "below" | "rot", Value::Int(offset)) =
-                (name.as_str(), &mut prop.value)
+            if RECORDED_OFFSETS.contains(&name.as_str())
+                && let Value::Int(offset) = &mut prop.value
             {
-                let offsets = self.steps.iter().filter_map(|step| step.record_offset);
-                *offset = offsets.map(|other| i64::from(other < *offset)).sum();
+                *offset = self.records_below(*offset);
             }
         }
         line.head()
+    }
+
+    fn records_below(&self, offset: i64) -> i64 {
+        let mut count = 0;
+        for step in &self.steps {
+            if step.record_offset.is_some_and(|recorded| recorded < offset) {
+                count += 1;
+            }
+        }
+        count
     }
 }
 

@@ -1,10 +1,8 @@
 //! Runs a scenario for its findings, as if its clients were an application.
 
-use klamm_common::EventId;
-use klamm_findings::{Analyzer, Finding};
-use klamm_sim_client::ClientEvent;
+use klamm_findings::Finding;
 use klamm_sorted::SortedMap;
-use klamm_world::{ClientMessage, Input, LinkSettings, Output, World};
+use klamm_world::LinkSettings;
 
 use super::{LineIndex, OpenError, Runner, SimulatedBackend};
 use crate::report::Failure;
@@ -51,51 +49,7 @@ pub fn run_analyzed(name: &str, text: &str) -> Result<AnalyzedRun, OpenError> {
     result.fault_lines = runner.faults.iter().map(|fault| (fault.id.0, fault.line)).collect();
     if let Some(observer) = runner.backend.observer.take() {
         result.instants = observer.instants;
-        result.findings = observer.analyzer.finish(None).findings;
+        result.findings = observer.into_findings();
     }
     Ok(result)
-}
-
-/// An analysis that includes the world's simulated clients.
-#[derive(Debug)]
-pub(super) struct Observer {
-    analyzer: Analyzer,
-    instants: u64,
-}
-
-impl Observer {
-    pub(super) fn attach(world: &mut World) -> Self {
-        world.listen_to_trace(true);
-        world.take_client_traffic();
-        Self { analyzer: Analyzer::new(EventId(0)), instants: 0 }
-    }
-
-    /// Observes an instant, with each message of a simulated client in its place among the events.
-    pub(super) fn observe(&mut self, world: &mut World, mut input: Option<Input>, outputs: &[Output]) {
-        self.instants += 1;
-        let events = world.take_buffered_events();
-        let mut later = &events[..];
-        for traffic in world.take_client_traffic() {
-            let earlier;
-            (earlier, later) =
-                later.split_at(later.partition_point(|event| event.id.0 <= traffic.events_before));
-            match traffic.message {
-                ClientMessage::Sent(sent) => {
-                    self.analyzer.observe(world, input.take(), earlier, &[]);
-                    self.analyzer.observe(world, Some(*sent), &[], &[]);
-                }
-                ClientMessage::Received(event) => {
-                    let close = match *event {
-                        ClientEvent::Disconnected(connection) => Some(Output::Close { connection }),
-                        _ => None,
-                    };
-                    self.analyzer.observe(world, input.take(), earlier, close.as_slice());
-                    if let ClientEvent::Response { connection, correlation_id, response } = *event {
-                        self.analyzer.observe_response(world, connection, correlation_id, &response);
-                    }
-                }
-            }
-        }
-        self.analyzer.observe(world, input, later, outputs);
-    }
 }

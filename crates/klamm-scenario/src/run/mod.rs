@@ -22,6 +22,7 @@ mod maintenance;
 mod member;
 mod member_requests;
 mod observe;
+mod observer;
 mod offsets;
 mod open;
 mod play;

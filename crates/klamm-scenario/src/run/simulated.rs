@@ -12,7 +12,7 @@ use klamm_world::{
     LinkSettings, Output, ResponseCorruption, World, WorldSettings,
 };
 
-use super::analyzed::Observer;
+use super::observer::Observer;
 use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
 use crate::plan::{ClusterSpec, SASL_LISTENER};
 

@@ -89,9 +89,27 @@ impl Keyword {
     /// define the cluster or select among runs.
     pub fn is_live(&self) -> bool {
         match self.scope {
-            Scope::Head => matches!(self.name, "producer" | "consumer" | "share-consumer"),
+            Scope::Head => self.declares_client(),
             _ => !matches!(self.name, "for-versions" | "when"),
         }
+    }
+
+    /// Returns `true` if the keyword describes the scenario or its cluster, and not a client or a
+    /// step.
+    pub fn describes_cluster(&self) -> bool {
+        self.scope == Scope::Head && !self.declares_client()
+    }
+
+    /// Returns the position of the argument that names a producer, a consumer or a group's member.
+    pub fn client_position(&self) -> Option<usize> {
+        if self.declares_client() {
+            return Some(0);
+        }
+        self.args.iter().position(|arg| matches!(arg.name, "producer" | "consumer" | "member"))
+    }
+
+    fn declares_client(&self) -> bool {
+        self.scope == Scope::Head && matches!(self.name, "producer" | "consumer" | "share-consumer")
     }
 }
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use klamm_explore::service::{Expectation, Timing, Watch};
+use klamm_explore::service::{Expectation, Watch};
 use klamm_explore_plan::{Action, Api, Plan, Traffic};
 
 use super::session::{JOIN_TIME, Session, Stop};
-use super::status::STEPS;
+use super::status::{Part, STEPS};
 use super::{Startup, pacer};
 
 /// The interval for checking whether a service that is starting has used up its time.
@@ -14,134 +14,227 @@ const STARTUP_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) fn run(
     session: &mut Session<'_>,
-    mut startup: Option<Startup<'_>>,
+    startup: Option<Startup<'_>>,
     plan: &Plan,
     traffic: Option<&Traffic>,
     expectation: &Expectation,
 ) -> Result<(), Stop> {
-    let first = plan.0.first().filter(|step| step.point.api != Api::Start).map(|step| step.action);
-    let has_feed_command = session.arguments.feed.is_some();
-    let is_started = |session: &Session<'_>| {
-        session.fetched_partitions().is_superset(&expectation.listened)
-            && (has_feed_command || is_ready(session, &expectation.timing))
-    };
-    let deletes = first.map(Action::base) == Some(Action::RecreateTopic);
-    // A fetch session does not repeat an offset that stays the same, so a service can listen to a
-    // recreated topic without a sign of it. Only the next records show whether it is stuck.
-    let may_listen_unseen = |session: &Session<'_>| deletes && session.has_fired();
-    session.is_precise = traffic.is_some();
-    let has_started = wait_for_start(session, &mut startup, expectation, is_started)?;
-    if !has_started && !may_listen_unseen(session) {
-        return Ok(());
-    }
-    session.observe_initial_state()?;
-    if let Some(traffic) = traffic {
-        drop(startup);
-        pacer::feed(session, traffic, expectation, plan.0.is_empty())?;
-        session.is_precise = false;
-        return wait_for_verdict(session, expectation);
-    }
-
-    // The records that are in a topic when it is deleted are lost through no fault of the service.
-    session.feed(0, |session, _| (!deletes || !session.has_fired()).then_some(Duration::ZERO))?;
-    let has_accepted =
-        |session: &Session<'_>| !has_feed_command || session.has_fired() || !session.state.inputs.is_empty();
-    if !has_accepted(session) && !wait_for_start(session, &mut startup, expectation, has_accepted)? {
-        return Ok(());
-    }
-    drop(startup);
-    session.wait_until(expectation.reaction_time(), |session| first.is_none() || session.has_fired())?;
-    let usual_duration = session.arguments.fault_duration();
-    let duration = first.map_or(usual_duration, |action| action.duration(usual_duration));
-    if !deletes {
-        let (fired, spacing) = (session.state.elapsed, duration / u32::try_from(STEPS).unwrap_or(1));
-        session.feed(1, |Session { state, .. }, step| {
-            let due = if state.has_active_fault { fired + spacing * step } else { Duration::ZERO };
-            Some(due.saturating_sub(state.elapsed))
-        })?;
-    }
-    while session.state.has_active_fault && !session.state.is_overdue {
-        session.tick(duration)?;
-    }
-    if has_started && may_listen_unseen(session) {
-        wait_for_start(session, &mut None, expectation, |session| is_ready(session, &expectation.timing))?;
-    }
-
-    session.observe();
-    session.state.earlier_output = Some(session.state.output.clone());
-    session.feed(2, |_, _| Some(Duration::ZERO))?;
-    wait_for_verdict(session, expectation)?;
-    match plan.0.first().filter(|step| step.action == Action::AbortedRecord) {
-        Some(step) => feed_aborted_copy(session, &step.point.topic.text, expectation),
-        None => Ok(()),
+    let first_fault = plan.0.first().filter(|step| step.point.api != Api::Start).map(|step| step.action);
+    let mut attempt = Attempt { session, startup, plan, first_fault, expectation };
+    match traffic {
+        Some(traffic) => attempt.run_with_traffic(traffic),
+        None => attempt.run_in_parts(),
     }
 }
 
-/// Writes an aborted record, and waits for any output that it causes. It comes last so that the
-/// other records keep their offsets, which the output may contain.
-fn feed_aborted_copy(session: &mut Session<'_>, topic: &str, expectation: &Expectation) -> Result<(), Stop> {
-    // The service need not commit the aborted record or its marker.
-    let (partitions, was_overdue) = (session.state.partitions.clone(), session.state.is_overdue);
-    session.target.aborted = Some(topic.to_owned());
-    while !session.has_aborted && !session.state.is_overdue {
-        session.tick(expectation.reaction_time())?;
-    }
-    session.wait_until(expectation.reaction_time(), |_| false)?;
-    if session.state.is_overdue && !was_overdue {
-        session.deployment.report_inapplicable("--timeout ended the wait for the service's reaction")?;
-    }
-    session.observe_now();
-    session.state.partitions = partitions;
-    session.check_observed()
+struct Attempt<'a, 'session, 'startup> {
+    session: &'a mut Session<'session>,
+    /// The permit to start, which is released when the services have started.
+    startup: Option<Startup<'startup>>,
+    plan: &'a Plan,
+    /// The plan's first fault, unless it precedes the start of the services.
+    first_fault: Option<Action>,
+    expectation: &'a Expectation,
 }
 
-fn wait_for_verdict(session: &mut Session<'_>, expectation: &Expectation) -> Result<(), Stop> {
-    let (mut watch, mut wait) = (Watch::new(expectation, &session.state), Some(Duration::ZERO));
-    while let Some(limit) = wait {
-        session.tick_and_observe(limit)?;
-        wait = watch.update(&mut session.state);
-    }
-    session.check_observed()
+/// A point in the startup of the services.
+#[derive(Clone, Copy)]
+enum Milestone {
+    /// They fetch from the same partitions as without faults, and the first record can be fed.
+    Started,
+    /// The command of `--feed` has succeeded, or the fault has fired before it could.
+    AcceptedInput,
+    /// They fetch from the input.
+    Listening,
 }
 
-/// Waits until the services have started far enough to meet a condition. Returns `false` if they
-/// never do.
-fn wait_for_start(
-    session: &mut Session<'_>,
-    startup: &mut Option<Startup<'_>>,
-    expectation: &Expectation,
-    condition: impl Fn(&Session<'_>) -> bool,
-) -> Result<bool, Stop> {
-    let (mut watch, mut wait) = (Watch::new(expectation, &session.state), Some(Duration::ZERO));
-    while let Some(limit) = wait {
-        let depends_on_time = startup.is_some() || !expectation.timing.listens;
-        session.tick(if depends_on_time { limit.min(STARTUP_INTERVAL) } else { limit })?;
-        if session.has_fired() || session.state.elapsed >= expectation.timing.startup * 2 {
-            drop(startup.take());
+impl Attempt<'_, '_, '_> {
+    /// Feeds the records as a backlog or a steady flow.
+    fn run_with_traffic(&mut self, traffic: &Traffic) -> Result<(), Stop> {
+        self.session.is_precise = true;
+        if !self.wait_for(Milestone::Started)? && !self.has_recreated_topic() {
+            return Ok(());
         }
-        // A service can need longer to start than it did without faults, as on a busy machine.
-        let startup_left = session.arguments.startup_limit().duration.checked_sub(session.state.elapsed);
-        let may_be_starting = !session.has_fired() && !session.state.is_overdue;
-        wait = watch.update(&mut session.state).or_else(|| startup_left.filter(|_| may_be_starting));
-        if condition(session) {
-            return Ok(true);
+        self.session.observe_initial_state()?;
+        self.startup = None;
+        pacer::feed(self.session, traffic, self.expectation, self.plan.0.is_empty())?;
+        self.session.is_precise = false;
+        self.wait_for_verdict()
+    }
+
+    /// Feeds a third of the records before the fault, a third during it and a third after it.
+    fn run_in_parts(&mut self) -> Result<(), Stop> {
+        let has_started = self.wait_for(Milestone::Started)?;
+        if !has_started && !self.has_recreated_topic() {
+            return Ok(());
+        }
+        self.session.observe_initial_state()?;
+        self.feed_before_fault()?;
+        if !self.has_reached(Milestone::AcceptedInput) && !self.wait_for(Milestone::AcceptedInput)? {
+            return Ok(());
+        }
+        self.startup = None;
+        self.feed_during_fault()?;
+        if has_started && self.has_recreated_topic() {
+            self.wait_for(Milestone::Listening)?;
+        }
+
+        self.session.observe();
+        self.session.state.earlier_output = Some(self.session.state.output.clone());
+        self.session.feed(Part::After)?;
+        self.wait_for_verdict()?;
+        match self.plan.0.first() {
+            Some(step) if step.action == Action::AbortedRecord => {
+                self.feed_aborted_copy(&step.point.topic.text)
+            }
+            _ => Ok(()),
         }
     }
-    Ok(false)
-}
 
-/// Returns whether the service fetches from the empty input. One that starts at the end would skip
-/// earlier records.
-fn is_ready(session: &Session<'_>, timing: &Timing) -> bool {
-    let state = &session.state;
-    // A fault at the first Fetch request gets records although other partitions have no reader yet.
-    let last_fault = session.deployment.journal.fired.last();
-    let has_reader =
-        last_fault.is_some_and(|step| step.point.api == Api::Fetch && !step.action.changes_topic());
-    let is_listening = if timing.listens {
-        session.is_listening()
-    } else {
-        state.has_connected && state.silence > JOIN_TIME
-    };
-    has_reader || (is_listening && !state.has_active_fault)
+    fn recreates_topic(&self) -> bool {
+        self.first_fault.map(Action::base) == Some(Action::RecreateTopic)
+    }
+
+    /// Returns whether the fault has deleted and created a topic. A service can listen to the new
+    /// topic without a sign of it, because a fetch session does not repeat an offset that stays the
+    /// same. Only the next records show whether it is stuck.
+    fn has_recreated_topic(&self) -> bool {
+        self.recreates_topic() && self.session.has_fired()
+    }
+
+    fn feed_before_fault(&mut self) -> Result<(), Stop> {
+        // The records that are in a topic when it is deleted are lost through no fault of the
+        // service.
+        while !self.session.has_requested(Part::Before) && !self.has_recreated_topic() {
+            self.session.feed_step()?;
+        }
+        Ok(())
+    }
+
+    /// Waits for the fault, spreads the second part over its duration, and waits for its end.
+    fn feed_during_fault(&mut self) -> Result<(), Stop> {
+        let mut duration = self.session.arguments.fault_duration();
+        if let Some(fault) = self.first_fault {
+            self.session.wait_until(self.expectation.reaction_time(), Session::has_fired)?;
+            duration = fault.duration(duration);
+        }
+        if !self.recreates_topic() {
+            self.spread_second_part(duration)?;
+        }
+        while self.session.state.has_active_fault && !self.session.state.is_overdue {
+            self.session.tick(duration)?;
+        }
+        Ok(())
+    }
+
+    /// Feeds the steps at equal intervals, and the remaining ones immediately if the fault ends
+    /// early.
+    fn spread_second_part(&mut self, duration: Duration) -> Result<(), Stop> {
+        let session = &mut *self.session;
+        let interval = duration / u32::try_from(STEPS).unwrap_or(1);
+        let mut due = session.state.elapsed;
+        while !session.has_requested(Part::During) {
+            let delay = due.saturating_sub(session.state.elapsed);
+            if delay.is_zero() || !session.state.has_active_fault || session.state.is_overdue {
+                session.feed_step()?;
+                due += interval;
+            } else {
+                session.tick(delay)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes an aborted record, and waits for any output that it causes. It comes last so that the
+    /// other records keep their offsets, which the output may contain.
+    fn feed_aborted_copy(&mut self, topic: &str) -> Result<(), Stop> {
+        let session = &mut *self.session;
+        let reaction_time = self.expectation.reaction_time();
+        // The service need not commit the aborted record or its marker.
+        let partitions = session.state.partitions.clone();
+        let was_overdue = session.state.is_overdue;
+        session.target.aborted = Some(topic.to_owned());
+        while !session.has_aborted && !session.state.is_overdue {
+            session.tick(reaction_time)?;
+        }
+        session.wait_until(reaction_time, |_| false)?;
+        if session.state.is_overdue && !was_overdue {
+            session.deployment.report_inapplicable("--timeout ended the wait for the service's reaction")?;
+        }
+        session.observe_now();
+        session.state.partitions = partitions;
+        session.check_observed()
+    }
+
+    fn wait_for_verdict(&mut self) -> Result<(), Stop> {
+        let mut watch = Watch::new(self.expectation, &self.session.state);
+        let mut wait = Some(Duration::ZERO);
+        while let Some(limit) = wait {
+            self.session.tick_and_observe(limit)?;
+            wait = watch.update(&mut self.session.state);
+        }
+        self.session.check_observed()
+    }
+
+    /// Waits until the services reach a milestone. Returns `false` if they never do.
+    fn wait_for(&mut self, milestone: Milestone) -> Result<bool, Stop> {
+        let timing = &self.expectation.timing;
+        let mut watch = Watch::new(self.expectation, &self.session.state);
+        let mut wait = Some(Duration::ZERO);
+        while let Some(limit) = wait {
+            let depends_on_time = self.startup.is_some() || !timing.listens;
+            self.session.tick(if depends_on_time { limit.min(STARTUP_INTERVAL) } else { limit })?;
+            if self.session.has_fired() || self.session.state.elapsed >= timing.startup * 2 {
+                self.startup = None;
+            }
+            let startup_time_left = self.startup_time_left();
+            wait = watch.update(&mut self.session.state).or(startup_time_left);
+            if self.has_reached(milestone) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the time that the services may still take to start. They can need longer than they
+    /// did without faults, as on a busy machine.
+    fn startup_time_left(&self) -> Option<Duration> {
+        let session = &*self.session;
+        if session.has_fired() || session.state.is_overdue {
+            return None;
+        }
+        session.arguments.startup_limit().duration.checked_sub(session.state.elapsed)
+    }
+
+    fn has_reached(&self, milestone: Milestone) -> bool {
+        let session = &*self.session;
+        let has_feed_command = session.arguments.feed.is_some();
+        match milestone {
+            Milestone::Started => {
+                session.fetched_partitions().is_superset(&self.expectation.listened)
+                    && (has_feed_command || self.is_listening())
+            }
+            Milestone::AcceptedInput => {
+                !has_feed_command || session.has_fired() || !session.state.inputs.is_empty()
+            }
+            Milestone::Listening => self.is_listening(),
+        }
+    }
+
+    /// Returns whether the service fetches from the empty input. One that starts at the end would
+    /// skip earlier records.
+    fn is_listening(&self) -> bool {
+        let state = &self.session.state;
+        // A fault at the first Fetch request gets records although other partitions have no reader
+        // yet.
+        let last_fault = self.session.deployment.journal.fired.last();
+        let has_reader =
+            last_fault.is_some_and(|step| step.point.api == Api::Fetch && !step.action.changes_topic());
+        let is_listening = if self.expectation.timing.listens {
+            self.session.is_listening()
+        } else {
+            state.has_connected && state.silence > JOIN_TIME
+        };
+        has_reader || (is_listening && !state.has_active_fault)
+    }
 }

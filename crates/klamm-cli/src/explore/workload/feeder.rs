@@ -15,7 +15,7 @@ use klamm_wire::BatchBuilder;
 use klamm_world::World;
 use tokio::sync::oneshot;
 
-use super::status::{STEPS, Status, Target};
+use super::status::{Part, STEPS, Status, Target};
 use super::topics::{self, Groups, Log};
 use super::{PARTS, aborted, lock};
 use crate::errors::UsageError;
@@ -141,7 +141,7 @@ impl<'a> Feeder<'a> {
     fn feed_steps(&self, server: &Server, target: usize) -> Result<(), String> {
         let done = lock(&self.fed).steps;
         for (step, entries) in self.steps.iter().enumerate().take(target).skip(done) {
-            let is_late = step >= (PARTS - 1) * STEPS;
+            let is_late = step >= Part::During.end();
             for (number, entry) in entries {
                 self.write(server, &[self.route(server, *number, entry, is_late)?], is_late)?;
             }
@@ -248,7 +248,7 @@ impl<'a> Feeder<'a> {
         status.output = reported.read_output(server, &others, &groups);
         // With `--feed`, the steps have no records here.
         let has_late_input =
-            if self.topics.is_empty() { fed.steps > (PARTS - 1) * STEPS } else { !fed.late.is_empty() };
+            if self.topics.is_empty() { fed.steps > Part::During.end() } else { !fed.late.is_empty() };
         if !has_late_input || fed.has_traffic {
             reported.earlier_ends.clone_from(&reported.ends);
         }

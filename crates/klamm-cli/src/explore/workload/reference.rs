@@ -6,8 +6,9 @@ use klamm_explore::service::{OBSERVED, Refusal, ServiceState, Silence, Timing};
 use klamm_explore_plan::matches_glob;
 use klamm_server::records::record::now;
 
+use super::Startup;
 use super::session::{JOIN_TIME, Session, Stop};
-use super::{PARTS, Startup};
+use super::status::Part;
 use crate::explore::service::Service;
 
 /// The interval for checking whether a service still uses the CPU to start.
@@ -46,9 +47,9 @@ pub(super) fn run(session: &mut Session<'_>, startup: Option<Startup<'_>>) -> Re
         startup_time += session.state.elapsed - started;
     }
     drop(startup);
-    let first_lag = feed_and_wait(session, 0)?;
+    let first_lag = feed_and_wait(session, Part::Before)?;
     let first_part_end_ms = now().unsigned_abs();
-    let lag = feed_and_wait(session, PARTS - 1)? + first_lag;
+    let lag = feed_and_wait(session, Part::After)? + first_lag;
     session.check_observed()?;
     if session.state.output.get(OBSERVED).is_some_and(|observed| observed.records.is_empty()) {
         return Err(Stop::Unusable(
@@ -110,7 +111,7 @@ fn wait_until_listening(session: &mut Session<'_>) -> Result<(), Stop> {
 
 /// Feeds the first record through the command of `--feed`, until that succeeds.
 fn wait_until_accepting(session: &mut Session<'_>) -> Result<(), Stop> {
-    session.feed(0, |_, step| (step == 0).then_some(Duration::ZERO))?;
+    session.feed_step()?;
     let limit = session.arguments.startup_limit().duration;
     if wait_for_start(session, limit, |session| !session.state.inputs.is_empty())? {
         return Ok(());
@@ -119,9 +120,9 @@ fn wait_until_accepting(session: &mut Session<'_>) -> Result<(), Stop> {
 }
 
 /// Feeds the records up to the end of a part, and returns the time that the service needs for them.
-fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Stop> {
+fn feed_and_wait(session: &mut Session<'_>, part: Part) -> Result<Duration, Stop> {
     let (started, earlier_output) = (session.state.elapsed, session.state.output.clone());
-    session.feed(part, |_, _| Some(Duration::ZERO))?;
+    session.feed(part)?;
     let (mut silence, mut last_progress) = (Silence::new(&session.state), None);
     let mut wait = Duration::ZERO;
     let (mut handled, mut handled_at) = (0, started);
@@ -137,7 +138,8 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
         let is_done = session.has_fed_target() && has_written && is_committed(state) && !may_have_more;
         // A feed command that writes to a file or a database succeeds before the service has
         // started.
-        let may_be_starting = session.arguments.feed.is_some() && part == 0 && output_size(state) == 0;
+        let may_be_starting =
+            session.arguments.feed.is_some() && part == Part::Before && output_size(state) == 0;
         let limit = match (is_done, may_be_starting) {
             (true, _) => SHORT_SILENCE,
             (false, true) => LONG_SILENCE.max(session.arguments.startup_limit().duration),
@@ -151,7 +153,7 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
         let taken = state.elapsed - started;
         if silent >= limit || is_endless || state.is_overdue {
             check_accepted(state, "without faults")?;
-            if part == PARTS - 1 && !state.has_connected {
+            if part == Part::After && !state.has_connected {
                 return Err(not_connected(session));
             }
             check_read(state)?;
@@ -162,7 +164,7 @@ fn feed_and_wait(session: &mut Session<'_>, part: usize) -> Result<Duration, Sto
 }
 
 /// Returns the silence that timers and slow workers explain, given what the service has yet to do.
-fn time_for_outstanding_work(session: &Session<'_>, has_written: bool, part: usize) -> Duration {
+fn time_for_outstanding_work(session: &Session<'_>, has_written: bool, part: Part) -> Duration {
     let (state, arguments) = (&session.state, session.arguments);
     if !state.has_connected || state.refusal.is_some() {
         return Duration::ZERO;
@@ -182,7 +184,7 @@ fn time_for_outstanding_work(session: &Session<'_>, has_written: bool, part: usi
     } else if awaits_output {
         // A record can wait in a buffer, and then in a worker.
         MAX_INTERVAL * 2
-    } else if awaits_commit || (may_have_buffer && is_virtual && part == PARTS - 1) {
+    } else if awaits_commit || (may_have_buffer && is_virtual && part == Part::After) {
         MAX_INTERVAL
     } else {
         Duration::ZERO

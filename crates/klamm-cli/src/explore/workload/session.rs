@@ -9,9 +9,8 @@ use klamm_explore::service::{OBSERVED, PartitionState, Record, ServiceState, Top
 use klamm_explore_plan::{Api, Point, Sighting};
 use klamm_sorted::SortedSet;
 
-use super::PARTS;
 use super::feed_command::{FeedCommand, Line};
-use super::status::{STEPS, Status, Target};
+use super::status::{Part, Status, Target};
 use crate::explore::Arguments;
 use crate::explore::context::Context;
 use crate::explore::deployment::Deployment;
@@ -157,7 +156,7 @@ impl<'a> Session<'a> {
         }
         self.fed_steps = status.steps;
         self.has_aborted = status.has_aborted;
-        state.is_fed = status.steps == PARTS * STEPS && !status.partitions.is_empty();
+        state.is_fed = status.steps == Part::After.end() && !status.partitions.is_empty();
         state.is_rebalancing = status.is_rebalancing;
         state.partitions = status.partitions;
         Ok(())
@@ -196,23 +195,23 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// Feeds the records up to the end of a part, from 0, a step at a time. `delay` gets the step
-    /// within the part, and returns the time until it is due, or `None` to leave the remaining
-    /// steps to the next part.
-    pub(super) fn feed(
-        &mut self,
-        part: usize,
-        mut delay: impl FnMut(&Self, u32) -> Option<Duration>,
-    ) -> Result<(), Stop> {
-        while self.target.steps < (part + 1) * STEPS {
-            let step = u32::try_from(self.target.steps.saturating_sub(part * STEPS)).unwrap_or(0);
-            let Some(delay) = delay(self, step) else { break };
-            if delay.is_zero() || self.state.is_overdue {
-                self.target.steps += 1;
-            }
-            self.tick(delay)?;
+    /// Feeds the records up to the end of a part, a step at a time.
+    pub(super) fn feed(&mut self, part: Part) -> Result<(), Stop> {
+        while !self.has_requested(part) {
+            self.feed_step()?;
         }
         Ok(())
+    }
+
+    pub(super) fn feed_step(&mut self) -> Result<(), Stop> {
+        self.target.steps += 1;
+        self.tick(Duration::ZERO)
+    }
+
+    /// Returns whether all steps of a part have been requested. Their records may not be written
+    /// yet.
+    pub(super) const fn has_requested(&self, part: Part) -> bool {
+        self.target.steps >= part.end()
     }
 
     /// Runs `--observe` before any record is fed. Its table may not exist yet, so it may fail, but

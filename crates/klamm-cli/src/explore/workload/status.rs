@@ -7,6 +7,21 @@ use serde::{Deserialize, Serialize};
 /// them.
 pub(super) const STEPS: usize = 8;
 
+/// A third of the records, named after when it is fed relative to the fault.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Part {
+    Before,
+    During,
+    After,
+}
+
+impl Part {
+    /// Returns the number of steps in this part and the earlier ones.
+    pub(super) const fn end(self) -> usize {
+        (self as usize + 1) * STEPS
+    }
+}
+
 /// What the cluster's process is to have written. It responds with a [`Status`].
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(super) struct Target {

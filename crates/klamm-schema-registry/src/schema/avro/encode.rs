@@ -49,6 +49,50 @@ fn rounds(ty: &Type, value: &Json) -> bool {
         .is_some_and(|(nearest, text)| Digits::parse(&nearest) != Digits::parse(text))
 }
 
+/// A branch of a union, and the value to encode with it.
+#[derive(Clone, Copy)]
+struct Candidate<'a> {
+    index: usize,
+    value: &'a Json,
+    depth: usize,
+}
+
+/// Returns the branch that a value names, if it has the form `{"BRANCH": VALUE}`.
+fn wrapped_candidate<'a>(
+    branches: &IndexMap<String, Type>,
+    value: &'a Json,
+    depth: usize,
+) -> Option<Candidate<'a>> {
+    let Json::Object(object) = value else { return None };
+    if object.len() != 1 {
+        return None;
+    }
+    let (name, value) = object.first()?;
+    Some(Candidate { index: branches.get_index_of(name)?, value, depth: depth + 1 })
+}
+
+/// Returns the indexes of the branches to try for a value without a wrapper, the best one first.
+fn plain_branches(branches: &IndexMap<String, Type>, value: &Json) -> Vec<usize> {
+    if *value == Json::Null {
+        return Vec::from_iter(branches.get_index_of("null"));
+    }
+    let mut indexes = Vec::new();
+    for (index, (name, ty)) in branches.iter().enumerate() {
+        if name != "null" && !rounds(ty, value) {
+            indexes.push(index);
+        }
+    }
+    // A branch that would round a number is the last resort.
+    for name in ["double", "float"] {
+        if let Some((index, _, ty)) = branches.get_full(name)
+            && rounds(ty, value)
+        {
+            indexes.push(index);
+        }
+    }
+    indexes
+}
+
 struct Encoder<'a> {
     definitions: &'a Definitions,
     out: Vec<u8>,
@@ -197,32 +241,20 @@ impl Encoder<'_> {
         value: &Json,
         depth: usize,
     ) -> Result<(), Mismatch> {
-        let wrapped = match value {
-            Json::Object(object) if object.len() == 1 && !self.in_default => object.first(),
-            _ => None,
-        };
-        let wrapped =
-            wrapped.and_then(|(name, value)| Some((branches.get_index_of(name)?, value, depth + 1)));
-        let (null, is_null) = (branches.get_index_of("null"), *value == Json::Null);
-        let others = (0..if is_null { 0 } else { branches.len() }).filter(|&index| Some(index) != null);
-        // A branch that would round a number is the last resort, and then `double` before `float`.
-        let is_rounding = |index: &usize| rounds(&branches[*index], value);
-        let rounding = ["double", "float"]
-            .into_iter()
-            .filter_map(|name| branches.get_index_of(name))
-            .filter(is_rounding);
-        let plain = null
-            .filter(|_| is_null)
-            .into_iter()
-            .chain(others.filter(|index| !is_rounding(index)))
-            .chain(rounding);
-        // The form that the decoder writes is tried first.
-        let (before, after) = if is_optional(branches) { (None, wrapped) } else { (wrapped, None) };
+        let wrapped = if self.in_default { None } else { wrapped_candidate(branches, value, depth) };
+        let mut candidates = Vec::new();
+        for index in plain_branches(branches, value) {
+            candidates.push(Candidate { index, value, depth });
+        }
+        // The form that the decoder writes is tried first. It wraps all values but optional ones.
+        if let Some(wrapped) = wrapped {
+            let position = if is_optional(branches) { candidates.len() } else { 0 };
+            candidates.insert(position, wrapped);
+        }
+
         let start = self.out.len();
         let mut closest: Option<Mismatch> = None;
-        for (index, value, depth) in
-            before.into_iter().chain(plain.map(|index| (index, value, depth))).chain(after)
-        {
+        for Candidate { index, value, depth } in candidates {
             self.out.truncate(start);
             write_zigzag(&mut self.out, index as i64);
             match self.value(&branches[index], value, depth) {

@@ -3,6 +3,7 @@
 //! Kafka's field lists. These replace the `kafka-protocol` types of the same name, and are used in
 //! the same way.
 
+mod error_codes;
 mod kind;
 mod schemas;
 

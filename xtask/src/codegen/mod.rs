@@ -1,6 +1,7 @@
 //! `cargo xtask codegen KAFKA KAFKA_3_9`: generates what `kafka-protocol` lacks from the message
 //! schemas in Kafka's source trees: internal topic records, newer and older request and response
-//! versions, and the tables that bound messages before decoding and locate addresses in responses.
+//! versions, and the tables that bound messages before decoding and locate addresses and error
+//! codes in responses.
 //!
 //! Only names, types, versions and defaults are copied. The source tree is never committed.
 //!
@@ -8,6 +9,7 @@
 //! `cargo xtask codegen web-ui` the bundler in `studio/`.
 
 mod addresses;
+mod error_codes;
 mod limits;
 mod records;
 mod rust;
@@ -201,13 +203,19 @@ fn generate_schemas(arguments: &SchemaArguments) -> Result<()> {
         }
         write(&out.join("mod.rs"), &records::index(group.about, &messages, group.index)?)?;
     }
-    write(
-        &arguments.out.join("addresses/table.rs"),
-        &addresses::table(&read_messages(&arguments.kafka.join(REQUESTS))?)?,
-    )?;
+    write_response_tables(&read_messages(&arguments.kafka.join(REQUESTS))?, &arguments.out)?;
     let messages = arguments.messages(REQUESTS)?;
     write(&arguments.out.join("limits/requests.rs"), &limits::table(&messages, "request")?)?;
     write(&arguments.out.join("limits/responses.rs"), &limits::table(&messages, "response")?)
+}
+
+/// The modules that need only the schemas of the newest Kafka version.
+const ADDRESS_TABLE: &str = "addresses/table.rs";
+const ERROR_CODES: &str = "messages/error_codes.rs";
+
+fn write_response_tables(messages: &[Message], out: &Path) -> Result<()> {
+    write(&out.join(ADDRESS_TABLE), &addresses::table(messages)?)?;
+    write(&out.join(ERROR_CODES), &error_codes::module(messages)?)
 }
 
 impl SchemaArguments {
@@ -251,4 +259,44 @@ fn write(file: &Path, text: &str) -> Result<()> {
         bail!("rustfmt failed on {}", file.display());
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use klamm_tests::{TIMEOUT, java, process, toolchain, workspace};
+
+    use super::*;
+
+    /// Fails when a Kafka version moves or adds an address or an error code. Regenerate the tables
+    /// with `KLAMM_WRITE_TABLES=1 cargo test -p xtask response_tables`.
+    #[test]
+    fn response_tables_match_kafka_schemas() {
+        if toolchain::skip("the schemas of kafka-clients", &java::PROGRAMS) {
+            return;
+        }
+        let class_path = java::classpath().unwrap();
+        let jar = class_path
+            .split(':')
+            .find(|jar| jar.contains("/kafka-clients-"))
+            .expect("kafka-clients is on the class path");
+        let directory = tempfile::tempdir().unwrap();
+        let mut unpack = Command::new("jar");
+        unpack.args(["--extract", "--file", jar, "common/message"]).current_dir(directory.path());
+        process::run("schemas", unpack, directory.path(), TIMEOUT).unwrap();
+        let messages = read_messages(&directory.path().join("common/message")).unwrap();
+        let style = "rustfmt.toml";
+        fs::copy(workspace::root().join(style), directory.path().join(style)).unwrap();
+        write_response_tables(&messages, directory.path()).unwrap();
+        for table in [ADDRESS_TABLE, ERROR_CODES] {
+            let new = fs::read_to_string(directory.path().join(table)).unwrap();
+            let committed = workspace::root().join("crates/klamm-wire/src").join(table);
+            if std::env::var_os("KLAMM_WRITE_TABLES").is_some() {
+                fs::write(&committed, &new).unwrap();
+            }
+            assert!(
+                new == fs::read_to_string(committed).unwrap(),
+                "{table} is outdated; regenerate it with KLAMM_WRITE_TABLES=1 and review the diff"
+            );
+        }
+    }
 }

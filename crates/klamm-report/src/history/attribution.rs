@@ -6,8 +6,6 @@ use klamm_world::FaultedRequest;
 use klamm_world::Output;
 use klamm_world::fault::RequestAction;
 
-use super::fields::error_codes;
-
 /// Returns `true` if a request ended in this instant without showing the fault's effect.
 pub(super) fn ended_unaffected(fired: FaultedRequest, request: i32, outputs: &[Output]) -> bool {
     let key = (&fired.connection, &request);
@@ -40,7 +38,7 @@ fn has_error(response: &Response, error: ErrorCode) -> bool {
             }
             codes
         }
-        Response::Other(response) => error_codes(response),
+        Response::Other(response) => response.error_codes(),
     };
     codes.contains(&error.code())
 }

@@ -34,37 +34,6 @@ pub fn error_name(code: i16) -> Option<String> {
     (code != 0).then(name)
 }
 
-/// Returns the error codes at all levels of a response.
-pub fn error_codes(response: &ResponseKind) -> Vec<i16> {
-    /// Collects the value after each field name that ends in `error_code`. A derived `Debug` writes
-    /// a name as one string, followed by `": "`, and quotes the contents of strings.
-    #[derive(Default)]
-    struct Scanner {
-        is_after_name: bool,
-        value: Option<String>,
-        codes: Vec<i16>,
-    }
-    impl fmt::Write for Scanner {
-        fn write_str(&mut self, text: &str) -> fmt::Result {
-            match &mut self.value {
-                Some(value) if text.bytes().all(|byte| byte == b'-' || byte.is_ascii_digit()) => {
-                    value.push_str(text)
-                }
-                value => {
-                    self.codes.extend(value.take().and_then(|value| value.parse::<i16>().ok()));
-                    self.value = (self.is_after_name && text == ": ").then(String::new);
-                    self.is_after_name = text.ends_with("error_code");
-                }
-            }
-            Ok(())
-        }
-    }
-    let mut scanner = Scanner::default();
-    // The scanner never returns an error.
-    let _ = write!(scanner, "{response:?}");
-    scanner.codes
-}
-
 pub(super) fn of_request(request: &Request) -> String {
     match request {
         Request::SaslAuthenticate(_) | Request::AlterUserScramCredentials(_) => HIDDEN.to_owned(),

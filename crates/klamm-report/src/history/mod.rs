@@ -30,7 +30,7 @@ use klamm_world::{Input, Output, World};
 pub use self::decoded::DecodedPayloads;
 use self::events::Events;
 #[doc(hidden)]
-pub use self::fields::{error_codes, error_name};
+pub use self::fields::error_name;
 use self::groups::CommittedOffsets;
 use self::logs::Logs;
 pub use self::partition::LastLog;

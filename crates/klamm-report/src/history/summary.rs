@@ -11,7 +11,7 @@ use klamm_world::World;
 use serde::Serialize;
 
 use super::decoded::{DecodedPayloads, Part};
-use super::fields::{error_codes, error_name};
+use super::fields::error_name;
 use super::record::Content;
 use super::{partition_of, topic_name};
 
@@ -200,7 +200,7 @@ fn context(request: &Request) -> String {
 pub(super) fn response(world: &World, request: &Request, response: &Response) -> Summary {
     let (parts, codes, fetched) = match response {
         Response::Fetch(response) => fetch(world, request, response),
-        Response::Other(response) => (results(world, response), error_codes(response), Vec::new()),
+        Response::Other(response) => (results(world, response), response.error_codes(), Vec::new()),
     };
     let mut errors: Vec<_> = codes.into_iter().filter_map(error_name).collect();
     errors.dyn_sort();

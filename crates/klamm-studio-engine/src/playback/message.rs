@@ -1,7 +1,7 @@
 //! A message of a playback, and whether it is worth showing.
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_report::history::{error_codes, error_name};
+use klamm_report::history::error_name;
 use klamm_wire::{Api, ApiKey, Response};
 use klamm_world::World;
 use klamm_world::fault::CutMode;
@@ -174,6 +174,6 @@ fn first_error(response: &Response, has_parts: bool) -> Option<String> {
     match response {
         Response::Fetch(fetch) => error_name(fetch.error_code.code()),
         Response::Other(_) if has_parts => None,
-        Response::Other(other) => error_codes(other).into_iter().find_map(error_name),
+        Response::Other(other) => other.error_codes().into_iter().find_map(error_name),
     }
 }

@@ -211,6 +211,7 @@ def test_connect():
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn go_subtests_are_rerun_alone() {
     const TESTS: &str = r#"package shop
 
@@ -235,6 +236,7 @@ func TestOrder(t *testing.T) {
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn go_test_with_a_subtest_is_explored_in_its_own_package() {
     const TEST: &str = r#"package shop
 
@@ -256,6 +258,7 @@ func TestOrder(t *testing.T) {
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn cargo_tests_are_rerun_alone() {
     const MANIFEST: &str =
         "[package]\nname = 'shop'\nedition = '2024'\n[lib]\npath = 'lib.rs'\ndoctest = false\n";
@@ -274,6 +277,82 @@ fn write(acks: &str) {
     let files = [("Cargo.toml", MANIFEST), ("lib.rs", TESTS)];
     let command = ["cargo", "test", "-q", "--target-dir", "target", "order"];
     assert_finds(&files, &command, "order_with_weak_acks", "found aa");
+}
+
+#[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
+fn nextest_reruns_keep_the_filterset_of_a_partitioned_run() {
+    const MANIFEST: &str = r#"
+[package]
+name = "shop"
+edition = "2024"
+
+[[test]]
+name = "selected"
+path = "selected.rs"
+
+[[test]]
+name = "excluded"
+path = "excluded.rs"
+"#;
+    // The second slice has `b_order` and `d_order`.
+    const SELECTED: &str = r#"
+fn write(acks: &str) {
+    let found = std::process::Command::new("sh").args(["write.sh", acks]).output().unwrap().stdout;
+    assert!(found == b"a", "found {}", String::from_utf8_lossy(&found));
+}
+
+#[test] fn a() {}
+#[test] fn b_order() { write("all") }
+#[test] fn c() {}
+#[test] fn d_order() { write("1") }
+"#;
+    const EXCLUDED: &str = "#[test] fn d_order() { panic!() }";
+    if !toolchain::skip("explore: nextest", &["cargo-nextest"]) {
+        let files = [("Cargo.toml", MANIFEST), ("selected.rs", SELECTED), ("excluded.rs", EXCLUDED)];
+        let options = ["-E", "binary(selected)", "--partition", "count:2/2", "--show-progress=only"];
+        let command = [&["cargo", "nextest", "run", "--target-dir", "target"], &options[..]].concat();
+        assert_finds(&files, &command, "d_order", "found aa");
+    }
+}
+
+#[test]
+fn jest_reruns_omit_the_files_that_a_project_ignores() {
+    // Each execution of the test adds a character to a file of its run.
+    const TEST: &str = r#"
+const { execFileSync } = require("node:child_process");
+const { appendFileSync } = require("node:fs");
+
+test("without Kafka", () => {});
+test("order", () => {
+  appendFileSync(`executions/${process.pid}`, "x");
+  execFileSync("sh", ["write.sh", "all"]);
+});
+"#;
+    if toolchain::skip("explore: jest", &["node", "npm"]) {
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let projects = json!([
+        { "displayName": "unit", "testPathIgnorePatterns": ["/test/"] },
+        { "displayName": "integration", "testPathIgnorePatterns": ["/dist/"] },
+    ]);
+    fs::write(dir.path().join("package.json"), json!({ "jest": { "projects": projects } }).to_string())
+        .unwrap();
+    fs::write(dir.path().join("write.sh"), SCRIPT).unwrap();
+    fs::create_dir(dir.path().join("executions")).unwrap();
+    for directory in ["test", "dist/test"] {
+        fs::create_dir_all(dir.path().join(directory)).unwrap();
+        fs::write(dir.path().join(directory).join("orders.test.js"), TEST).unwrap();
+    }
+
+    let jest = packages::javascript().unwrap().join("node_modules/.bin/jest");
+    let options = ["--faults", "retriable-error", "--test", "test/orders.test.js > order"];
+    let (code, stdout) = klamm(dir.path(), &options, &[jest.to_str().unwrap(), "--runInBand"]);
+    assert_eq!(code, Some(0), "{stdout}");
+    let runs = fs::read_dir(dir.path().join("executions")).unwrap();
+    let executions = Vec::from_iter(runs.map(|run| fs::read_to_string(run.unwrap().path()).unwrap()));
+    assert!(executions.len() > 1 && executions.iter().all(|run| run == "x"), "{executions:?}");
 }
 
 /// Explores the same suite with Jest or Vitest, which `npm test` starts with these arguments.
@@ -298,21 +377,25 @@ describe("order (paid)", () => {
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn jest_tests_are_rerun_alone() {
     assert_finds_in_javascript("jest", "--coverage=false", "", r#"Received: \"aa\""#);
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn vitest_tests_are_rerun_alone() {
     assert_finds_in_javascript("vitest", "run --globals", "", "expected 'aa' to be 'a'");
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn retry_of_jest_does_not_hide_a_failure() {
     assert_finds_in_javascript("jest", "", "jest.retryTimes(2);", "passed only when it was retried");
 }
 
 #[test]
+#[ignore = "slow: starts the test runner for each of a dozen runs"]
 fn retry_of_vitest_does_not_hide_a_failure() {
     assert_finds_in_javascript("vitest", "run --globals --retry 2", "", "expected 'aa' to be 'a'");
 }

@@ -15,6 +15,9 @@ const STATICCHECK: &str = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
 /// The plugin that the binary embeds, relative to the Python package, whose settings apply to it.
 const PYTEST_PLUGIN: &str = "../../crates/klamm-cli/src/explore/framework/klamm_explore_runner.py";
 
+/// The filter for Jest that the binary embeds, relative to the JavaScript package.
+const JEST_FILTER: &str = "../../crates/klamm-cli/src/explore/framework/klamm_jest_filter.cjs";
+
 /// The timeout for a tool. Most of it is for the first download and build of staticcheck.
 const DEADLINE: Duration = Duration::from_mins(15);
 
@@ -61,7 +64,10 @@ pub(super) fn javascript() -> Result<()> {
     studio::check_bundle()?;
     studio::lint(&workspace::root().join("tests"))?;
     packages::javascript()?;
-    run("packages/javascript", "node", &["node_modules/@biomejs/biome/bin/biome", "ci"]).map(drop)
+    let biome = "node_modules/@biomejs/biome/bin/biome";
+    run("packages/javascript", "node", &[biome, "ci", "--config-path=.", ".", JEST_FILTER])?;
+    let tsc = ["node_modules/typescript/bin/tsc", "--ignoreConfig", "--noEmit", "--strict", "--checkJs"];
+    run("packages/javascript", "node", &[&tsc[..], &["--types", "node", JEST_FILTER]].concat()).map(drop)
 }
 
 pub(super) fn go() -> Result<()> {

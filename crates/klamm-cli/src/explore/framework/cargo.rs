@@ -7,11 +7,11 @@ use std::ffi::OsString;
 use klamm_explore::TestCase;
 
 use super::timed_output::Line;
-use super::{program, take_option};
+use super::{nextest, program, take_option};
 use crate::explore::excerpt;
 
 /// The time by which a line may be read after the test has started.
-const LAG_MS: u64 = 20;
+pub(super) const LAG_MS: u64 = 20;
 
 /// The program that runs the tests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Harness {
     pub(super) const fn variables(self) -> &'static [(&'static str, &'static str)] {
         match self {
             Self::Libtest => &[("RUST_TEST_THREADS", "1"), ("CARGO_TERM_QUIET", "false")],
-            Self::Nextest => &[("NEXTEST_STATUS_LEVEL", "pass")],
+            Self::Nextest => &[("NEXTEST_STATUS_LEVEL", "pass"), ("NEXTEST_SHOW_PROGRESS", "none")],
         }
     }
 
@@ -55,15 +55,7 @@ impl Harness {
                     select_in_libtest(&mut words, name);
                 }
             }
-            Self::Nextest => {
-                take_option(&mut words, &["--status-level"]);
-                if let Some(name) = test {
-                    // A second filterset would add to the command's own, instead of narrowing it.
-                    take_option(&mut words, &["-E", "--filterset", "--filter-expr"]);
-                    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-                    words.insert(end, format!("--filterset=test(={name})").into());
-                }
-            }
+            Self::Nextest => nextest::adjust(&mut words, test),
         }
         words
     }
@@ -71,7 +63,7 @@ impl Harness {
     pub(super) fn tests(self, lines: &[Line]) -> Vec<TestCase> {
         match self {
             Self::Libtest => libtest_cases(lines),
-            Self::Nextest => nextest_cases(lines),
+            Self::Nextest => nextest::cases(lines),
         }
     }
 }
@@ -116,39 +108,8 @@ fn libtest_cases(lines: &[Line]) -> Vec<TestCase> {
     tests
 }
 
-/// nextest ends each attempt with a line such as `TRY 1 FAIL [   1.093s] (2/4) shop::it NAME`.
-fn nextest_cases(lines: &[Line]) -> Vec<TestCase> {
-    let mut tests: Vec<TestCase> = Vec::new();
-    for Line { text, at_ms } in lines {
-        let Some((status, rest)) = text.split_once(" [") else { continue };
-        let Some((seconds, rest)) = rest.split_once("s] ") else { continue };
-        let status = status.rsplit(' ').next().unwrap_or_default();
-        if status == "Summary" {
-            break;
-        }
-        let Ok(millis) = seconds.trim().replace('.', "").parse::<u64>() else { continue };
-        if !status.starts_with(|letter: char| letter.is_ascii_uppercase()) || status == "SLOW" {
-            continue;
-        }
-        let id = rest.rsplit(' ').next().unwrap_or_default();
-        let failure = (!["PASS", "LEAK"].contains(&status)).then(|| failure_message(lines, id));
-        let started_ms = at_ms.saturating_sub(millis + LAG_MS);
-        // A retry gets no fault, so the first attempt counts.
-        if !tests.iter().any(|test| test.id == id && test.failure.is_some()) {
-            tests.push(TestCase {
-                id: id.to_owned(),
-                started_ms,
-                ended_ms: *at_ms,
-                failure,
-                ..TestCase::default()
-            });
-        }
-    }
-    tests
-}
-
 /// Returns the message of a test's panic, or the error that it returned.
-fn failure_message(lines: &[Line], name: &str) -> String {
+pub(super) fn failure_message(lines: &[Line], name: &str) -> String {
     let (panic, section) = (format!("thread '{name}'"), format!("---- {name} stdout"));
     let start = lines.iter().position(|line| line.text.trim_start().starts_with(&panic));
     let start = start.or_else(|| lines.iter().position(|line| line.text.starts_with(&section)));
@@ -182,9 +143,30 @@ mod tests {
             words("test a -- --exact a::b --skip test --skip a")
         );
         assert_eq!(
-            select(Harness::Nextest, "nextest run -E all() a -- --skip c"),
+            select(Harness::Nextest, "nextest run a -- --skip c"),
             words("nextest run a --filterset=test(=a::b) -- --skip c")
         );
+    }
+
+    #[test]
+    fn rerun_of_nextest_keeps_the_filtersets_and_drops_the_partition() {
+        let given = words("nextest run -E kind(lib) --partition slice:2/2 -Etest(=x) --show-progress=only");
+        assert_eq!(
+            Harness::Nextest.arguments(&given, Some("sum(1,2)")),
+            words(r"nextest run --filterset=((kind(lib))|(test(=x)))&test(=sum(1\,2\))")
+        );
+        assert_eq!(
+            Harness::Nextest.arguments(&given, None),
+            words("nextest run -E kind(lib) --partition slice:2/2 -Etest(=x)")
+        );
+    }
+
+    #[test]
+    fn setup_script_of_nextest_is_no_test_and_a_name_can_have_spaces() {
+        let output = "Starting 2 tests\n  SETUP PASS [   0.010s] seed: sh seed.sh\n        PASS [   0.072s] shop::t is paid\n\
+            \x20     TMPASS [   1.000s] [1/3] ( 2/12) shop::t b";
+        let expected = [("is paid".to_owned(), 1928, 2000, None), ("b".to_owned(), 2000, 3000, None)];
+        assert_eq!(cases(Harness::Nextest, output), expected);
     }
 
     #[test]

@@ -2,8 +2,9 @@
 //! group's is `FILE > GROUP > *`.
 
 use std::ffi::OsString;
-use std::fs;
 use std::path::Path;
+use std::process::Command;
+use std::{fs, io};
 
 use klamm_explore::{Job, TestCase};
 use serde_json::Value;
@@ -13,6 +14,13 @@ use crate::explore::excerpt;
 
 const REPORT: &str = "jest.json";
 const SEPARATOR: &str = " > ";
+/// The module for Jest's `--filter`, and the variable from which it reads the file to run.
+const FILTER: &str = "klamm_jest_filter.cjs";
+const FILE_VAR: &str = "KLAMM_JEST_FILE";
+
+pub(super) fn install(root: &Path) -> io::Result<()> {
+    fs::write(root.join(FILTER), include_str!("klamm_jest_filter.cjs"))
+}
 
 /// The runner, and how it is started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,8 +50,23 @@ impl Flavor {
         Some(Self { is_vitest, needs_dashes: name == "npm" && !command.contains(&"--".into()) })
     }
 
-    /// Returns the command's arguments, changed so that it runs a job and writes the report.
-    pub(super) fn arguments(self, given: &[OsString], job: &Job<'_>) -> Vec<OsString> {
+    /// Adds the given arguments to `command`, changed so that it runs a job and writes the report.
+    pub(super) fn configure(
+        self,
+        command: &mut Command,
+        given: &[OsString],
+        job: &Job<'_>,
+        root: &Path,
+    ) -> io::Result<()> {
+        if let Some(id) = job.test {
+            // A package manager can start Jest in another directory.
+            command.env(FILE_VAR, std::path::absolute(split_id(id).0)?);
+        }
+        command.args(self.arguments(given, job, root));
+        Ok(())
+    }
+
+    fn arguments(self, given: &[OsString], job: &Job<'_>, root: &Path) -> Vec<OsString> {
         let (mut words, report) = (given.to_vec(), job.dir.join(REPORT));
         let mut added = Vec::from_iter(self.needs_dashes.then(|| "--".to_owned()));
         take_option(&mut words, &["--outputFile"]);
@@ -66,14 +89,15 @@ impl Flavor {
         );
         added.push(format!("--outputFile{}={}", if self.is_vitest { ".json" } else { "" }, report.display()));
         if let Some(id) = job.test {
-            let (file, name) = id.split_once(SEPARATOR).unwrap_or((id, ""));
-            // A second file filter would add to the command's own, instead of narrowing them.
-            let path = escape_regex(file).replace('/', ".");
-            added.push(if self.is_vitest {
-                file.to_owned()
+            let (file, name) = split_id(id);
+            if self.is_vitest {
+                added.push(file.to_owned());
             } else {
-                format!("--testPathIgnorePatterns=^(?!.*{path}$)")
-            });
+                // A path would add to the command's own patterns, and `--testPathIgnorePatterns`
+                // would replace the configured ones.
+                take_option(&mut words, &["--filter"]);
+                added.push(format!("--filter={}", root.join(FILTER).display()));
+            }
             if !name.is_empty() {
                 let selected = take_option(&mut words, &["-t", "--testNamePattern"]);
                 let selected = selected.map(|pattern| format!("(?=.*(?:{pattern}))")).unwrap_or_default();
@@ -87,6 +111,11 @@ impl Flavor {
         }
         words.into_iter().chain(added.into_iter().map(OsString::from)).collect()
     }
+}
+
+/// Returns the file of an id, and the rest, which is empty if the id is that of a file.
+fn split_id(id: &str) -> (&str, &str) {
+    id.split_once(SEPARATOR).unwrap_or((id, ""))
 }
 
 /// Returns the tests of a run, or none if the runner did not finish its report.
@@ -171,7 +200,11 @@ mod tests {
                 may_fork: false,
                 expectation: None,
             };
-            Flavor::of(&words("jest")).unwrap().arguments(&words("-t paid"), &job).pop().unwrap()
+            Flavor::of(&words("jest"))
+                .unwrap()
+                .arguments(&words("-t paid"), &job, Path::new("r"))
+                .pop()
+                .unwrap()
         };
         assert_eq!(pattern(&test.id), r"--testNamePattern=^(?=.*(?:paid)) ?orders (?:> )?paid \(once\)$");
         assert_eq!(pattern(&test.parents[0]), "--testNamePattern=^(?=.*(?:paid)) ?orders (?:> )?");

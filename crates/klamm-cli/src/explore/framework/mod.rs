@@ -15,6 +15,7 @@ mod cargo;
 mod go;
 mod gradle;
 mod jest;
+mod nextest;
 pub(super) mod pytest;
 mod timed_output;
 
@@ -96,6 +97,7 @@ impl Framework {
     pub(super) fn install(self, root: &Path) -> io::Result<()> {
         match self {
             Self::Pytest(_) => pytest::install(root),
+            Self::Jest(_) => jest::install(root),
             Self::Gradle => gradle::install(root),
             _ => Ok(()),
         }
@@ -121,9 +123,7 @@ impl Framework {
                 let log = deployment.open_log(TEST_LOG)?;
                 command.stdout(log.try_clone()?).stderr(log);
             }
-            Self::Jest(flavor) => {
-                command.args(flavor.arguments(&words[1..], job));
-            }
+            Self::Jest(flavor) => flavor.configure(command, &words[1..], job, root)?,
             Self::Cargo(start, harness) => {
                 command.args(&words[1..start]).args(harness.arguments(&words[start..], job.test));
                 command.envs(harness.variables().iter().copied());
@@ -158,18 +158,24 @@ impl Framework {
 
 /// Removes an option with any of these names from `words`, and returns its last value.
 fn take_option(words: &mut Vec<OsString>, names: &[&str]) -> Option<String> {
-    let mut value = None;
+    take_options(words, names).pop()
+}
+
+/// Removes an option with any of these names from `words`, and returns all its values.
+fn take_options(words: &mut Vec<OsString>, names: &[&str]) -> Vec<String> {
+    let mut values = Vec::new();
     while let Some(index) = words
         .iter()
         .position(|word| names.iter().any(|name| word.to_string_lossy().split('=').next() == Some(name)))
     {
         let word = words.remove(index).to_string_lossy().into_owned();
-        value = match word.split_once('=') {
-            Some((_, value)) => Some(value.to_owned()),
-            None => (index < words.len()).then(|| words.remove(index).to_string_lossy().into_owned()),
-        };
+        if let Some((_, value)) = word.split_once('=') {
+            values.push(value.to_owned());
+        } else if index < words.len() {
+            values.push(words.remove(index).to_string_lossy().into_owned());
+        }
     }
-    value
+    values
 }
 
 /// Escapes text for a regular expression of Go or JavaScript.

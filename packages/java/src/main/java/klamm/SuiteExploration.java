@@ -84,6 +84,7 @@ final class SuiteExploration implements Explorer.Runner {
             .parentConfigurationParameters(parameters)
             // klamm attributes a Kafka request to a test by its time.
             .configurationParameter("junit.jupiter.execution.parallel.enabled", "false")
+            .configurationParameter("junit.vintage.execution.parallel.enabled", "false")
             .configurationParameter("junit.platform.reporting.open.xml.enabled", "false");
     if (firstRun != null && parameters.get(TIMEOUT).isEmpty()) {
       request.configurationParameter(TIMEOUT, timeoutMs(test) + " ms");

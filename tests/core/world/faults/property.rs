@@ -134,23 +134,17 @@ fn cluster_recovers_from_random_faults_deterministically() {
 
 #[test]
 fn faults_that_never_fire_do_not_change_the_trace() {
-    let trace_text = |with_healed: bool| {
+    let trace_text = |faults: &[Fault]| {
         let mut harness = Harness::with_topic(7, &[]);
-        if with_healed {
-            let on = RequestMatch::any().nth(1_000_000);
-            let ids = [
-                harness.inject(on.then(RequestAction::Drop)),
-                harness
-                    .inject(NetworkFault::Latency { link: Link::between(1, 2), by: Duration::from_secs(1) }),
-            ];
-            for id in ids {
-                harness.heal(id);
-            }
+        for fault in faults {
+            harness.inject(fault.clone());
         }
         let producer = harness.warm_producer(super::without_retries());
         for value in ["a", "b", "c"] {
             harness.sent(producer, value);
         }
+        let waiting = harness.world.faults().into_iter().filter(|fault| fault.armed && fault.fired == 0);
+        assert_eq!(waiting.count(), faults.len());
         let events = harness.trace_text();
         events
             .lines()
@@ -158,5 +152,11 @@ fn faults_that_never_fire_do_not_change_the_trace() {
             .map(|line| format!("{line}\n"))
             .collect::<String>()
     };
-    assert_eq!(trace_text(false), trace_text(true));
+    let faults = [
+        // This counts every request.
+        RequestMatch::any().nth(1_000_000).then(RequestAction::Drop).into(),
+        // This is compared with every request.
+        RequestMatch::any().topic("other").then(RequestAction::Drop).into(),
+    ];
+    assert_eq!(trace_text(&[]), trace_text(&faults));
 }

@@ -381,12 +381,18 @@ fn group_with_500_members_rebalances() {
 }
 
 #[test]
-fn join_handles_100_000_protocols() {
-    let mut h = Harness::new();
-    let names: Vec<String> = (0..100_000).map(|n| format!("p{n}")).collect();
-    let offers: Vec<(&str, &str)> = names.iter().map(|name| (name.as_str(), "t")).collect();
-    for _ in 0..3 {
-        h.send_join(3, join_request("g", "").with_protocols(protocols(&offers)));
+fn group_selects_the_only_common_protocol_among_100_000() {
+    let mut h = Harness::with(&[("group.initial.rebalance.delay.ms", "100")]);
+    let mut joins = Vec::new();
+    for member in 0..3 {
+        let mut names: Vec<String> = (1..100_000).map(|n| format!("p{member}-{n}")).collect();
+        names.push("common".to_owned());
+        let offers: Vec<(&str, &str)> = names.iter().map(|name| (name.as_str(), "t")).collect();
+        joins.push(h.send_join(3, join_request("g", "").with_protocols(protocols(&offers))));
     }
-    assert_eq!(h.member_ids("g").len(), 3);
+    h.advance(200);
+    for join in joins {
+        let joined = h.join_response(join);
+        assert_eq!((joined.error_code, joined.protocol_name), (0, Some(s("common"))));
+    }
 }

@@ -8,7 +8,7 @@ use klamm_sorted::DynSort as _;
 
 use super::file::ProtoOption;
 use super::options;
-use super::source::tokens;
+use super::source::{self, tokens};
 
 enum Value {
     Scalar(String),
@@ -45,11 +45,19 @@ pub(super) fn normalize(options: &[ProtoOption]) -> Option<Vec<ProtoOption>> {
         };
         merged.last_mut()?.1.as_mut()?.set(&names, value)?;
     }
-    let options = merged.into_iter().map(|(option, value)| match value {
-        Some(Value::Message(fields)) => ProtoOption { aggregate_value: Some(print(fields)), ..option },
-        _ => option,
-    });
-    Some(options.collect())
+    let mut normalized = Vec::new();
+    for (mut option, value) in merged {
+        if let Some(Value::Message(fields)) = value {
+            option.aggregate_value = Some(with_spacing_of_parser(&print(fields))?);
+        }
+        normalized.push(option);
+    }
+    Some(normalized)
+}
+
+/// Returns a value as the parser spells it, which is the form that the registry stores.
+fn with_spacing_of_parser(aggregate: &str) -> Option<String> {
+    source::parse(&format!("option (a) = {{ {aggregate} }};")).ok()?.options.pop()?.aggregate_value
 }
 
 impl Value {

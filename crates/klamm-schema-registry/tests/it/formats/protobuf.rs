@@ -90,6 +90,8 @@ fn every_construct_round_trips_as_data() {
 #[test]
 fn undefined_option_is_kept() {
     let schema = proto3("message M { int32 a = 1 [(no.such).option = { min: 1 }]; }");
+    let words = Vec::from_iter(schema.text().split_whitespace());
+    assert!(words.join(" ").contains("int32 a = 1 [(no.such).option = { min: 1 }];"), "{}", schema.text());
     assert_eq!(parse(SchemaType::Protobuf, &schema.serialized().unwrap(), &[]).text(), schema.text());
 }
 
@@ -193,6 +195,14 @@ fn option_values_have_one_normalized_spelling() {
         assert_eq!(normalized(options), expected);
     }
     assert_ne!(normalized("(r) = { a: 1 }, (r) = { b: 2 }"), normalized("(r) = { a: 1, b: 2 }"));
+}
+
+#[test]
+fn normalized_option_value_is_the_text_that_its_schema_stores() {
+    for value in ["{ min: -1 }", "{ [p.extra]: 1 }", "{ ta.s: 1 }", "{}"] {
+        let normalized = proto3(&format!("message M {{ int32 a = 1 [(r) = {value}]; }}")).normalized_text();
+        assert_eq!(parse(SchemaType::Protobuf, &normalized, &[]).text(), normalized);
+    }
 }
 
 #[test]

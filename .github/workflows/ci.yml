@@ -14,67 +14,24 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # Together, the first two jobs do what `.ci/run` does. The nightly workflow runs the slow tests.
+  check:
+    uses: ./.github/workflows/suite.yml
+    with:
+      name: check
+      command: cargo xtask check
+
   test:
-    name: ${{ matrix.name }}
-    strategy:
-      fail-fast: false
-      matrix:
-        # Together, the first two jobs do what `.ci/run` does.
-        include:
-          - { name: check, command: cargo xtask check }
-          - { name: test, command: .ci/run --no-check }
-          - { name: slow, command: cargo xtask test --slow }
-    runs-on: ubuntu-24.04
-    # On Debian, as root, `cargo xtask` installs the toolchains that it needs.
-    container:
-      image: rust:1.95.0-trixie
-      options: --init --shm-size=1g
-      env:
-        LANG: C.UTF-8
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - name: Prepare the container
-        run: |
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          rustup component add clippy rustfmt
-      - name: Install a newer Go than Debian's
-        uses: actions/setup-go@v5
-        with:
-          go-version: "1.26"
-          cache: false
-      - name: Install Docker Compose
-        if: matrix.name == 'slow'
-        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends docker-compose
-      - uses: Swatinem/rust-cache@v2
-        with:
-          key: ${{ matrix.name }}
-          save-if: ${{ github.ref == 'refs/heads/main' }}
-      - name: Cache the other languages' downloads and builds
-        uses: actions/cache@v4
-        with:
-          path: |
-            ~/.cache/go-build
-            ~/.cache/pip
-            ~/.m2/repository
-            ~/.npm
-            ~/go/pkg/mod
-          key: clients-${{ matrix.name }}-${{ hashFiles('**/go.sum', '**/*pom.xml', '**/package-lock.json', '**/requirements*.txt') }}
-          restore-keys: clients-${{ matrix.name }}-
-      - run: ${{ matrix.command }}
-      - uses: actions/upload-artifact@v4
-        if: ${{ !cancelled() && matrix.name != 'check' }}
-        with:
-          name: durations-${{ matrix.name }}
-          path: target/test-durations.tsv
+    uses: ./.github/workflows/suite.yml
+    with:
+      name: test
+      command: .ci/run --no-check
 
   macos:
     runs-on: macos-15
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: Swatinem/rust-cache@v2
@@ -83,15 +40,14 @@ jobs:
       - run: cargo test --locked --no-fail-fast
 
   release:
-    # Pull requests only type-check Windows, in the slow job.
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: "20"
       - uses: Swatinem/rust-cache@v2
@@ -108,7 +64,7 @@ jobs:
             sh -c 'dpkg --add-architecture arm64 && apt-get update && apt-get download "$@"' sh "${packages[@]}"
       - name: Build the release for all platforms
         run: cargo xtask release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: dist
           path: dist
@@ -131,24 +87,24 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@v7
         with:
           python-version: "3.12"
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: "20"
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: "17"
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
@@ -165,7 +121,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: EmbarkStudios/cargo-deny-action@v2

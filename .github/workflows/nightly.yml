@@ -9,6 +9,12 @@ permissions:
   contents: read
 
 jobs:
+  slow:
+    uses: ./.github/workflows/suite.yml
+    with:
+      name: slow
+      command: cargo xtask test --slow
+
   simulator:
     strategy:
       fail-fast: false
@@ -18,7 +24,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: Swatinem/rust-cache@v2
@@ -37,7 +43,7 @@ jobs:
           grep -E '^[0-9]+ seeds, [0-9]+ failed' sim.log >> "$GITHUB_STEP_SUMMARY"
           if grep -q ') panicked: ' sim.log; then exit 1; fi
           if [ "$PROFILE" = strict ] || [ "$status" != 1 ]; then exit "$status"; fi
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           if-no-files-found: ignore
@@ -55,7 +61,7 @@ jobs:
       RUSTUP_TOOLCHAIN: nightly
       TARGET: ${{ matrix.target }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: rustup toolchain install nightly --profile minimal
@@ -63,7 +69,7 @@ jobs:
         with:
           workspaces: tests/fuzz
       - name: Continue with the corpus of earlier runs
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           path: tests/fuzz/corpus/${{ matrix.target }}
           key: corpus-${{ matrix.target }}-${{ github.run_id }}
@@ -76,7 +82,7 @@ jobs:
           if [ "$TARGET" = scenario ]; then corpus+=(scenarios); fi
           cargo fuzz run --fuzz-dir tests/fuzz "$TARGET" "${corpus[@]}" -- \
             -max_total_time=900 -malloc_limit_mb=160 -rss_limit_mb=1024
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: fuzz-${{ matrix.target }}

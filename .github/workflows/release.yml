@@ -14,8 +14,15 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  slow:
+    uses: ./.github/workflows/suite.yml
+    with:
+      name: slow
+      command: cargo xtask test --slow
+
+  # After a failure, rerun the failed jobs. Those for crates.io, PyPI and npm skip what they have published.
   publish:
-    needs: ci
+    needs: [ci, slow]
     strategy:
       fail-fast: false
       matrix:
@@ -28,24 +35,25 @@ jobs:
       id-token: write
       packages: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           name: dist
           path: dist
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         if: matrix.registry == 'npm'
         with:
-          node-version: "20"
+          # Trusted publishing needs npm 11.5.1 and Node.js 22.14.
+          node-version: "24"
           registry-url: https://registry.npmjs.org
+          package-manager-cache: false
       - run: pipx install twine
         if: matrix.registry == 'pypi'
       - run: .github/publish ${{ matrix.registry }} ${{ github.event_name == 'push' && '--upload' || '' }}
         env:
           CARGO_REGISTRY_TOKEN: ${{ matrix.registry == 'crates' && secrets.CARGO_REGISTRY_TOKEN || '' }}
-          NODE_AUTH_TOKEN: ${{ matrix.registry == 'npm' && secrets.NPM_TOKEN || '' }}
           MAVEN_TOKEN: ${{ matrix.registry == 'maven' && secrets.MAVEN_TOKEN || '' }}
           MAVEN_SIGNING_KEY: ${{ matrix.registry == 'maven' && secrets.MAVEN_SIGNING_KEY || '' }}
           MAVEN_GROUP: ${{ vars.MAVEN_GROUP }}

@@ -1,0 +1,68 @@
+# Runs one suite in a container that has the other languages' toolchains.
+name: Suite
+
+on:
+  workflow_call:
+    inputs:
+      name:
+        description: check, test or slow
+        type: string
+        required: true
+      command:
+        type: string
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    # On Debian, as root, `cargo xtask` installs the toolchains that it needs.
+    container:
+      image: rust:1.95.0-trixie
+      options: --init --shm-size=1g
+      env:
+        LANG: C.UTF-8
+    timeout-minutes: ${{ inputs.name == 'slow' && 300 || 75 }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - name: Prepare the container
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          rustup component add clippy rustfmt
+      - name: Install a newer Go than Debian's
+        uses: actions/setup-go@v7
+        with:
+          go-version: "1.26"
+          cache: false
+      - name: Install Docker Compose
+        if: inputs.name == 'slow'
+        run: apt-get update -qq && apt-get install -y -qq --no-install-recommends docker-compose
+      - name: Install cargo-nextest
+        if: inputs.name == 'slow'
+        run: curl -LsSf https://get.nexte.st/latest/linux | tar zxf - -C "$CARGO_HOME/bin"
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ inputs.name }}
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - name: Cache the other languages' downloads and builds
+        uses: actions/cache@v5
+        with:
+          # In a container job, `~` is /github/home, but Java takes the home directory from /etc/passwd.
+          path: |
+            ~/.cache/go-build
+            ~/.cache/pip
+            /root/.m2/repository
+            ~/.npm
+            ~/go/pkg/mod
+          key: clients-${{ inputs.name }}-${{ hashFiles('**/go.sum', '**/*pom.xml', '**/package-lock.json', '**/requirements*.txt') }}
+          restore-keys: clients-${{ inputs.name }}-
+      - run: ${{ inputs.command }}
+      - uses: actions/upload-artifact@v7
+        if: ${{ !cancelled() && inputs.name != 'check' }}
+        with:
+          name: durations-${{ inputs.name }}
+          path: target/test-durations.tsv

@@ -9,10 +9,10 @@ import (
 )
 
 // Version is the version of this module. The binary should have the same version.
-const Version = "0.4.0"
+const Version = "0.5.0"
 
-const installHint = "build it with `cargo build --release -p klamm-cli` in a checkout of klamm, " +
-	"then set KLAMM to its path or add it to the PATH"
+const installHint = "build it with `cargo build` in a checkout of klamm, " +
+	"then add its target/debug to the PATH, or set KLAMM to the binary's path"
 
 var warned sync.Once
 

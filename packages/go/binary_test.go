@@ -40,7 +40,7 @@ func TestMissingBinaryErrorExplainsInstallation(t *testing.T) {
 		if !errors.Is(err, ErrorName("BINARY_NOT_FOUND")) {
 			t.Fatalf("KLAMM=%q: %v", named, err)
 		}
-		if !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "cargo build --release -p klamm-cli") {
+		if !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "cargo build") {
 			t.Errorf("KLAMM=%q: %v", named, err)
 		}
 	}

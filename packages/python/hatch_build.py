@@ -1,7 +1,8 @@
 """Adds the klamm binary to a wheel, and its Rust sources to a source distribution.
 
-The binary comes from the `KLAMM` environment variable, `src/klamm/_bin` or, in a checkout, the
-PATH. Otherwise it is built with cargo.
+The binary comes from the `KLAMM` environment variable or `src/klamm/_bin`. In a checkout, it can
+also come from the PATH, the checkout's build or a virtual environment. Otherwise it is built with
+cargo.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import platform
 import shutil
 import struct
 import subprocess
+import sys
 import sysconfig
 from pathlib import Path
 from typing import Any
@@ -70,24 +72,34 @@ def find(root: Path, version: str) -> Path:
         return inside
     if (root / WORKSPACE).is_dir():
         return build(root / WORKSPACE)
-    return installed(version) or build(root.parent.parent)
+    return installed(version, root.parent.parent) or build(root.parent.parent)
 
 
-def installed(version: str) -> Path | None:
-    """Returns the first klamm binary on the PATH that has this version."""
-    for directory in os.get_exec_path():
-        found = shutil.which("klamm", path=directory)
-        # A virtual environment has the copy from an earlier installation, which may be stale.
-        if found is None or (Path(directory).parent / "pyvenv.cfg").exists():
-            continue
-        with open(found, "rb") as file:
-            is_shim = file.read(2) == b"#!" or found.lower().endswith((".bat", ".cmd"))
-        if is_shim:
-            continue
-        output = subprocess.run([found, "--version"], capture_output=True, text=True, check=False)
-        if output.stdout.split()[:2] == ["klamm", version]:
-            return Path(found).resolve()
-    return None
+def installed(version: str, repository: Path) -> Path | None:
+    """Returns an existing klamm binary that has this version, and prefers one on the PATH."""
+    fallbacks = [repository / "target/release", repository / "target/debug"]
+    # pip may run in a virtual environment that is not activated.
+    fallbacks.append(Path(sys.executable).parent)
+    for directory in map(Path, os.get_exec_path()):
+        if (directory.parent / "pyvenv.cfg").exists():
+            fallbacks.append(directory)
+        elif found := binary_in(directory, version):
+            return found
+    # A virtual environment's copy is stale if the checkout has been built since it was installed.
+    binaries = [found for directory in fallbacks if (found := binary_in(directory, version))]
+    return max(binaries, key=lambda binary: binary.stat().st_mtime, default=None)
+
+
+def binary_in(directory: Path, version: str) -> Path | None:
+    """Returns the klamm binary in a directory, if it has this version and is not a script."""
+    found = shutil.which("klamm", path=directory)
+    if found is None or found.lower().endswith((".bat", ".cmd")):
+        return None
+    with open(found, "rb") as file:
+        if file.read(2) == b"#!":
+            return None
+    output = subprocess.run([found, "--version"], capture_output=True, text=True, check=False)
+    return Path(found).resolve() if output.stdout.split()[:2] == ["klamm", version] else None
 
 
 def build(repository: Path) -> Path:

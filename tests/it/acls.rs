@@ -6,6 +6,7 @@ use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{java, toolchain};
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn acls_created_by_kafka_acls_survive_restart() {
     if toolchain::skip("ACLs", &java::PROGRAMS) {
         return;

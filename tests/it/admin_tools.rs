@@ -362,6 +362,7 @@ fn missing() -> bool {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn tools_work_against_apache_kafka() {
     if missing() {
         return;
@@ -381,6 +382,7 @@ fn tools_work_against_klamm() {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn replicas_move_between_log_directories() {
     if missing() {
         return;
@@ -391,6 +393,7 @@ fn replicas_move_between_log_directories() {
 
 /// Repeats the move with a data directory, to check that the files move and that no record is lost.
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn replicas_move_between_log_directories_on_disk() {
     if missing() {
         return;
@@ -468,6 +471,7 @@ fn crash(cluster: &Cluster, broker: i32) {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn partition_filters_track_successive_broker_failures() {
     if missing() {
         return;
@@ -542,6 +546,7 @@ fn one_by_one(cluster: &Cluster) -> Result<()> {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn hanging_transactions_are_found_and_aborted() {
     if missing() {
         return;

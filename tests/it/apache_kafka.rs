@@ -5,6 +5,7 @@ use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::toolchain;
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn one_broker_starts_and_stops() {
     if toolchain::skip("apache-kafka", &["java", "javac", "mvn"]) {
         return;
@@ -19,6 +20,7 @@ fn one_broker_starts_and_stops() {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn imported_directory_has_the_records_and_commits_that_kafka_served() {
     if toolchain::skip("apache-kafka", &["java", "javac", "mvn"]) {
         return;

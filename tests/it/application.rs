@@ -87,16 +87,19 @@ fn silent_bugs_of_librdkafka_fail() {
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn all_other_bugs_of_librdkafka_fail() {
     check("confluent-kafka", "billing.py", |case| !is_silent(case));
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn all_bugs_of_java_fail() {
     check("java", "Billing", |_| true);
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn all_bugs_of_franz_go_fail() {
     check("franz-go", "franz-billing", |_| true);
 }

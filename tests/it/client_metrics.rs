@@ -44,6 +44,7 @@ fn pushes(client_name: &str, program: &'static str, software: &str) {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other clients"]
 fn java_client_pushes_metrics() {
     pushes("java", "JavaFailover", "apache-kafka-java");
 }
@@ -54,6 +55,7 @@ fn librdkafka_pushes_metrics() {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other clients"]
 fn franz_go_pushes_metrics() {
     pushes("franz-go", "franz-transactions", "kgo");
 }

@@ -17,9 +17,10 @@ fn passes(name: &str) {
 }
 
 macro_rules! passes {
-    ($($test:ident $name:literal)*) => {
+    ($($(#[$attribute:meta])* $test:ident $name:literal)*) => {
         $(
             #[test]
+            $(#[$attribute])*
             fn $test() {
                 passes($name);
             }
@@ -43,5 +44,6 @@ passes! {
     sarama "sarama"
     kafkajs "kafkajs"
     platformatic "platformatic"
+    #[ignore = "slow: compiles librdkafka"]
     rdkafka "rdkafka"
 }

@@ -28,6 +28,7 @@ fn task_feedback_is_true_for_examples() {
 }
 
 #[test]
+#[ignore = "slow: tries thousands of sequences of actions"]
 fn task_feedback_is_true_for_generated_sequences() {
     if !toolchain::skip("course", &studio::PROGRAMS) {
         studio::test_tasks(&serve::binary().unwrap(), &["--full"]).unwrap();

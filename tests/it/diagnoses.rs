@@ -92,11 +92,13 @@ fn quick_failures_name_their_cause_and_its_fix() {
 }
 
 #[test]
+#[ignore = "slow: waits for a real timeout in each case"]
 fn everyday_failures_name_their_cause_and_its_fix() {
     check_all(&["python3"], |case| case["is_quick"] == false && case["needs"].is_null());
 }
 
 #[test]
+#[ignore = "slow: waits for a real timeout in each case"]
 fn everyday_failures_in_other_languages_name_their_fix() {
     check_all(&["python3", "go", "javac", "mvn", "node", "npm"], |case| !case["needs"].is_null());
 }

@@ -38,6 +38,7 @@ fn dump(dir: &Path, topic: &str, decoder: &str) -> Vec<(Value, Value)> {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn kafka_dump_log_decodes_committed_offsets() {
     if toolchain::skip("dump-offsets", &java::PROGRAMS) {
         return;
@@ -68,6 +69,7 @@ fn kafka_dump_log_decodes_committed_offsets() {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn kafka_dump_log_decodes_transaction_and_share_state() {
     if toolchain::skip("dump-coordinators", &java::PROGRAMS) {
         return;

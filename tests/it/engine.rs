@@ -7,6 +7,7 @@ use klamm_tests::{browser, engine, process, serve, studio, toolchain, workspace}
 use crate::packages::reports;
 
 #[test]
+#[ignore = "slow: compiles klamm for WebAssembly"]
 fn every_scenario_gives_same_result_in_browser() {
     if toolchain::skip("engine", &browser::PROGRAMS) {
         return;
@@ -23,6 +24,7 @@ fn every_scenario_gives_same_result_in_browser() {
 }
 
 #[test]
+#[ignore = "slow: compiles klamm for WebAssembly"]
 fn site_has_the_manual_and_the_course() {
     if toolchain::skip("course", &browser::PROGRAMS) {
         return;
@@ -35,6 +37,7 @@ fn site_has_the_manual_and_the_course() {
 }
 
 #[test]
+#[ignore = "slow: compiles klamm for WebAssembly"]
 fn report_of_a_plain_build_can_be_branched_after_klamm_view() {
     if toolchain::skip("branch", &[&browser::PROGRAMS[..], &["kcat"]].concat()) {
         return;

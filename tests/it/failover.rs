@@ -167,6 +167,7 @@ fn franz_go_transactions_are_exactly_once() {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other clients"]
 fn kafka_python_transactions_are_exactly_once() {
     // Each crash costs this client several seconds, because it waits for requests that it has
     // dropped.

@@ -8,6 +8,7 @@ use klamm_tests::typical::{PARTITIONS, Program, TOPIC, VARIANTS};
 use klamm_tests::{TIMEOUT, clients, http, java, toolchain};
 
 #[test]
+#[ignore = "slow: waits for real consumers to close or to be evicted"]
 fn only_the_member_that_was_never_closed_is_evicted() {
     for variant in VARIANTS {
         if toolchain::skip(variant.name, clients::find(variant.client).unwrap().toolchain()) {
@@ -40,6 +41,7 @@ fn hints(variable: &str) -> usize {
 }
 
 #[test]
+#[ignore = "slow: waits for real consumers to close or to be evicted"]
 fn slow_closes_cause_one_hint_unless_the_variable_is_set() {
     if toolchain::skip("the hint for fast mode", &java::PROGRAMS) {
         return;

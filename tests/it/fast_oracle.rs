@@ -263,6 +263,7 @@ fn librdkafka_stays_in_its_group_when_the_coordinator_moves() {
 }
 
 #[test]
+#[ignore = "slow: runs three clients under every recipe"]
 fn no_recipe_evicts_more_consumers_in_fast_mode() {
     assert_no_difference(&RECIPES, &PROGRAMS);
 }

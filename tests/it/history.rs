@@ -24,6 +24,7 @@ fn is_correct(client_name: &str, program: &'static str, late_ends: bool) {
 }
 
 #[test]
+#[ignore = "slow: runs a real client through a minute of faults"]
 fn librdkafka_history_has_no_anomalies() {
     // librdkafka does not bump its epoch with every transaction, so a delayed EndTxn ends the next
     // transaction. The same happens with Kafka.
@@ -31,6 +32,7 @@ fn librdkafka_history_has_no_anomalies() {
 }
 
 #[test]
+#[ignore = "slow: runs a real client through a minute of faults"]
 fn java_history_has_no_anomalies() {
     is_correct("java", "JavaHistory", true);
 }

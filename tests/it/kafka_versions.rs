@@ -21,16 +21,19 @@ fn librdkafka_works_with_kafka_3_3() {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with older versions"]
 fn librdkafka_works_with_kafka_4_0() {
     passes("confluent-kafka", "4.0");
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with older versions"]
 fn the_java_client_works_with_kafka_3_6() {
     passes("java", "3.6");
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with older versions"]
 fn the_java_client_works_with_kafka_3_9() {
     passes("java", "3.9");
 }

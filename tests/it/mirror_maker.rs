@@ -40,6 +40,7 @@ fn settings(name: &str, cluster: &Api) -> String {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn a_topic_and_a_groups_offsets_are_mirrored() {
     if toolchain::skip("MirrorMaker", &java::PROGRAMS) {
         return;

@@ -67,6 +67,7 @@ fn kafka_metadata_quorum_describes_quorum() {
 /// Follows the operator's procedure: upgrade `kraft.version`, start a controller, add it with its
 /// properties file, and remove another.
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn kafka_metadata_quorum_changes_voters() {
     if toolchain::skip("metadata-quorum-changes", &java::PROGRAMS) {
         return;

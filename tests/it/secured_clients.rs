@@ -20,9 +20,10 @@ fn passes(name: &str, security: &[&str]) {
 const SCRAM: [&str; 3] = ["sasl_ssl", "--config", "sasl.enabled.mechanisms=SCRAM-SHA-512"];
 
 macro_rules! pass_with_scram {
-    ($($test:ident $name:literal)*) => {
+    ($($(#[$attribute:meta])* $test:ident $name:literal)*) => {
         $(
             #[test]
+            $(#[$attribute])*
             fn $test() {
                 passes($name, &SCRAM);
             }
@@ -38,13 +39,21 @@ fn kcat_with_plain() {
 
 pass_with_scram! {
     confluent_kafka "confluent-kafka"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     kafka_python "kafka-python"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     aiokafka "aiokafka"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     java "java"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     franz_go "franz-go"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     sarama "sarama"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     kafkajs "kafkajs"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     platformatic "platformatic"
+    #[ignore = "slow: repeats a quicker test with other clients"]
     rdkafka "rdkafka"
 }
 

@@ -131,6 +131,7 @@ fn check_empty_group(bootstrap: &str) -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other settings"]
 fn at_least_once() {
     counts_words("at_least_once", "classic");
 }
@@ -141,11 +142,13 @@ fn exactly_once() {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other settings"]
 fn at_least_once_with_streams_protocol() {
     counts_words("at_least_once", "streams");
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other settings"]
 fn exactly_once_with_streams_protocol() {
     counts_words("exactly_once_v2", "streams");
 }
@@ -160,6 +163,7 @@ create-acl allow alice Write topic=lines
 create-acl allow alice Read topic=counts";
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other settings"]
 fn word_count_runs_over_tls_with_minimal_acls() {
     if toolchain::skip("streams", clients::find("java").unwrap().toolchain()) {
         return;

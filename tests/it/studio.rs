@@ -24,6 +24,7 @@ fn studio_follows_live_cluster() {
 }
 
 #[test]
+#[ignore = "slow: follows a long path through the web UI"]
 fn console_works_with_real_clients_on_secured_cluster() {
     if !toolchain::skip("studio", &browser::PROGRAMS) {
         assert_eq!(browser::test_console(&serve::binary().unwrap()).unwrap(), "OK");
@@ -31,6 +32,7 @@ fn console_works_with_real_clients_on_secured_cluster() {
 }
 
 #[test]
+#[ignore = "slow: follows a long path through the web UI"]
 fn console_and_report_show_schemas_and_decoded_records() {
     if !toolchain::skip("studio", &browser::PROGRAMS) {
         assert_eq!(browser::test_schemas(&serve::binary().unwrap()).unwrap(), "OK");

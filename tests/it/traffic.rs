@@ -36,29 +36,34 @@ fn explore(name: &str, relay: &str, options: &[&str], expected: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn steady_flow_reveals_a_short_buffer_with_rare_commits() {
     let options = ["--faults=crash-after", "--observe=cat $KLAMM_RUN_DIR/rows"];
     explore("steady", "--file --linger=1 --auto-commit-ms=30000", &options, &["Lost records", "@steady:in"]);
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn backlog_reveals_a_commit_past_a_slow_record() {
     explore("backlog", "--eager --slow=order-9", &["--faults=crash-after"], &["Lost records", "@backlog"]);
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn correct_service_with_a_long_interval_passes() {
     let options = ["--faults=crash-after,restart,rebalance,recreate-topic"];
     explore("long", "--linger=30 --slow=order-5", &options, &["PASSED under", "12 records in out"]);
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn reordering_by_a_backlog_is_not_blamed_on_its_faults() {
     let expected = ["PASSED under", "whether faults cause reordered records under a backlog"];
     explore("reordering", "--key=k --slow=order-3", &["--faults=crash-after"], &expected);
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn reordering_by_a_backlog_hides_no_loss_if_the_order_is_required() {
     let options = ["--faults=crash-after", "--require-same=order"];
     let expected = ["Lost records", "@backlog", "whether faults cause reordered records under a backlog"];
@@ -74,6 +79,7 @@ fn aborted_record_fails_only_a_service_that_reads_it() {
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn late_topic_is_not_tried_if_the_service_creates_too_few_partitions() {
     let expected = ["PASSED: 1 fault did no harm, 1 fault not tried", "created the topic in itself"];
     explore("creates", "--create", &["--faults=late-topic,storage-error"], &expected);

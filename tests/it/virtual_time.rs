@@ -33,6 +33,7 @@ fn in_virtual_time(name: &str, options: &[&str], command: &Command) -> Finished 
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other clients"]
 fn every_client_program_passes() {
     for client in clients::CLIENTS {
         if !toolchain::skip(client.name, client.toolchain()) {
@@ -66,6 +67,7 @@ fn default_timeouts_of_librdkafka_expire() {
 }
 
 #[test]
+#[ignore = "slow: repeats a quicker test with other clients"]
 fn default_timeouts_of_other_clients_expire() {
     if toolchain::skip("clients in virtual time", &[&["python3"][..], &java::PROGRAMS].concat()) {
         return;
@@ -77,6 +79,7 @@ fn default_timeouts_of_other_clients_expire() {
 }
 
 #[test]
+#[ignore = "slow: polls for minutes of virtual time"]
 fn service_whose_fetch_session_survives_a_recreated_topic_is_not_stuck() {
     if toolchain::skip("a service in virtual time", &["python3"]) {
         return;

@@ -20,6 +20,10 @@ const BANNED: &[(&str, &str, &str)] = &[
     ("#![al", "low(", "use #![expect(…, reason = \"…\")]"),
 ];
 
+/// The settings of a library that has no tests of that kind.
+const NO_UNIT_TESTS: &str = "test = false";
+const NO_DOC_TESTS: &str = "doctest = false";
+
 /// The broker's layers, lowest first. Each may depend only on earlier ones.
 const BROKER: &[&str] = &[
     "config",
@@ -84,8 +88,46 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
                 relative(root, path)
             ));
         }
+        check_tests_are_built(root, path, &rust, &mut violations)?;
     }
     if violations.is_empty() { Ok(()) } else { bail!("untidy:\n  {}", violations.join("\n  ")) }
+}
+
+/// Checks that a library has no tests of a kind that its manifest turns off to save build time.
+fn check_tests_are_built(
+    root: &Path,
+    manifest: &Path,
+    rust: &[PathBuf],
+    violations: &mut Vec<String>,
+) -> anyhow::Result<()> {
+    let sources = manifest.with_file_name("src");
+    let settings = read(manifest)?;
+    let is_built_by_core_tests =
+        read(&root.join("tests/core/Cargo.toml"))?.contains(&format!("{}/lib.rs", relative(root, &sources)));
+    for path in rust.iter().filter(|path| path.starts_with(&sources)) {
+        for setting in settings_that_hide_tests(&settings, &read(path)?) {
+            if setting != NO_UNIT_TESTS || !is_built_by_core_tests {
+                let name = relative(root, path);
+                violations
+                    .push(format!("{name}: its tests do not run; remove `{setting}` from its manifest"));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn settings_that_hide_tests(manifest: &str, source: &str) -> Vec<&'static str> {
+    let mut settings = Vec::new();
+    for (setting, starts) in
+        [(NO_UNIT_TESTS, ["#[test]", "#[tokio::test"]), (NO_DOC_TESTS, ["/// ```", "//! ```"])]
+    {
+        let is_set = manifest.lines().any(|line| line == setting);
+        let is_test = |line: &str| starts.iter().any(|start| line.trim_start().starts_with(start));
+        if is_set && source.lines().any(is_test) {
+            settings.push(setting);
+        }
+    }
+    settings
 }
 
 fn check_rust(name: &str, text: &str, violations: &mut Vec<String>) {
@@ -227,6 +269,14 @@ mod tests {
         violations.clear();
         check_rust("a.rs", "//! What it is for.\n\nfn a() {}\n", &mut violations);
         assert_eq!(violations, [""; 0]);
+    }
+
+    #[test]
+    fn detects_tests_that_a_manifest_turns_off() {
+        let source = "/// ```\n/// #[test]\n/// ```\nfn a() {}";
+        assert_eq!(settings_that_hide_tests("test = false\ndoctest = false", source), [NO_DOC_TESTS]);
+        assert_eq!(settings_that_hide_tests("test = false", "  #[test]"), [NO_UNIT_TESTS]);
+        assert_eq!(settings_that_hide_tests("doctest = false", "  #[test]"), [""; 0]);
     }
 
     #[test]

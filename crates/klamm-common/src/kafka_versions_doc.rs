@@ -124,7 +124,7 @@ fn apis(page: &mut String) {
     }
 }
 
-/// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-common kafka_versions_page`.
+/// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo xtask test kafka_versions_page`.
 #[test]
 fn kafka_versions_page_is_up_to_date() {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/kafka-versions.md");
@@ -136,7 +136,7 @@ fn kafka_versions_page_is_up_to_date() {
     let written = std::fs::read(file).unwrap();
     assert!(
         String::from_utf8(written).unwrap() == page(),
-        "docs/reference/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-common \
+        "docs/reference/kafka-versions.md is out of date; run KLAMM_WRITE_DOCS=1 cargo xtask test \
          kafka_versions_page"
     );
 }

@@ -12,8 +12,8 @@ use crate::platform::is_executable;
 /// The version of this crate, which the binary's version should match.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-const INSTALL_HINT: &str = "install it with `cargo install --path crates/klamm-cli` in a checkout of \
-     klamm, then add it to the PATH or set the environment variable KLAMM to its path";
+const INSTALL_HINT: &str = "build it with `cargo build` in a checkout of klamm, then add target/debug to the PATH, \
+     or set the environment variable KLAMM to the binary's path";
 
 /// Returns the binary that `KLAMM` names, or else `klamm` on the `PATH`.
 pub(crate) fn find() -> Result<PathBuf, Error> {
@@ -103,10 +103,10 @@ mod tests {
     #[test]
     fn missing_binary_error_includes_install_hint() {
         for (named, expected) in [
-            (None, "klamm was not found on the PATH; install it with `cargo install"),
+            (None, "klamm was not found on the PATH; build it with `cargo build`"),
             (
                 Some("/nowhere/klamm".into()),
-                "KLAMM is set to /nowhere/klamm, which is not an executable file; install it",
+                "KLAMM is set to /nowhere/klamm, which is not an executable file; build it",
             ),
         ] {
             let error = find_in(named, Some("/nowhere".into())).unwrap_err();

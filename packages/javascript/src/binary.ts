@@ -20,7 +20,7 @@ export function findBinary(): string {
   const platform = `${process.platform}-${process.arch}`;
   const found = inPackage(platform) ?? onPath("klamm");
   if (found) return found;
-  const build = "a binary with `cargo build --release -p klamm-cli` in klamm's repository and set KLAMM to its path";
+  const build = "a binary with `cargo build` in klamm's repository and set KLAMM to its target/debug/klamm";
   throw new BinaryNotFoundError(
     RELEASED.includes(platform)
       ? `klamm binary not found: the package @klamm/${platform} is not installed, and none is on the PATH. ` +

@@ -33,6 +33,7 @@ fn python() -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow: sends generated requests to every route"]
 fn responses_match_openapi_document() {
     if toolchain::skip("control", &["python3"]) {
         return;

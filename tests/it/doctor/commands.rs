@@ -90,6 +90,7 @@ fn gone(cluster: &Cluster, kind: &str, limits: &Thresholds) {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn commands_fix_topic_findings() {
     let Some(shell) = Shell::open("doctor topics") else { return };
     let minimum =
@@ -106,6 +107,7 @@ fn commands_fix_topic_findings() {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn commands_fix_size_and_leader_skew() {
     let Some(shell) = Shell::open("doctor balance") else { return };
     let cluster = healthy().config("auto.leader.rebalance.enable", "false").start_blocking().unwrap();
@@ -125,6 +127,7 @@ fn commands_fix_size_and_leader_skew() {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn commands_end_long_and_hanging_transactions() {
     let Some(shell) = Shell::open("doctor transactions") else { return };
     let cluster = healthy().config("transaction.partition.verification.enable", "false");
@@ -138,6 +141,7 @@ fn commands_end_long_and_hanging_transactions() {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn commands_advance_or_delete_groups() {
     let Some(shell) = Shell::open("doctor groups") else { return };
     // The records are from 1970.
@@ -166,6 +170,7 @@ fn commands_advance_or_delete_groups() {
 }
 
 #[test]
+#[ignore = "slow: starts a JVM for each call of Kafka's tools"]
 fn commands_start_or_unregister_broker() {
     let Some(shell) = Shell::open("doctor brokers") else { return };
     let cluster = healthy().brokers(4).start_blocking().unwrap();

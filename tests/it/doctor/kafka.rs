@@ -24,6 +24,7 @@ fn create(bootstrap: &str, name: &str, replicas: i16) {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn apache_kafka_has_findings_only_when_unhealthy() {
     if toolchain::skip("doctor-kafka", &["java", "javac", "mvn"]) {
         return;
@@ -63,6 +64,7 @@ fn apache_kafka_has_findings_only_when_unhealthy() {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn unreachable_advertised_listener_of_kafka_is_reported() {
     if toolchain::skip("doctor-kafka-address", &["java", "javac", "mvn"]) {
         return;

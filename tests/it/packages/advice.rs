@@ -37,24 +37,28 @@ fn assert_fix(service: &str, options: &[&str], fix: &str, misleading: &str) {
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn transactional_service_must_commit_in_its_transaction() {
     let options = ["--faults=rebalance", "--guarantee=exactly-once"];
     assert_fix("offsets_outside", &options, "commit the offsets in the transaction", "--allow duplicate");
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn double_charge_needs_idempotent_processing() {
     let options = ["--faults=rebalance", r#"--observe=cat "$KLAMM_RUN_DIR/balance""#];
     assert_fix("double_charge", &options, "make processing idempotent", "as a counter does");
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn service_that_waits_for_a_send_must_check_its_result() {
     let options = ["--faults=not-enough-replicas"];
     assert_fix("unchecked_send", &options, "wait for the result of every send", "--last-per-key");
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn service_that_skips_a_redelivered_record_gets_no_advice_about_its_commits() {
     if !toolchain::skip("explore: advice", &["python3"]) {
         let summary = explore("marks_before_sending", &["--replay=crash-before@Produce:rdkafka:out:0:1"], 1);

@@ -17,16 +17,19 @@ fn follow(guide: Transcripts, programs: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn transcripts_of_the_exploration_guide_are_true() {
     follow(Transcripts::EXPLORE, &["python3"]);
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn transcripts_of_the_service_guide_are_true() {
     follow(Transcripts::EXPLORE_SERVICE, &["python3", "curl", "pg_isready"]);
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn transcripts_of_the_junit_guide_are_true() {
     // The test of the Java quickstart deletes the installed jar.
     let _alone = workspace::lock("installed-jar").unwrap();
@@ -34,11 +37,13 @@ fn transcripts_of_the_junit_guide_are_true() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn transcripts_of_the_proxy_guide_are_true() {
     follow(Transcripts::PROXY, &["curl"]);
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn transcripts_of_the_schema_registry_guide_are_true() {
     follow(Transcripts::SCHEMA_REGISTRY, &["python3"]);
 }

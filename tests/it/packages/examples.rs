@@ -24,6 +24,7 @@ fn exploration_catches_python_bugs() {
 }
 
 #[test]
+#[ignore = "slow: builds and explores the example services"]
 fn exploration_catches_a_go_bug() {
     if !toolchain::skip("examples/go", &["python3", "go"]) {
         check("go", &["go/prices", "go/fails-on-tombstone"]);
@@ -45,6 +46,7 @@ fn api_without_a_test_loses_records() {
 }
 
 #[test]
+#[ignore = "slow: builds and explores the example services"]
 fn all_service_bugs_are_caught_and_all_fixes_pass() {
     if !toolchain::skip("examples/python", &["python3", "curl", "pg_isready"]) {
         check("services", &["service"]);
@@ -53,6 +55,7 @@ fn all_service_bugs_are_caught_and_all_fixes_pass() {
 
 /// The build includes Error Prone and every lint of javac.
 #[test]
+#[ignore = "slow: builds and explores the example services"]
 fn exploration_catches_a_java_bug() {
     if toolchain::skip("examples/java", &["python3", "java", "javac", "mvn"]) {
         return;
@@ -62,6 +65,7 @@ fn exploration_catches_a_java_bug() {
 }
 
 #[test]
+#[ignore = "slow: builds and explores the example services"]
 fn all_java_and_go_bugs_are_caught_and_all_fixes_pass() {
     if toolchain::skip("examples: Java and Go", &["python3", "java", "javac", "mvn", "go"]) {
         return;

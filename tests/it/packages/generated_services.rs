@@ -22,12 +22,14 @@ fn run(script: &str, arguments: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn exploration_fails_exactly_the_lossy_services() {
     let output = tempfile::tempdir().unwrap();
     run("sweep.py", &[output.path().to_str().unwrap()]);
 }
 
 #[test]
+#[ignore = "slow: runs a service many times"]
 fn random_kills_lose_records_of_exactly_the_lossy_services() {
     run("confirm.py", &[]);
 }

@@ -28,6 +28,7 @@ fn write_release(dist: &Path) -> Result<()> {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn wheel_installs() {
     if !toolchain::skip("the wheel", &TOOLS) {
         let dist = workspace::root().join("target/install/dist");
@@ -37,6 +38,7 @@ fn wheel_installs() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn python_package_installs_from_git() {
     if !toolchain::skip("the Python package", &["git", "python3"]) {
         install::pip_git(Some(&serve::binary().unwrap())).unwrap();
@@ -44,6 +46,7 @@ fn python_package_installs_from_git() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn javascript_package_installs_from_git() {
     if !toolchain::skip("the JavaScript package", &["git", "node", "npm"]) {
         install::npm_git(&serve::binary().unwrap()).unwrap();
@@ -64,6 +67,7 @@ fn command_line_quickstart_runs_as_written() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn python_quickstart_runs_as_written() {
     if !toolchain::skip("the Python quickstart", &["python3"]) {
         follow(Guide::PYTHON).unwrap();
@@ -71,6 +75,7 @@ fn python_quickstart_runs_as_written() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn javascript_quickstart_runs_as_written() {
     if !toolchain::skip("the JavaScript quickstart", &["git", "node", "npm"]) {
         follow(Guide::JAVASCRIPT).unwrap();
@@ -78,6 +83,7 @@ fn javascript_quickstart_runs_as_written() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn java_quickstart_runs_as_written() {
     if !toolchain::skip("the Java quickstart", &java::PROGRAMS) {
         let _alone = workspace::lock("installed-jar").unwrap();
@@ -86,6 +92,7 @@ fn java_quickstart_runs_as_written() {
 }
 
 #[test]
+#[ignore = "slow: installs packages into an empty project"]
 fn go_quickstart_runs_as_written() {
     if !toolchain::skip("the Go quickstart", &["go"]) {
         follow(Guide::GO).unwrap();

@@ -49,6 +49,7 @@ fn integrations_pass_their_tests() {
 
 /// Runs the classes that were compiled for the latest versions, without compiling them again.
 #[test]
+#[ignore = "slow: repeats a quicker test with older versions"]
 fn integrations_work_with_spring_boot_3_and_testcontainers_1() {
     if toolchain::skip("the Java integrations", &java::PROGRAMS) {
         return;

@@ -88,6 +88,7 @@ fn python_failure_writes_report() {
 }
 
 #[test]
+#[ignore = "slow: follows a long path through the web UI"]
 fn report_names_the_record_and_the_cause() {
     if skip("Python", &["python3"]) {
         return;
@@ -132,6 +133,7 @@ fn jest_failure_writes_report() {
 }
 
 #[test]
+#[ignore = "slow: waits for the Maven build of the Java package's tests"]
 fn java_failure_writes_report() {
     if !skip("Java", &java::PROGRAMS) {
         let (mut maven, _alone) = java::package().unwrap();

@@ -36,6 +36,7 @@ fn start(programs: &[&str]) -> Option<(ApacheKafka, Proxy)> {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn client_programs_pass_through_proxy() {
     let Some((kafka, proxy)) = start(&PROGRAMS) else { return };
     for program in PROGRAMS {
@@ -63,6 +64,7 @@ fn wait_for_progress(producer: &mut Running, when: &str) {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn librdkafka_producer_survives_every_fault() {
     let Some((kafka, proxy)) = start(&["confluent-kafka"]) else { return };
     let topic = CreatableTopic::default()

@@ -18,6 +18,7 @@ fn assert_fails_only_without(repair: &'static str, seed: u64, exemption: &str) {
 }
 
 #[test]
+#[ignore = "slow: simulates minutes of faults"]
 fn strict_plans_have_production_settings() {
     for seed in 1..=100 {
         let options = plan(seed, Vec::new()).options;
@@ -34,11 +35,13 @@ fn strict_plans_have_production_settings() {
 }
 
 #[test]
+#[ignore = "slow: simulates minutes of faults"]
 fn discarded_isr_proposal_is_a_violation_without_its_repair() {
     assert_fails_only_without(repair::ISR_PROPOSAL.name(), 31, "DiscardedIsrProposal");
 }
 
 #[test]
+#[ignore = "slow: simulates minutes of faults"]
 fn leading_before_registration_is_a_violation_without_its_repair() {
     assert_fails_only_without(repair::UNREGISTERED_LEADER.name(), 28, "UnregisteredLeaderEpoch");
 }
@@ -56,11 +59,13 @@ fn assert_passes(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow: simulates minutes of faults"]
 fn member_may_commit_in_an_old_generation_that_a_new_coordinator_restored() {
     assert_passes(163);
 }
 
 #[test]
+#[ignore = "slow: simulates minutes of faults"]
 fn member_of_a_group_that_cannot_be_written_does_not_stop_time() {
     assert_passes(1363);
 }

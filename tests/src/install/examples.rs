@@ -49,6 +49,7 @@ pub fn documented_examples(binary: &Path) -> Result<()> {
 /// Saves a page's files in an empty directory, and runs its marked examples there, in order.
 fn run_page(text: &str, binary: &Path, python: &Path) -> Result<()> {
     let directory = tempfile::tempdir()?;
+    save_linked_files(text, directory.path())?;
     let blocks = page::blocks(text)?;
     for (index, block) in blocks.iter().enumerate() {
         if let Some(file) = block.file() {
@@ -66,6 +67,18 @@ fn run_page(text: &str, binary: &Path, python: &Path) -> Result<()> {
                 bail!("line {line}: the page shows `{missing}`, but the output is\n{output}");
             }
         }
+    }
+    Ok(())
+}
+
+/// Saves the files that a page takes from other guides, with the words ``Save [`FILE`](GUIDE)``.
+fn save_linked_files(text: &str, directory: &Path) -> Result<()> {
+    for link in text.split("Save [`").skip(1) {
+        let (file, target) = link.split_once("`](").context("a link to a file has no target")?;
+        let guide = target.split([')', '#']).next().unwrap_or_default();
+        let blocks = page::blocks(&page::read(&format!("docs/guides/{guide}"))?)?;
+        let block = blocks.iter().find(|block| block.file().as_deref() == Some(file));
+        fs::write(directory.join(file), &block.with_context(|| format!("{guide} has no {file}"))?.code)?;
     }
     Ok(())
 }

@@ -226,6 +226,7 @@ impl Guide {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::install::project::{BUILD, EXPORT_PATH};
 
     /// The READMEs of the packages, each with the guide whose code it repeats.
     const READMES: [(&str, Guide); 4] = [
@@ -254,11 +255,12 @@ mod tests {
     }
 
     #[test]
-    fn language_guides_install_the_binary_and_need_no_release() {
-        let install = "cargo install --locked --path /path/to/klamm/crates/klamm-cli";
+    fn language_guides_reuse_the_build_of_the_readme_and_need_no_release() {
+        let build = [BUILD, EXPORT_PATH].map(|command| Instruction::Run(command.to_owned()));
         for guide in [Guide::PYTHON, Guide::JAVA, Guide::QUARKUS, Guide::JAVASCRIPT, Guide::GO] {
-            assert_eq!(instructions(&guide)[0], Instruction::Run(install.to_owned()), "{}", guide.page);
-            assert!(!page::read(guide.page).unwrap().contains("cargo xtask"), "{}", guide.page);
+            assert_eq!(instructions(&guide)[..2], build, "{}", guide.page);
+            let page = page::read(guide.page).unwrap();
+            assert!(!page.contains("cargo xtask") && !page.contains("cargo install"), "{}", guide.page);
         }
     }
 

@@ -79,12 +79,16 @@ pub(super) fn blocks(text: &str) -> Result<Vec<Block>> {
 }
 
 /// Returns a page's instructions in order. Each line of an `sh` block is a command. Any other block
-/// must follow a paragraph that names its file, except a `text` block, which shows output.
+/// must follow a paragraph that names its file, or be an excerpt of such a file, except a `text`
+/// block, which shows output.
 pub(super) fn instructions(text: &str) -> Result<Vec<Instruction>> {
     let mut instructions = Vec::new();
-    for block in blocks(text)? {
+    let blocks = blocks(text)?;
+    for block in &blocks {
         let file = block.file();
-        let Block { language, code, introduction, line } = block;
+        let is_excerpt =
+            blocks.iter().any(|other| other.file().is_some() && other.code.contains(&block.code));
+        let Block { language, code, introduction, line } = block.clone();
         if let Some(file) = file {
             instructions.push(Instruction::Save { file, code });
         } else if introduction.trim() == OUTPUT {
@@ -94,7 +98,7 @@ pub(super) fn instructions(text: &str) -> Result<Vec<Instruction>> {
                 code.lines().map(|line| line.split_once(" #").map_or(line, |(command, _)| command));
             let commands = commands.map(str::trim).filter(|command| !command.is_empty());
             instructions.extend(commands.map(|command| Instruction::Run(command.to_owned())));
-        } else if language != "text" {
+        } else if language != "text" && !is_excerpt {
             bail!(
                 "line {line}: cannot run this `{language}` block; make it an `sh` block, or introduce it \
                  with \"Save this as `FILE`\""

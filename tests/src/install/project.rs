@@ -18,6 +18,12 @@ const CHECKOUT: &str = "/path/to/klamm";
 const XTASK_TEST: &str = "cargo xtask test";
 /// The prefix of the commands that build and run the binary in a checkout.
 const CARGO_RUN: &str = "cargo run ";
+/// The command with which a quickstart builds the binary, unless the README's command has.
+pub(super) const BUILD: &str = "(cd /path/to/klamm && cargo run -- --version)";
+/// The command that puts that binary on the `PATH`.
+pub(super) const EXPORT_PATH: &str = r#"export PATH="/path/to/klamm/target/debug:$PATH""#;
+/// Cargo's target directory for all projects, and for the checkout that they build.
+const TARGET_DIR: &str = "target/install";
 /// The ports of `klamm serve` without options, which the client commands also use by default.
 const DEFAULT_PORTS: [u16; 3] = [9092, 9093, 9094];
 
@@ -26,6 +32,8 @@ pub(super) struct Project<'a> {
     name: &'a str,
     /// The binary that replaces the build in the commands that compile klamm.
     binary: Option<&'a Path>,
+    /// The directory that [`EXPORT_PATH`] has added.
+    exported: Option<PathBuf>,
     /// The server that a command has started, and the lock on its ports.
     server: Option<(Running, File)>,
     home: TempDir,
@@ -34,7 +42,7 @@ pub(super) struct Project<'a> {
 impl<'a> Project<'a> {
     /// Creates an empty directory. `name` identifies the log files.
     pub(super) fn new(name: &'a str, binary: Option<&'a Path>) -> Result<Self> {
-        let project = Self { name, binary, server: None, home: tempfile::tempdir()? };
+        let project = Self { name, binary, exported: None, server: None, home: tempfile::tempdir()? };
         fs::create_dir(project.directory())?;
         fs::create_dir(project.home.path().join("bin"))?;
         Ok(project)
@@ -57,11 +65,20 @@ impl<'a> Project<'a> {
         if line.starts_with(XTASK_TEST) {
             return Ok(String::new());
         }
+        if line == EXPORT_PATH {
+            self.exported = Some(match self.binary {
+                Some(binary) => binary.parent().context("the binary has no directory")?.to_owned(),
+                None => workspace::root().join(TARGET_DIR).join("debug"),
+            });
+            return Ok(String::new());
+        }
         let mut line = line.to_owned();
         if let Some(binary) = self.binary {
             let binary = binary.display();
             if line.starts_with("cargo install ") {
                 line = Self::install_prebuilt(&line, &binary.to_string())?;
+            } else if line == BUILD {
+                line = format!("{binary} --version");
             } else if line.starts_with(CARGO_RUN) {
                 let (_, arguments) = line.split_once(" -- ").context("`cargo run` must have ` -- `")?;
                 line = format!("{binary} {arguments}");
@@ -123,11 +140,12 @@ impl<'a> Project<'a> {
         // The project must use the binary that it installed. A virtual environment, if there is
         // one, is active.
         let inherited = std::env::var_os("PATH").unwrap_or_default();
-        let own = [home.join("bin"), self.directory().join(".venv/bin")];
+        let mut own = vec![home.join("bin"), self.directory().join(".venv/bin")];
+        own.extend(self.exported.clone());
         bash.env("PATH", std::env::join_paths(own.into_iter().chain(std::env::split_paths(&inherited)))?);
         bash.env_remove("KLAMM").env("CARGO_INSTALL_ROOT", home).env("BROWSER", "true");
         // Share build artifacts and downloads between projects, but not with the user's own.
-        bash.env("CARGO_TARGET_DIR", root.join("target/install"));
+        bash.env("CARGO_TARGET_DIR", root.join(TARGET_DIR));
         bash.env("MAVEN_OPTS", format!("-Dmaven.repo.local={}", root.join("target/install/maven").display()));
         Running::start(&format!("guide-{name}"), bash, &workspace::cache().join("logs"))
     }

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use super::examples::{MARKER, first_missing_line};
 use super::page::{self, Block, Instruction};
-use super::project::Project;
+use super::project::{EXPORT_PATH, Project};
 use crate::process::Running;
 use crate::{TIMEOUT, wait_until};
 
@@ -114,7 +114,11 @@ impl Transcripts {
     fn install(&self, project: &mut Project<'_>) -> Result<()> {
         for instruction in page::instructions(&read_guide(self.quickstart)?)? {
             match instruction {
-                Instruction::Run(command) if command.contains(" install ") => drop(project.run(&command)?),
+                Instruction::Run(command)
+                    if command == EXPORT_PATH || command.starts_with("mvn install ") =>
+                {
+                    project.run(&command)?;
+                }
                 Instruction::Save { file, code } if file == "pom.xml" => project.save(&file, &code)?,
                 _ => {}
             }

@@ -1,5 +1,6 @@
 //! Builds the test binaries, and lists their tests.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -7,8 +8,10 @@ use anyhow::{Context as _, Result, ensure};
 use klamm_tests::workspace;
 use serde_json::Value;
 
-use super::slow;
 use crate::check;
+
+/// The start of the reason with which a slow test is ignored.
+const SLOW: &str = "slow: ";
 
 /// A test binary.
 pub(super) struct Binary {
@@ -27,6 +30,29 @@ impl Binary {
         let lines = String::from_utf8(listed.stdout)?;
         Ok(lines.lines().filter_map(|line| line.strip_suffix(": test")).map(str::to_owned).collect())
     }
+
+    /// Returns the reason of each ignored test, by its name. A list of tests has no reasons, so
+    /// this starts a run that selects only the ignored ones.
+    fn ignore_reasons(&self) -> Result<BTreeMap<String, String>> {
+        let ignored = self.names(&["--ignored"])?;
+        let mut reasons = BTreeMap::new();
+        if ignored.is_empty() {
+            return Ok(reasons);
+        }
+        let run = Command::new(&self.file).args(["--color=never", "--exact"]).args(&ignored).output()?;
+        for line in String::from_utf8(run.stdout)?.lines() {
+            if let Some(result) = line.strip_prefix("test ")
+                && let Some((name, reason)) = result.split_once(" ... ignored")
+            {
+                let name = name.trim_end_matches(" - should panic");
+                reasons.insert(name.to_owned(), reason.trim_start_matches(", ").to_owned());
+            }
+        }
+        for name in ignored {
+            ensure!(reasons.contains_key(&name), "{} does not report {name} as ignored", self.file.display());
+        }
+        Ok(reasons)
+    }
 }
 
 /// The command that runs a test in CI. Each test is in exactly one suite.
@@ -41,13 +67,11 @@ pub(super) enum Suite {
 }
 
 impl Suite {
-    fn of(test: &str, is_run_by_cargo: bool) -> Self {
-        if is_run_by_cargo {
-            Self::Cargo
-        } else if slow::is_slow(test) {
-            Self::Slow
-        } else {
-            Self::Extended
+    fn of(ignore_reason: Option<&str>, is_default_member: bool) -> Self {
+        match ignore_reason {
+            Some(reason) if reason.starts_with(SLOW) => Self::Slow,
+            None if is_default_member => Self::Cargo,
+            _ => Self::Extended,
         }
     }
 }
@@ -87,7 +111,9 @@ fn default_members() -> Result<Vec<String>> {
 impl Binaries {
     /// Builds the tests that a `cargo test` command selects.
     pub(super) fn build(mut build: Command) -> Result<Self> {
-        build.args(["--all-targets", "--no-run", "--message-format=json-render-diagnostics"]);
+        // `--all-targets` would also build the unit tests of a library with `test = false`.
+        build.args(["--tests", "--benches", "--examples"]);
+        build.args(["--no-run", "--message-format=json-render-diagnostics"]);
         let built = build.stderr(Stdio::inherit()).output().context("cargo")?;
         ensure!(built.status.success(), "the tests do not build");
         let mut binaries = Self::default();
@@ -121,9 +147,9 @@ impl Binaries {
         let default_members = default_members()?;
         for binary in &self.tests {
             let is_default_member = default_members.contains(&binary.package);
-            let ignored = binary.names(&["--ignored"])?;
+            let reasons = binary.ignore_reasons()?;
             for name in binary.names(&[])? {
-                let suite = Suite::of(&name, is_default_member && !ignored.contains(&name));
+                let suite = Suite::of(reasons.get(&name).map(String::as_str), is_default_member);
                 tests.push(ListedTest { binary, name, suite });
             }
         }
@@ -137,7 +163,6 @@ impl Binaries {
         command.current_dir(&binary.home).env("CARGO_MANIFEST_DIR", &binary.home);
         command.env(workspace::RUN_VAR, workspace::run_id());
         command.envs(self.klamm.as_ref().map(|klamm| ("KLAMM_BINARY", klamm)));
-        command.envs(proptest_seed(|name| std::env::var_os(name).is_some()));
         // The projects that a test builds are not subject to this workspace's lints.
         command.env_remove(check::WRAPPER_VAR);
         // Container images often set this variable. pip compiles nothing either, so each Python
@@ -151,22 +176,27 @@ impl Binaries {
     }
 }
 
-/// Returns the environment variable that makes property tests reproducible in CI, unless the caller
-/// has chosen a seed.
-fn proptest_seed(is_set: impl Fn(&str) -> bool) -> Option<(&'static str, &'static str)> {
-    const SEED: &str = "PROPTEST_RNG_SEED";
-    (is_set("CI") && !is_set(SEED)).then_some((SEED, "9092"))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn xtask_runs_the_tests_that_cargo_test_omits() {
-        assert_eq!(Suite::of("studio_engine::starts", true), Suite::Cargo);
-        assert_eq!(Suite::of("engine::starts", false), Suite::Slow);
-        assert_eq!(Suite::of("unlisted", false), Suite::Extended);
+        assert_eq!(Suite::of(None, true), Suite::Cargo);
+        assert_eq!(Suite::of(None, false), Suite::Extended);
+        assert_eq!(Suite::of(Some("needs bash"), true), Suite::Extended);
+        assert_eq!(Suite::of(Some("slow: starts Apache Kafka"), true), Suite::Slow);
+        assert_eq!(Suite::of(Some("slow: starts Apache Kafka"), false), Suite::Slow);
+    }
+
+    /// This test is ignored so that it can find its own reason.
+    #[test]
+    #[ignore = "run by `cargo xtask test --extended`"]
+    fn ignore_reason_is_read_from_the_binary() {
+        let file = std::env::current_exe().unwrap();
+        let reasons = Binary { package: String::new(), home: PathBuf::new(), file }.ignore_reasons().unwrap();
+        let own_reason = &reasons["test::binaries::tests::ignore_reason_is_read_from_the_binary"];
+        assert_eq!(own_reason, "run by `cargo xtask test --extended`");
     }
 
     #[test]
@@ -183,9 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn proptest_seed_is_fixed_only_in_ci() {
-        assert_eq!(proptest_seed(|name| name == "CI"), Some(("PROPTEST_RNG_SEED", "9092")));
-        assert_eq!(proptest_seed(|_| false), None);
-        assert_eq!(proptest_seed(|_| true), None, "the caller's seed takes precedence");
+    fn property_tests_get_a_seed_from_cargo() {
+        assert!(std::env::var("PROPTEST_RNG_SEED").is_ok_and(|seed| seed.parse::<u64>().is_ok()));
     }
 }

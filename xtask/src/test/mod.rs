@@ -3,7 +3,6 @@
 mod binaries;
 mod platforms;
 mod runner;
-mod slow;
 
 use std::process::Command;
 use std::time::Duration;
@@ -24,6 +23,10 @@ const CLIENT_PACKAGES: [&str; 3] = ["klamm-compatibility", "klamm-scenarios-on-k
 const TIMEOUT: Duration = Duration::from_mins(5);
 /// The timeout for a test that may install and build other programs first.
 const CLIENT_TIMEOUT: Duration = Duration::from_mins(20);
+
+/// The variable that makes the client programs send a tenth of their 20,000 records for each codec.
+/// The slow tests run the programs with all of them.
+const FEWER_RECORDS: (&str, &str) = ("KLAMM_CLIENT_PER_CODEC", "2000");
 
 /// The checks of `--slow`. Each needs a long compilation that nothing else uses.
 const SLOW_CHECKS: &[Step] = &[
@@ -46,7 +49,7 @@ pub(crate) struct Arguments {
     /// Run only the tests that need no other language's toolchain
     #[arg(long, conflicts_with = "package")]
     fast: bool,
-    /// Run only the slow tests, which `xtask/src/test/slow.rs` lists, and check that the fuzz
+    /// Run only the tests that are marked `#[ignore = "slow: ..."]`, and check that the fuzz
     /// targets and the binaries for other platforms compile
     #[arg(long, conflicts_with_all = ["fast", "package", "filters"])]
     slow: bool,
@@ -158,12 +161,7 @@ struct Selection {
 fn select(arguments: &Arguments) -> Result<Selection> {
     let binaries = Binaries::build(arguments.cargo_test())?;
     let mut all = binaries.list()?;
-    let slow_tests = all.iter().filter(|test| test.suite == Suite::Slow);
-    let slow_names = Vec::from_iter(slow_tests.map(|test| test.name.as_str()));
-    if arguments.selects_all() {
-        slow::check_filters(&slow_names)?;
-    }
-    let omitted = slow_names.len();
+    let omitted = all.iter().filter(|test| test.suite == Suite::Slow).count();
     if omitted > 0 && arguments.filters.is_empty() && !arguments.slow {
         skipped::record(&format!("{omitted} slow tests, which `cargo xtask test --slow` runs"));
     }
@@ -180,7 +178,7 @@ fn select(arguments: &Arguments) -> Result<Selection> {
     all.sort_by_key(|test| !has_clients(&test.binary.package));
     let tests = all.into_iter().map(|ListedTest { binary, name, suite }| {
         let (mut command, is_slow) = (binaries.command(binary, &name), suite == Suite::Slow);
-        command.envs((!is_slow).then_some(slow::FEWER_RECORDS));
+        command.envs((!is_slow).then_some(FEWER_RECORDS));
         let timeout = if has_clients(&binary.package) || is_slow { CLIENT_TIMEOUT } else { TIMEOUT };
         let is_simulation = name.starts_with("simulator::");
         Test { command, timeout, is_simulation, name: format!("{} {name}", binary.package) }

@@ -266,7 +266,7 @@ fn explore_filter(filter: &str, topic: &str, options: &[&str]) -> (Option<i32>, 
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: waits in real time for a service to fall silent"]
 fn service_output_is_compared_whatever_its_topic_is_called() {
     // Each record gets a number. A crash after the first is written leaves the number unused.
     let filter = r#"echo >>count; echo "$record $(wc -l <count | xargs)""#;

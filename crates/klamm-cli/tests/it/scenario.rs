@@ -206,14 +206,14 @@ fn errors_are_printed_as_json_with_json_flag() {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: runs every scenario over sockets"]
 fn all_scenarios_pass_on_real_listeners() {
     let (code, out, err) = scenario(&["run", &scenarios(""), "--live"]);
     assert_eq!(code, Some(0), "{out}{err}");
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: runs every scenario over sockets"]
 fn all_scenarios_pass_against_a_cluster_with_a_scenario_port() {
     let dir = tempfile::tempdir().unwrap();
     let served = KlammProcess::start(&["--brokers", "2", "--topic", "kept:2:1", "--control", "0"]);

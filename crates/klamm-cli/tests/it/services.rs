@@ -93,7 +93,7 @@ fn record_that_is_never_accepted_need_not_reach_the_output() {
 const SPOOL: &str = r#"--feed=cd "$KLAMM_RUN_DIR"; cat >new; mv new "line$(cut -c8 new)""#;
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: polls for minutes of virtual time"]
 fn service_may_start_after_the_feed_command_has_succeeded() {
     let service = format!(
         r#"--service=cd "$KLAMM_RUN_DIR"; sleep 80; while sleep 1; do for f in line?; do [ -e $f ] && {PRODUCE} <$f && rm $f; done; done"#
@@ -105,7 +105,7 @@ fn service_may_start_after_the_feed_command_has_succeeded() {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: polls for minutes of virtual time"]
 fn service_that_connects_and_never_writes_exits_with_2_and_its_output() {
     let service = r#"--service="$KLAMM" topics list; echo paused; exec sleep 100000"#;
     explore(&[service, SPOOL, "--records=lines"]).assert(2, &["the service wrote no record", "paused"]);
@@ -132,7 +132,7 @@ fn stage(name: &str, from: &str, filter: &str, to: &str) -> String {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: waits in real time for a service to fall silent"]
 fn each_service_is_killed_and_blamed_on_its_own() {
     let first = stage("first", "in", r#"echo "$record""#, "mid");
     // It loses the record at which it is killed.

@@ -175,7 +175,7 @@ fn strict(arguments: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: simulates minutes of faults"]
 fn strict_seed_fails_only_without_its_repair() {
     let (code, output) = strict(&["--profile", "strict"]);
     assert!(code == Some(0) && output.contains("checks switched off in 0 runs"), "{output}");

@@ -108,7 +108,7 @@ fn budget_and_duration_are_real_and_the_timeout_is_virtual() {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: polls for minutes of virtual time"]
 fn long_outage_outlasts_the_timeout_of_a_send() {
     let explored = explore(
         &["--faults=not-enough-replicas,long-not-enough-replicas", "--json"],

@@ -115,7 +115,7 @@ fn row(page: &mut String, cells: &[&str]) {
 mod tests {
     use super::*;
 
-    /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo test -p klamm-common defaults_page`.
+    /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo xtask test defaults_page`.
     #[test]
     fn defaults_page_is_up_to_date() {
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
@@ -127,7 +127,7 @@ mod tests {
         let written = std::fs::read(page).unwrap();
         assert!(
             String::from_utf8(written).unwrap() == reference(),
-            "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo test -p klamm-common \
+            "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo xtask test \
              defaults_page"
         );
     }

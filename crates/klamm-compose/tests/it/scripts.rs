@@ -225,7 +225,7 @@ fn long_scripts_fit_into_the_budget() {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: spends the whole budget of several init scripts"]
 fn script_that_exceeds_a_limit_ends_with_a_warning() {
     const BUDGET: &str = "exceeds the limit for time and memory; use --topic or --records instead";
     const SYNTAX: &str = "invalid or unsupported syntax";

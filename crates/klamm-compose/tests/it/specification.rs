@@ -123,7 +123,7 @@ fn projects_follow_the_compose_specification() {
 }
 
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: needs Docker Compose"]
 fn docker_compose_resolves_the_projects_alike() {
     let has_plugin = Command::new("docker")
         .args(["compose", "version"])

@@ -32,7 +32,7 @@ fn same_seed_gives_identical_runs() {
 
 /// `same_seed_gives_identical_runs` checks the first two seeds.
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: simulates minutes of faults"]
 fn default_profile_has_no_violations() {
     for seed in [3, 4] {
         run_without_violations(seed);

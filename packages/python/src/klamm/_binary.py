@@ -30,7 +30,7 @@ def find() -> str:
     raise BinaryNotFoundError(
         f"no klamm binary for {platform.system()} {platform.machine()} was found in this package "
         f"or on the PATH: install one of the wheels for {PLATFORMS}, or build a binary with "
-        "`cargo build --release -p klamm-cli` in klamm's repository and set KLAMM to its path"
+        "`cargo build` in klamm's repository and set KLAMM to its target/debug/klamm"
     )
 
 

@@ -30,6 +30,7 @@ fn run_text(text: &str) -> Option<(Output, String)> {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn failover_with_held_fetches_passes_on_kafka() {
     let file = Path::new("scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl");
     let Some((output, stdout)) = run(&[file]) else { return };
@@ -38,6 +39,7 @@ fn failover_with_held_fetches_passes_on_kafka() {
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn incorrect_expectation_fails() {
     let text = r#"
 scenario "WRONG" title="a duplicate is written twice"
@@ -53,6 +55,7 @@ produce p a2 sequence=0 offset=1
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn consumers_and_transactions_use_supported_api_versions() {
     let text = r#"
 scenario "SPOKEN" title="a worker commits with its transaction how far it has read"
@@ -75,6 +78,7 @@ transaction worker commit
 }
 
 #[test]
+#[ignore = "slow: starts Apache Kafka"]
 fn settle_waits_for_a_restarted_broker() {
     let text = r#"
 scenario "SETTLE" title="a broker serves requests once the cluster has settled"

@@ -155,7 +155,7 @@ fn generated_scripts_match_bash_or_warn() {
 
 /// `KLAMM_TEST_SEEDS` sets the first seed.
 #[test]
-#[ignore = "run by `cargo xtask test --slow`"]
+#[ignore = "slow: starts bash for each script"]
 fn five_thousand_scripts_match_bash_or_warn() {
     let first = std::env::var("KLAMM_TEST_SEEDS")
         .map_or(100, |seed| seed.split("..").next().unwrap().parse().unwrap());

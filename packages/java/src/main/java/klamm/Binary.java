@@ -62,8 +62,8 @@ final class Binary {
     return new KlammException(
         "BINARY_NOT_FOUND",
         what
-            + "; to build one, run `cargo build --release -p klamm-cli` in a checkout of klamm,"
-            + " then set KLAMM to its path or add it to the PATH");
+            + "; to build one, run `cargo build` in a checkout of klamm,"
+            + " then add its target/debug to the PATH, or set KLAMM to the binary's path");
   }
 
   private static Optional<Path> onPath(Map<String, String> environment) {

@@ -73,7 +73,7 @@ class BinaryTest {
     KlammException missing =
         assertThrows(KlammException.class, () -> Binary.find(Map.of("PATH", folder.toString()), null));
     assertEquals("BINARY_NOT_FOUND", missing.error());
-    assertTrue(missing.getMessage().contains("cargo build --release -p klamm-cli"), missing.getMessage());
+    assertTrue(missing.getMessage().contains("cargo build"), missing.getMessage());
   }
 
   @Test

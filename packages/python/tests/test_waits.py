@@ -128,3 +128,9 @@ def test_timeout_of_a_condition_shows_the_committed_offsets(klamm):
     klamm.run("consumer c group=g; commit c t-1 offset=0")
     with pytest.raises(AssertionError, match="committed offsets t-1 at 0"):
         klamm.wait_until(lambda: False, timeout="0s")
+
+
+def test_timeout_of_a_wait_is_an_assertion_error(klamm):
+    with pytest.raises(AssertionError, match="orders") as raised:
+        klamm.wait_for_records("orders", 1, timeout="10ms")
+    assert isinstance(raised.value, RefusedError)

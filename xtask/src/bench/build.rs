@@ -56,7 +56,8 @@ pub(super) struct Arguments {
 
 #[derive(Clone, Copy, ValueEnum)]
 enum Build {
-    /// The `cargo run` command of the revision's README, until a client has produced.
+    /// The `cargo run` command of the revision's README until a client has produced, and then
+    /// `cargo test`.
     FirstCommand,
     /// `cargo install`, into `target/installed/REVISION`.
     Install,
@@ -78,7 +79,11 @@ pub(super) fn run(Arguments { revision, only }: &Arguments) -> Result<()> {
         let directory = tempfile::tempdir()?;
         let source = clone(revision, directory.path())?;
         let rows = match build {
-            Build::FirstCommand => vec![first_command(&source)?],
+            Build::FirstCommand => vec![
+                first_command(&source)?,
+                second_command(&source, "Building `cargo test` after that", &["test", "--no-run"])?,
+                second_command(&source, "Running `cargo test`", &["test"])?,
+            ],
             Build::Install => vec![install(&source, revision)?],
             Build::Dependency => {
                 let dependency = format!(r#"klamm = {{ git = "file://{}" }}"#, source.display());
@@ -136,6 +141,12 @@ fn first_command(source: &Path) -> Result<Row> {
         serve.kill()
     })?;
     Ok(Row { build: format!("`cargo {}`, until a client has produced", arguments.join(" ")), cpu_time })
+}
+
+fn second_command(source: &Path, name: &str, arguments: &[&str]) -> Result<Row> {
+    let test = cargo_in(source, arguments);
+    let cpu_time = measure(|| process::run("test", test, source, BUILD_TIMEOUT).map(drop))?;
+    Ok(Row { build: name.to_owned(), cpu_time })
 }
 
 fn cargo_run_arguments(readme: &str) -> Option<Vec<&str>> {

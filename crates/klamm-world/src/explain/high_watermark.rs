@@ -31,7 +31,7 @@ impl Explainer<'_> {
             self.add_with_event(
                 format!(
                     "The high watermark of {at} is stuck at {high_watermark}, because only {} in the \
-                     ISR and min.insync.replicas is {}.",
+                     ISR and min.insync.replicas is {}. Kafka 3.6 and earlier do not have this rule.",
                     replicas_are(&facts.isr),
                     facts.min_isr
                 ),

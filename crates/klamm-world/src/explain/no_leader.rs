@@ -147,7 +147,8 @@ impl<'a> Explainer<'a> {
         }
         let subject = format!("{} up but may be missing records", capitalize(&replicas_are(others)));
         if !is_enabled {
-            return self.add(format!("{subject}, and unclean.leader.election.enable is false."));
+            return self
+                .add(format!("{subject}, and unclean.leader.election.enable is false for this topic."));
         }
         if !self.world.settings().eras.on(LegacyBehavior::UncleanSweep) {
             return self.add(format!("{subject}, and before Kafka 3.9, enabling unclean.leader.election.enable does not trigger an election."));

@@ -24,6 +24,7 @@ from klamm._errors import (
     StartError,
     TopicAlreadyExistsError,
     UnknownTopicOrPartitionError,
+    WaitTimeoutError,
 )
 from klamm._faults import Fault, Faults, Requests
 from klamm._findings import Finding, FiredFault
@@ -97,6 +98,7 @@ __all__ = [
     "TopicAlreadyExistsError",
     "TopicPartition",
     "UnknownTopicOrPartitionError",
+    "WaitTimeoutError",
     "expected",
     "kept",
     "placed",

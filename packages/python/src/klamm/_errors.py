@@ -114,3 +114,7 @@ class ImpossibleError(RefusedError, error="IMPOSSIBLE"):
 
 class NodeFailedError(RefusedError, error="NODE_FAILED"):
     """A node failed to perform the operation."""
+
+
+class WaitTimeoutError(RefusedError, AssertionError, error="TIMEOUT"):
+    """A wait has timed out. Like a failed expectation, this is an `AssertionError`."""

@@ -14,8 +14,8 @@ __tracebackhide__ = True
 class Waits(ABC):
     """The methods of a cluster that wait for records and consumer groups.
 
-    They block in real time. After the timeout, they raise a `RefusedError` that states what blocks
-    the wait. The topic and the group do not have to exist yet.
+    They block in real time. After the timeout, they raise a `WaitTimeoutError` that states what
+    blocks the wait. The topic and the group do not have to exist yet.
     """
 
     @property

@@ -103,7 +103,7 @@ Even after the ISR shrinks, the high watermark will not advance, because the ISR
     let gone = "\
 3.475 s ago, the controller removed replica 2 from the ISR of t-0 (new ISR: 1), because a broker's heartbeat did not arrive within broker.session.timeout.ms.
 13 s ago, broker 2 crashed.";
-    let stays = "The high watermark of t-0 is stuck at 1, because only replica 1 is in the ISR and min.insync.replicas is 2.";
+    let stays = "The high watermark of t-0 is stuck at 1, because only replica 1 is in the ISR and min.insync.replicas is 2. Kafka 3.6 and earlier do not have this rule.";
     assert_eq!(explanation_of(&mut session, &Question::HighWatermark(t0())), format!("{stays}\n{gone}"));
     let rejected = "Produce requests to t-0 with acks=all are rejected with NOT_ENOUGH_REPLICAS, because only replica 1 is in the ISR and min.insync.replicas is 2.";
     assert_eq!(explanation_of(&mut session, &Question::Produce(t0())), format!("{rejected}\n{gone}"));
@@ -127,7 +127,7 @@ The controller will fence broker 1 and remove it from every ISR in 8.035 s, unle
     let no_leader = "\
 The controller trusts only replica 1 to have all committed records.
 20 s ago, broker 1 crashed.
-Replica 2 is up but may be missing records, and unclean.leader.election.enable is false.
+Replica 2 is up but may be missing records, and unclean.leader.election.enable is false for this topic.
 Replica 2 is not in the ELR, because the ISR had min.insync.replicas members without it, and so could commit records that it lacks.
 The partition can have a leader again as soon as broker 1 is back.";
     assert_eq!(

@@ -134,3 +134,9 @@ def test_timeout_of_a_wait_is_an_assertion_error(klamm):
     with pytest.raises(AssertionError, match="orders") as raised:
         klamm.wait_for_records("orders", 1, timeout="10ms")
     assert isinstance(raised.value, RefusedError)
+
+
+def test_timeout_of_a_wait_for_requests_keeps_its_released_type(klamm):
+    with pytest.raises(RefusedError) as raised:
+        klamm.on_client("Produce").wait_for_requests(1, timeout="10ms")
+    assert (type(raised.value), raised.value.error) == (RefusedError, "TIMEOUT")

@@ -41,8 +41,9 @@ class RefusedError(KlammError):
 
     _kinds: ClassVar[dict[str, type[RefusedError]]] = {}
 
-    def __init_subclass__(cls, error: str) -> None:
-        RefusedError._kinds[error] = cls
+    def __init_subclass__(cls, error: str | None = None) -> None:
+        if error is not None:
+            RefusedError._kinds[error] = cls
 
     def __init__(self, error: str, message: str, mistakes: list[dict[str, Any]]) -> None:
         super().__init__(message)
@@ -116,5 +117,5 @@ class NodeFailedError(RefusedError, error="NODE_FAILED"):
     """A node failed to perform the operation."""
 
 
-class WaitTimeoutError(RefusedError, AssertionError, error="TIMEOUT"):
-    """A wait has timed out. Like a failed expectation, this is an `AssertionError`."""
+class WaitTimeoutError(RefusedError, AssertionError):
+    """A wait for records or a group has timed out. This is also an `AssertionError`."""

@@ -3,8 +3,8 @@
 //
 //   node engine.js CHROMIUM klamm.wasm ROOT RUNS.json
 //
-// RUNS.json is the output of `klamm scenario run --json` in the directory ROOT. The last line of
-// output starts with OK, or reports the failure.
+// RUNS.json is the output of `klamm scenario run --json` in the directory ROOT, with its fields
+// sorted by name. The last line of output starts with OK, or reports the failure.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -18,7 +18,9 @@ fn every_scenario_gives_same_result_in_browser() {
     klamm.args(["scenario", "run", "--json", "scenarios"]).current_dir(workspace::root());
     let output = process::run("engine-native", klamm, home.path(), 3 * klamm_tests::TIMEOUT).unwrap();
     let json = home.path().join("runs.json");
-    std::fs::write(&json, output).unwrap();
+    // The CLI streams the steps before the other fields. A `Value` sorts them, as the engine does.
+    let sorted: serde_json::Value = serde_json::from_str(&output).unwrap();
+    std::fs::write(&json, sorted.to_string()).unwrap();
     let line = browser::run_scenarios(&module, &workspace::root(), &json).unwrap();
     assert!(line.starts_with("OK "), "{line}");
 }

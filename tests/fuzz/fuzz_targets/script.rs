@@ -6,7 +6,7 @@
 use std::fs;
 use std::sync::LazyLock;
 
-use klamm_compose::{Options, StringMap, from_compose_file};
+use klamm_compose::{Options, StringMap, ToolError, from_compose_file};
 use libfuzzer_sys::fuzz_target;
 use tempfile::TempDir;
 
@@ -31,7 +31,10 @@ fuzz_target!(|data: &[u8]| {
     for script in &cluster.scripts {
         script.run(&mut |words, input| {
             assert!(!words.concat().contains('\0') && !input.contains('\0'));
-            if words.iter().any(|word| word == "old") { Err("does not exist".to_owned()) } else { Ok("a\n".to_owned()) }
+            if words.iter().any(|word| word == "old") {
+                return Err(ToolError::MissingTopic("does not exist".to_owned()));
+            }
+            Ok("a\n".to_owned())
         });
     }
 });

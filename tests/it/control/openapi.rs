@@ -13,6 +13,13 @@ use super::Api;
 const PACKAGE: &str = "schemathesis==4.32.5";
 /// The timeout for each installation command.
 const INSTALL: Duration = Duration::from_secs(420);
+/// The cluster's topic, and the steps for `POST /v1/steps/play`.
+const SCENARIO: &str = r#"
+scenario "API-1" title="a broker restarts"
+topic orders replicas="1,2,3"
+crash 3
+start 3
+"#;
 
 /// Returns a Python interpreter with schemathesis installed. The environment is cached.
 fn python() -> PathBuf {
@@ -40,9 +47,12 @@ fn responses_match_openapi_document() {
     }
     let mut python = Command::new(python());
     let page = super::report::page();
+    let home = tempfile::tempdir().unwrap();
+    let scenario = home.path().join("restart.kdl");
+    std::fs::write(&scenario, SCENARIO).unwrap();
     let api = Api::start_in(
         &[("KLAMM_PAGE", page.path().as_os_str())],
-        &["--topic", "orders:1:3", "--report", "--schema-registry", "0"],
+        &["--scenario", scenario.to_str().unwrap(), "--report", "--schema-registry", "0"],
     );
     python.arg(workspace::root().join("tests/it/control/described.py")).arg(api.serve.http().unwrap());
     let output = process::run("described", python, &workspace::cache().join("logs"), 3 * TIMEOUT).unwrap();

@@ -86,6 +86,53 @@ fn incremental_run_matches_fresh_run() {
     }
 }
 
+/// The studio captures messages, so only the command line can use the replication fast path.
+#[test]
+fn faults_that_act_on_a_broker_have_the_same_trace_as_on_the_command_line() {
+    const FAULTS: [&str; 12] = [
+        "rebalance-mid-batch g\nproduce p c to=t-0\npoll m at-least=1\ncommit m error=UNKNOWN_MEMBER_ID",
+        "redeliver g",
+        "force-rebalance g",
+        "expire-member g m",
+        "transaction x begin\nproduce x c to=t-0\ntime-out-transaction T",
+        "transaction x begin\nproduce x c to=t-0\ntime-out-next-transaction T\ntransaction x commit wait=#false",
+        "lose-unreplicated-records t-0\nsend p c to=t-0",
+        "insert-tombstone t-0 key=k",
+        "skip-offsets t-0 100",
+        "skip-offsets compacted-0 100",
+        "roll t-0\napply-retention t-0",
+        "produce p c d to=compacted-0 key=k\nroll compacted-0\ncompact compacted-0",
+    ];
+    let mut differing = Vec::new();
+    for protocol in ["classic", "consumer"] {
+        for fault in FAULTS {
+            let text = format!(
+                r#"scenario "A"
+config offsets.topic.num.partitions=1 transaction.state.log.num.partitions=1
+topic t replicas="1,2,3" retention.bytes=1
+topic compacted replicas="1,2,3" cleanup.policy=compact
+producer p
+producer x transactional-id=T
+transaction x init
+produce p a b to=t-0
+consumer m group=g protocol={protocol} reset=earliest
+subscribe m t
+poll m at-least=2
+commit m
+{fault}
+advance 1s
+"#
+            );
+            let report: Value = serde_json::from_str(&run(&mut Engine::default(), &text)).unwrap();
+            assert_eq!(report["passed"], true, "{text}");
+            if report != plain_report(&text) {
+                differing.push(format!("{protocol}: {fault}"));
+            }
+        }
+    }
+    assert!(differing.is_empty(), "{differing:#?}");
+}
+
 #[test]
 fn changed_script_is_run_from_start() {
     let mut engine = Engine::default();

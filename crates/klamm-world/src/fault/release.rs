@@ -50,6 +50,8 @@ impl FaultSpec {
             self,
             Self::TimeOutTransaction { .. }
                 | Self::TimeOutNextTransaction { .. }
+                | Self::RebalanceMidBatch { .. }
+                | Self::Redeliver { .. }
                 | Self::Basic(Fault::Cluster(ClusterFault::Log {
                     work: LogWork::ApplyRetention | LogWork::Compact,
                     ..

@@ -45,6 +45,8 @@ type Fetch = (NodeId, FollowerFetchRequest, Option<EventId>);
 pub(super) struct FastPath {
     /// Set while the world runs until nothing is due. Single-stepping uses real messages.
     pub(super) runs_to_completion: bool,
+    /// Set during a step that other steps can follow before the next message is delivered.
+    pub(super) is_suspended: bool,
     is_running: bool,
     responses: Vec<PendingResponse>,
     fetches: Vec<Fetch>,
@@ -56,6 +58,7 @@ impl World {
     pub(super) fn can_use_fast_path(&self) -> bool {
         let faults = &self.faults;
         self.fast_path.runs_to_completion
+            && !self.fast_path.is_suspended
             && self.network.is_direct()
             && !faults.network.is_armed()
             && faults.requests.is_empty()

@@ -222,6 +222,8 @@ impl World {
         }
     }
 
+    /// Runs a fault's step on a broker. Its writes are replicated by messages, which arrive after
+    /// the rest of the fault and after the request that triggered it.
     pub(super) fn step_broker(
         &mut self,
         broker: NodeId,
@@ -229,10 +231,13 @@ impl World {
         step: impl FnOnce(&mut klamm_broker::Broker, &mut klamm_common::Ctx<'_>),
     ) {
         let Some(slot) = self.slot(broker) else { return };
+        let was_suspended = self.fast_path.is_suspended;
+        self.fast_path.is_suspended = !self.faults.acts_as_in_0_4;
         self.run_step(slot, out, |node, ctx| {
             if let Node::Broker(broker) = node {
                 step(broker, ctx);
             }
         });
+        self.fast_path.is_suspended = was_suspended;
     }
 }

@@ -200,3 +200,12 @@ fn faults_that_were_corrected_after_0_4_0_replay_with_their_former_effects() {
     let output = klamm(&["replay", &recording]);
     assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(0), ""));
 }
+
+/// Release 0.4.0 replicated the eviction of `rebalance-mid-batch` and of `redeliver` before it
+/// handled the commit that follows.
+#[test]
+fn evictions_of_0_4_0_replay_in_their_former_order() {
+    let recording = format!("{}/tests/recordings/evictions-in-0.4.0.rec", env!("CARGO_MANIFEST_DIR"));
+    let output = klamm(&["replay", &recording]);
+    assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(0), ""));
+}

@@ -65,7 +65,6 @@ class Consumer(Member, ConsumerRebalanceListener):
         self.loop.run_until_complete(self.start_consumer())
 
     async def start_consumer(self):
-        self.lock = asyncio.Lock()  # records that were handed out are processed before their partition is given up
         self.consumer = AIOKafkaConsumer(
             bootstrap_servers=self.bootstrap, group_id=self.group, auto_offset_reset="earliest",
             enable_auto_commit=False, heartbeat_interval_ms=300, session_timeout_ms=20_000, client_id=self.name,
@@ -74,9 +73,8 @@ class Consumer(Member, ConsumerRebalanceListener):
         await self.consumer.start()
 
     async def on_partitions_revoked(self, revoked):
-        async with self.lock:
-            await self.commit([tp.partition for tp in revoked])
-            self.mine -= {tp.partition for tp in revoked}
+        await self.commit([tp.partition for tp in revoked])
+        self.mine -= {tp.partition for tp in revoked}
 
     async def on_partitions_assigned(self, assigned):
         self.mine = {tp.partition for tp in assigned}
@@ -90,11 +88,12 @@ class Consumer(Member, ConsumerRebalanceListener):
         self.loop.run_until_complete(self.step())
 
     async def step(self):
-        async with self.lock:
-            for tp, messages in (await self.consumer.getmany(timeout_ms=100, max_records=500)).items():
-                for m in messages:
-                    self.checker.accept(tp.partition, m.offset, m.timestamp, m.key, m.value, m.headers)
-                self.positions[tp.partition] = messages[-1].offset + 1
+        # `getmany` waits for the end of a rebalance, so it must not hold a lock that the listener needs.
+        # The loop does not await, so no partition is revoked before its records are processed.
+        for tp, messages in (await self.consumer.getmany(timeout_ms=100, max_records=500)).items():
+            for m in messages:
+                self.checker.accept(tp.partition, m.offset, m.timestamp, m.key, m.value, m.headers)
+            self.positions[tp.partition] = messages[-1].offset + 1
         await asyncio.sleep(0)
 
     def close(self):

@@ -93,6 +93,8 @@ impl Sockets {
         (key, version): (ApiKey, i16),
         request: &Request,
     ) -> Ticket {
+        // The broker may have closed the connection since the last poll, for example by restarting.
+        self.poll();
         let ticket = self.ticket();
         if !self.send_with_ticket(ticket, client, broker, address, (key, version), request) {
             self.outcomes.insert(ticket, RequestOutcome::Disconnected);

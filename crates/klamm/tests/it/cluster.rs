@@ -307,3 +307,14 @@ fn errors_include_hints() {
     let error = cluster.wait_until_for(Duration::from_millis(5), |_| false).unwrap_err().to_string();
     assert!(error.contains("timed out after 5ms") && error.contains("t-0: leader 1"), "{error}");
 }
+
+#[test]
+fn steps_reconnect_to_a_broker_that_has_restarted_since_the_last_step() {
+    let cluster = Cluster::builder().brokers(1).topic("t", 1, 1).start_blocking().unwrap();
+    cluster.run("create-topic first; producer p; produce p a to=t-0").unwrap();
+    for step in ["create-topic second", "produce p b to=t-0"] {
+        cluster.broker(1).unwrap().restart().unwrap();
+        cluster.wait_until(|world| world.is_ready() && world.is_topic_ready("t")).unwrap();
+        cluster.run(step).unwrap();
+    }
+}

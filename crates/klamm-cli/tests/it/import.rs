@@ -121,7 +121,10 @@ fn logs_that_exceed_the_memory_are_rejected_before_they_are_read() {
 fn diverged_replica_is_reported_and_can_be_read_alone() {
     let evidence = Evidence::of(
         "--brokers 2",
-        "create-topic t replicas=\"1,2\"; producer p; produce p a; stop 2; produce p old; stop 1; start 2; expect-eventually { broker 2 fenced=#false; }; elect unclean t-0; expect-eventually { replica 2 leader-epoch=2; }; producer q; produce q new",
+        r#"create-topic t replicas="1,2"; producer p; produce p a; stop 2; produce p old; stop 1
+           // The broker accepts requests only after it has learned that it is unfenced.
+           start 2; expect-eventually { happened BrokerRunning node=2; }
+           elect unclean t-0; expect-eventually { replica 2 leader-epoch=2; }; producer q; produce q new"#,
     );
     let read = "-- klamm consume t -e --raw";
     for _ in 0..2 {

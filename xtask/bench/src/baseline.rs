@@ -10,7 +10,7 @@ use klamm_tests::workspace;
 use crate::target::run;
 
 /// The commit of the last release.
-pub(crate) const LAST_RELEASE: &str = "89630e4e";
+pub(crate) const LAST_RELEASE: &str = "084698b3";
 
 /// Returns the binary of a git revision, built with the benchmark's profile. It is built only once.
 pub(crate) fn binary(root: &Path, revision: &str) -> Result<PathBuf> {

@@ -27,6 +27,7 @@ mod samples;
 pub mod sasl;
 pub mod scram;
 mod sensor;
+pub mod state;
 pub mod time;
 pub mod timer;
 pub mod trace;

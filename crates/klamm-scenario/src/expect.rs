@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::state::{GroupState, QuorumState};
 use klamm_common::{NodeId, TopicPartition, TracePattern};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -162,7 +163,7 @@ pub(crate) enum BrokerFact {
 pub(crate) enum ControllerFact {
     Up(bool),
     Active(bool),
-    State(String),
+    State(QuorumState),
     Epoch(i64),
     Leader(Option<NodeId>),
     LogEnd(i64),
@@ -172,7 +173,7 @@ pub(crate) enum ControllerFact {
 /// A property of a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum GroupFact {
-    State(String),
+    State(GroupState),
     Generation(i64),
     Members(i64),
     Coordinator(NodeId),

@@ -696,7 +696,7 @@ func (l *GroupExpectation) Expectation() *line.Line {
 	return l.line
 }
 
-// State: the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning or Reconciling.
+// State: the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning, Reconciling or NotReady.
 func (l *GroupExpectation) State(value string) *GroupExpectation {
 	l.line.Props["state"] = value
 	return l

@@ -2259,8 +2259,8 @@ export interface ExpectedTopic {
 /** The options of `group`. */
 export interface ExpectedGroup {
   /**
-   * The group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning or
-   * Reconciling.
+   * The group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning,
+   * Reconciling or NotReady.
    */
   state?: string;
   /** The group's generation. */

@@ -10,7 +10,7 @@ use klamm_wire::messages::AddOffsetsToTxnRequest;
 
 use crate::components::BrokerComponents;
 use klamm_coordinator::host::GROUP_METADATA_TOPIC;
-use klamm_coordinator::transaction::state::TransactionVersion;
+use klamm_coordinator::transaction::version::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddReply};
 
 /// Adds the group's `__consumer_offsets` partition to a transaction.

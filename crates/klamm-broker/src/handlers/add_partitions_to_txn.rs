@@ -18,7 +18,7 @@ use klamm_wire::messages::add_partitions_to_txn_request::{
 use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
 use klamm_coordinator::host::is_internal;
-use klamm_coordinator::transaction::state::TransactionVersion;
+use klamm_coordinator::transaction::version::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddPartitionsResponseId, AddReply};
 
 /// The highest version that clients use.

@@ -9,7 +9,7 @@ use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::EndTxnRequest;
 
 use crate::components::BrokerComponents;
-use klamm_coordinator::transaction::state::TransactionVersion;
+use klamm_coordinator::transaction::version::TransactionVersion;
 use klamm_coordinator::transaction::{EndReply, EndTransaction};
 
 /// Commits or aborts a transaction.

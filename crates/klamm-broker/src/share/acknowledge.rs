@@ -2,11 +2,12 @@
 //! (`SharePartition.acknowledge`, `releaseAcquiredRecords`, `releaseAcquisitionLockOnTimeout`).
 
 use klamm_common::Timestamp;
+use klamm_common::state::RecordState;
 use klamm_wire::ErrorCode;
 
 use super::acquire::OffsetRange;
 use super::partition::{AcknowledgeError, Limits, SharePartition};
-use super::record_state::{InFlightState, RecordState};
+use super::record_state::InFlightState;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
 /// A member's acknowledgement of a range of records (`ShareAcknowledgementBatch`).

@@ -3,11 +3,12 @@
 use std::collections::VecDeque;
 
 use klamm_common::Timestamp;
+use klamm_common::state::RecordState;
 use klamm_wire::StrBytes;
 
 use super::batch::InFlightBatch;
 use super::partition::{Limits, SharePartition};
-use super::record_state::{InFlightState, RecordState};
+use super::record_state::InFlightState;
 
 /// The lowest delivery count at which delivery throttling can start.
 const MIN_THROTTLE_DELIVERIES: i16 = 2;

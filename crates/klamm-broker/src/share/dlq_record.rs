@@ -2,12 +2,12 @@
 //! builds the records that describe them in its dead-letter queue.
 
 use bytes::Bytes;
+use klamm_common::state::RecordState;
 use klamm_sorted::SortedMap;
 use klamm_wire::record::varint;
 use klamm_wire::{BatchBuilder, RecordBatch, StrBytes};
 
 use super::partition::SharePartition;
-use super::record_state::RecordState;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
 /// An upper bound on the encoding overhead of a record and its headers, in bytes.

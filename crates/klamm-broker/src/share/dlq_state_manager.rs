@@ -12,6 +12,7 @@ use klamm_common::config::share::{
     ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE, ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX,
 };
 use klamm_common::config::{broker, topic};
+use klamm_common::state::RecordState;
 use klamm_common::{CallId, Ctx, NodeId, SendError, TimerTable};
 use klamm_metadata::ConfigResource;
 use klamm_sorted::SortedMap;
@@ -27,7 +28,6 @@ use super::dlq_record::{Contents, DeadLetter, Origin};
 use super::manager::{SharePartitionManager, trace_changes, trace_name};
 use super::metrics::DlqMetrics;
 use super::persister::Callback;
-use super::record_state::RecordState;
 use crate::replication::ReplicaManager;
 use crate::services::BrokerServices;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;

@@ -1,6 +1,7 @@
 //! The share-partitions that this broker leads, their members' sessions, and the delayed share
 //! fetches (`SharePartitionManager`).
 
+use klamm_common::state::RecordState;
 use klamm_common::trace::cause::ShareRecordCause;
 use klamm_common::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition};
 use klamm_log::{ReadError, special_timestamp};
@@ -558,7 +559,7 @@ pub(super) fn trace_changes(
         return;
     }
     for change in changes {
-        let state = super::record_state::RecordState::from_id(change.state).map_or("?", |state| state.name());
+        let state = RecordState::from_id(change.state).map_or("?", RecordState::name);
         ctx.trace(ShareEvent::ShareRecordsChanged {
             group: key.group.clone(),
             partition: trace_name(services, key),

@@ -8,11 +8,12 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_common::state::RecordState;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::batch::InFlightBatch;
-use super::record_state::{InFlightState, RecordState};
+use super::record_state::InFlightState;
 use klamm_coordinator::share_coordinator::request::ShareStateRequest;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 

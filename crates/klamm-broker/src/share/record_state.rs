@@ -1,77 +1,10 @@
-//! The states of in-flight records and their transitions (`RecordState`, `InFlightState`).
+//! The state of in-flight records and its transitions (`InFlightState`).
 
 use klamm_common::Timestamp;
+use klamm_common::state::RecordState;
 use klamm_wire::StrBytes;
 
 use super::partition::Limits;
-
-/// The delivery state of a record.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum RecordState {
-    /// Any member may acquire the record.
-    Available,
-    /// A member holds the record's acquisition lock.
-    Acquired,
-    /// A member has accepted the record.
-    Acknowledged,
-    /// The record will not be delivered again, and is being written to the group's dead-letter
-    /// queue (KIP-1191).
-    Archiving,
-    /// The record will not be delivered again: it was rejected, reached the delivery limit, or is
-    /// no longer in the log.
-    Archived,
-}
-
-impl RecordState {
-    /// Returns Kafka's ID for the state.
-    pub(crate) const fn id(self) -> i8 {
-        match self {
-            Self::Available => 0,
-            Self::Acquired => 1,
-            Self::Acknowledged => 2,
-            Self::Archiving => 3,
-            Self::Archived => 4,
-        }
-    }
-
-    /// Returns the state with this Kafka ID.
-    pub(crate) const fn from_id(id: i8) -> Option<Self> {
-        Some(match id {
-            0 => Self::Available,
-            1 => Self::Acquired,
-            2 => Self::Acknowledged,
-            3 => Self::Archiving,
-            4 => Self::Archived,
-            _ => return None,
-        })
-    }
-
-    /// Returns Kafka's name for the state.
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Available => "AVAILABLE",
-            Self::Acquired => "ACQUIRED",
-            Self::Acknowledged => "ACKNOWLEDGED",
-            Self::Archiving => "ARCHIVING",
-            Self::Archived => "ARCHIVED",
-        }
-    }
-
-    /// Whether the state is final.
-    pub(crate) const fn is_terminal(self) -> bool {
-        matches!(self, Self::Acknowledged | Self::Archived)
-    }
-
-    /// Whether the transition to `next` is valid (`validateTransition`).
-    const fn can_transition_to(self, next: Self) -> bool {
-        match self {
-            Self::Available => matches!(next, Self::Acquired),
-            Self::Acquired => !matches!(next, Self::Acquired),
-            // An archiving record is archived directly, not through a transition.
-            Self::Acknowledged | Self::Archiving | Self::Archived => false,
-        }
-    }
-}
 
 /// The state to restore if a transition cannot be persisted.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_common::state::RecordState;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;
@@ -12,7 +13,6 @@ use proptest::prelude::*;
 use super::acknowledge::{Acknowledgement, RENEW};
 use super::acquire::{Acquired, Acquisition, OffsetRange, count};
 use super::partition::{Limits, SharePartition};
-use super::record_state::RecordState;
 use klamm_coordinator::share_coordinator::state::{StateBatch, combine};
 
 const LOCK_MS: u64 = 1_000;

@@ -3,6 +3,7 @@
 pub(crate) mod requests;
 
 use clap::{Args, Subcommand};
+use klamm_common::state::GroupType;
 use klamm_net_client::client::{OFFSETS_TOPIC, lag};
 use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::json;
@@ -79,7 +80,8 @@ fn list(cluster: &mut Cluster, json: bool) -> anyhow::Result<()> {
 
 fn list_coordinated(cluster: &mut Cluster) -> anyhow::Result<Table> {
     let rows = requests::list(cluster)?.into_iter().map(|(group, coordinator)| {
-        let kind = if group.group_type.is_empty() { "classic" } else { group.group_type.as_str() };
+        let kind =
+            if group.group_type.is_empty() { GroupType::Classic.name() } else { group.group_type.as_str() };
         vec![
             group.group_id.as_str().into(),
             kind.into(),
@@ -98,7 +100,7 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
     else {
         anyhow::bail!("no classic or consumer group named {name}");
     };
-    let kind = if consumer.is_some() { "consumer" } else { "classic" };
+    let kind = if consumer.is_some() { GroupType::Consumer.name() } else { GroupType::Classic.name() };
     let partitions: SortedSet<_> = committed.keys().chain(owners.keys()).collect();
     let (mut rows, mut logs) = (Vec::new(), SortedMap::new());
     for key @ (topic, index) in partitions {

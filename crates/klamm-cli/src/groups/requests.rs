@@ -1,6 +1,7 @@
 //! The requests that list, describe and change consumer groups.
 
 use kafka_protocol::protocol::StrBytes;
+use klamm_common::state::GroupState;
 use klamm_net_client::client::{CONSUMER_PROTOCOL_TYPE, assigned_partitions};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::ErrorCode;
@@ -64,12 +65,10 @@ pub(crate) fn describe(cluster: &mut Cluster, name: &str) -> anyhow::Result<Opti
     };
     check_error(group.error_code, group.error_message.as_deref())?;
     // DescribeGroups reports a non-classic group as `Dead`.
-    let consumer = match group.group_state.as_str() {
-        "Dead" => describe_consumer(cluster.broker(coordinator)?, &id)?,
-        _ => None,
-    };
+    let is_dead = GroupState::from_name(&group.group_state) == Some(GroupState::Dead);
+    let consumer = if is_dead { describe_consumer(cluster.broker(coordinator)?, &id)? } else { None };
     let (state, members, owners) = match &consumer {
-        None if group.group_state.as_str() == "Dead" => return Ok(None),
+        None if is_dead => return Ok(None),
         None => (group.group_state.clone(), group.members.len(), owners(&group)),
         Some(group) => (group.group_state.clone(), group.members.len(), consumer_owners(group)),
     };

@@ -258,9 +258,9 @@ impl Raft {
         }
         // This converges quickly: each state leads to one with a future deadline or none.
         for _ in 0..4 {
-            let before = (self.epoch, self.state.name());
+            let before = (self.epoch, self.state.kind());
             self.poll_state(ctx)?;
-            if before == (self.epoch, self.state.name()) {
+            if before == (self.epoch, self.state.kind()) {
                 break;
             }
         }

@@ -1,6 +1,7 @@
 //! The Raft states (`QuorumState`, `EpochState`), and the `quorum-state` file, which persists the
 //! election state across restarts (`FileQuorumStateStore`).
 
+use klamm_common::state::QuorumState;
 use klamm_common::{Ctx, NodeId, Timestamp, TraceKind};
 use klamm_log::disk::FlushState;
 use klamm_log::{Disk, LogError};
@@ -57,14 +58,15 @@ pub(super) struct FollowerState {
 }
 
 impl State {
-    pub(super) const fn name(&self) -> &'static str {
+    /// Returns the state without its data.
+    pub(super) const fn kind(&self) -> QuorumState {
         match self {
-            Self::Unattached { .. } => "Unattached",
-            Self::Prospective { .. } => "Prospective",
-            Self::Candidate { .. } => "Candidate",
-            Self::Leader(_) => "Leader",
-            Self::Follower(_) => "Follower",
-            Self::Resigned { .. } => "Resigned",
+            Self::Unattached { .. } => QuorumState::Unattached,
+            Self::Prospective { .. } => QuorumState::Prospective,
+            Self::Candidate { .. } => QuorumState::Candidate,
+            Self::Leader(_) => QuorumState::Leader,
+            Self::Follower(_) => QuorumState::Follower,
+            Self::Resigned { .. } => QuorumState::Resigned,
         }
     }
 }
@@ -178,7 +180,7 @@ impl Raft {
             "a voter must vote only once in epoch {epoch}: voted for {:?}, then for {voted:?}",
             self.voted
         );
-        let from = self.state.name();
+        let from = self.state.kind().name();
         if !matches!(state, State::Leader(_)) {
             self.abandon_voter_change(ctx);
         }
@@ -187,7 +189,7 @@ impl Raft {
         self.state = state;
         self.retry_at = None;
         if ctx.tracing() {
-            let (to, leader) = (self.state.name(), self.leader());
+            let (to, leader) = (self.state.kind().name(), self.leader());
             ctx.trace(TraceKind::QuorumState { from, to, epoch, leader, cause });
         }
         self.transition_event = ctx.trace.effect();

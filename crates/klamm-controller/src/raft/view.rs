@@ -74,7 +74,7 @@ impl Raft {
     pub(crate) fn view(&self) -> QuorumView {
         let snapshot = |id: SnapshotId| (id.end_offset, id.epoch);
         QuorumView {
-            state: self.state.name(),
+            state: self.state.kind().name(),
             epoch: self.epoch,
             leader: NodeId(self.leader_or_none()),
             voted_for: self.voted,

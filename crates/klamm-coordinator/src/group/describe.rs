@@ -53,14 +53,14 @@ impl Shard {
             filter.is_empty() || filter.iter().any(|wanted| wanted.trim().eq_ignore_ascii_case(name))
         };
         let wanted = |group: &&Group| {
-            matches_filter(states, group.state_name()) && matches_filter(types, group.type_name())
+            matches_filter(states, group.state().name()) && matches_filter(types, group.kind().name())
         };
         let listed = self.groups.iter().map(|(_, group)| group).filter(wanted).map(|group| {
             ListedGroup::default()
                 .with_group_id(GroupId::from(group.id().clone()))
                 .with_protocol_type(group.protocol_type())
-                .with_group_state(StrBytes::from_static_str(group.state_name()))
-                .with_group_type(StrBytes::from_static_str(group.type_name()))
+                .with_group_state(StrBytes::from_static_str(group.state().name()))
+                .with_group_type(StrBytes::from_static_str(group.kind().name()))
         });
         listed.collect()
     }

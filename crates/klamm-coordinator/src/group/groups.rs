@@ -1,6 +1,7 @@
 //! The groups of a shard, of all types (Kafka's `Group`, `Group.GroupType` and
 //! `GroupMetadataManager.groups`).
 
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
@@ -34,23 +35,21 @@ impl Group {
         }
     }
 
-    /// Returns Kafka's name for the group type.
-    pub(crate) const fn type_name(&self) -> &'static str {
+    pub(crate) const fn kind(&self) -> GroupType {
         match self {
-            Self::Classic(_) => "classic",
-            Self::Consumer(_) => "consumer",
-            Self::Share(_) => "share",
-            Self::Streams(_) => "streams",
+            Self::Classic(_) => GroupType::Classic,
+            Self::Consumer(_) => GroupType::Consumer,
+            Self::Share(_) => GroupType::Share,
+            Self::Streams(_) => GroupType::Streams,
         }
     }
 
-    /// Returns Kafka's name for the group state.
-    pub(crate) fn state_name(&self) -> &'static str {
+    pub(crate) fn state(&self) -> GroupState {
         match self {
-            Self::Classic(group) => group.state().name(),
-            Self::Consumer(group) => group.state().name(),
-            Self::Share(group) => group.state_name(),
-            Self::Streams(group) => group.state_name(),
+            Self::Classic(group) => group.state().group_state(),
+            Self::Consumer(group) => group.state(),
+            Self::Share(group) => group.state(),
+            Self::Streams(group) => group.state(),
         }
     }
 

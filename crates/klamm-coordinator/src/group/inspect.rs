@@ -1,6 +1,7 @@
 //! Detailed group snapshots for the cluster-wide invariant checker.
 
 use klamm_common::TopicPartition;
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 
@@ -14,10 +15,10 @@ use super::offsets::store::View;
 /// The latest state of a group at its coordinator, including uncommitted changes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GroupInspection {
-    /// Kafka's name for the group type; empty if the group does not exist.
-    pub kind: &'static str,
-    /// Kafka's name for the group state.
-    pub state: &'static str,
+    /// The group's type, or `None` if the group does not exist.
+    pub kind: Option<GroupType>,
+    /// The group's state, or `None` if the group does not exist.
+    pub state: Option<GroupState>,
     /// The generation or group epoch.
     pub epoch: i32,
     /// The target assignment epoch, or a classic group's generation.
@@ -81,8 +82,8 @@ impl GroupCoordinator {
             Some(Group::Classic(group)) => classic(group),
             Some(Group::Consumer(group)) => consumer(group, self.config.consumer.session_timeout_ms),
             Some(group @ (Group::Share(_) | Group::Streams(_))) => GroupInspection {
-                kind: group.type_name(),
-                state: group.state_name(),
+                kind: Some(group.kind()),
+                state: Some(group.state()),
                 epoch: group.generation(),
                 ..GroupInspection::default()
             },
@@ -110,8 +111,8 @@ fn classic(group: &ClassicGroup) -> GroupInspection {
         ..GroupMemberInspection::default()
     };
     GroupInspection {
-        kind: "classic",
-        state: group.state().name(),
+        kind: Some(GroupType::Classic),
+        state: Some(group.state().group_state()),
         epoch: group.generation(),
         target_epoch: group.generation(),
         checked_metadata_offset: None,
@@ -144,8 +145,8 @@ fn consumer(group: &ConsumerGroup, session_timeout_ms: i32) -> GroupInspection {
             .collect(),
     };
     GroupInspection {
-        kind: "consumer",
-        state: group.state().name(),
+        kind: Some(GroupType::Consumer),
+        state: Some(group.state()),
         epoch: group.base.epoch,
         target_epoch: target.epoch,
         checked_metadata_offset: group.base.metadata_checked(),

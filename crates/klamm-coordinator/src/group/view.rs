@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::TopicPartition;
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::{DynSort as _, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 
@@ -48,8 +49,12 @@ pub enum GroupLookup {
 /// A group's state, with its subscription.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupDetails {
-    /// The group's state.
+    /// The group's members, assignment and offsets.
     pub view: GroupView,
+    /// The type that `view.kind` names.
+    pub kind: GroupType,
+    /// The state that `view.state` names.
+    pub state: GroupState,
     /// The topics that the members of a classic or consumer group subscribe to.
     pub subscribed_topics: SortedSet<StrBytes>,
     /// Whether the group only stores offsets, and has never had a member (`isSimpleGroup`).
@@ -73,6 +78,8 @@ impl GroupCoordinator {
         }
         GroupLookup::Found(GroupDetails {
             view,
+            kind: kind(group),
+            state: state(group),
             subscribed_topics: group.map(subscribed_topics).unwrap_or_default(),
             is_simple: group.is_none_or(|group| group.protocol_type().is_empty()),
         })
@@ -115,8 +122,8 @@ impl Shard {
         let group = self.groups.group(id);
         GroupView {
             coordinator_epoch,
-            kind: group.map_or("classic", Group::type_name),
-            state: group.map_or("Empty", Group::state_name),
+            kind: kind(group).name(),
+            state: state(group).name(),
             generation: group.map_or(0, Group::generation),
             protocol: group.and_then(protocol),
             members: group.map(members).unwrap_or_default(),
@@ -124,6 +131,16 @@ impl Shard {
             offsets,
         }
     }
+}
+
+/// Returns the type of a group. `None` is a group that only has offsets.
+fn kind(group: Option<&Group>) -> GroupType {
+    group.map_or(GroupType::Classic, Group::kind)
+}
+
+/// Returns the state of a group. `None` is a group that only has offsets.
+fn state(group: Option<&Group>) -> GroupState {
+    group.map_or(GroupState::Empty, Group::state)
 }
 
 fn subscribed_topics(group: &Group) -> SortedSet<StrBytes> {

@@ -1,6 +1,7 @@
 //! Adds partitions to a transaction, or verifies for a broker that they were added
 //! (`handleAddPartitionsToTransaction`, `handleVerifyPartitionsInTransaction`).
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Ctx, ReplyTo, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::legacy_errors::error_for_version;
@@ -13,7 +14,6 @@ use super::add_partitions_response::AddPartitionsResponseId;
 use super::change::CompletionAction;
 use super::metadata::TxnTransitMetadata;
 use super::requests::{AddPartitions, AddReply};
-use super::state::TransactionState;
 use crate::host::Host;
 
 impl TransactionCoordinator {

@@ -3,13 +3,14 @@
 
 use std::time::Duration;
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Ctx, TransactionEvent};
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::change::{CompletionAction, PendingChange};
 use super::init_producer_id;
 use super::metadata::TxnTransitMetadata;
-use super::{TOPIC, TransactionCoordinator, records, server_version, state::TransactionState};
+use super::{TOPIC, TransactionCoordinator, records, server_version};
 use crate::host::Host;
 use crate::runtime::StateLog;
 

@@ -1,6 +1,7 @@
 //! Commits or aborts a transaction (`endTransaction`): at its producer's request, when a new
 //! producer fences the old one, or on timeout.
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Ctx, TransactionEvent};
 use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::{EndTxnResponse, ProducerId, ResponseKind};
@@ -9,7 +10,7 @@ use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 use super::change::CompletionAction;
 use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
 use super::requests::{EndReply, EndTransaction};
-use super::state::{TransactionState, TransactionVersion};
+use super::version::TransactionVersion;
 use super::{TransactionCoordinator, init_producer_id};
 use crate::host::Host;
 

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Ctx, Timestamp};
 use klamm_wire::StrBytes;
 
 use super::change::{CompletionAction, PendingChange};
 use super::metadata::{TransactionMetadata, TxnTransitMetadata};
 use super::requests::{EndReply, EndTransaction};
-use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer, records, server_version};
 use crate::host::{CoordinatorTimer, Host};
 

@@ -1,5 +1,6 @@
 //! InitProducerId for transactional producers (`handleInitProducerId`).
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Ctx, ReplyTo};
 use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::{InitProducerIdResponse, ProducerId, ResponseKind};
@@ -10,7 +11,6 @@ use super::metadata::{
     NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata, is_epoch_exhausted,
 };
 use super::requests::{EndReply, EndTransaction, InitProducerId};
-use super::state::TransactionState;
 use super::{TransactionCoordinator, server_version};
 use crate::host::{CoordinatorEvent, Host};
 use crate::owned::to_owned_str;

@@ -2,6 +2,7 @@
 //! `handleDescribeTransactions`).
 
 use klamm_common::Ctx;
+use klamm_common::state::TransactionState;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_transactions_response::{self, TopicData};
 use klamm_wire::messages::{
@@ -11,7 +12,6 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::TransactionCoordinator;
-use super::state::TransactionState;
 use crate::pattern::compile;
 
 impl TransactionCoordinator {

@@ -7,6 +7,7 @@
 
 use std::time::Duration;
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Ctx, NodeId, SendError, TopicPartition, TransactionEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ResponseKind, WriteTxnMarkersRequest};
@@ -14,7 +15,6 @@ use klamm_wire::{ErrorCode, Response, StrBytes};
 
 use super::change::{Completion, CompletionAction};
 use super::outbox::Marker;
-use super::state::TransactionState;
 use super::{TransactionCoordinator, TransactionTimer};
 use crate::host::{Host, Leader};
 

@@ -5,10 +5,11 @@
 //! its target state is *pending*, and no other transition may start.
 
 use klamm_common::TopicPartition;
+use klamm_common::state::TransactionState;
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::state::{TransactionState, TransactionVersion};
+use super::version::TransactionVersion;
 
 /// The sentinel for a missing producer id.
 pub const NO_PRODUCER_ID: i64 = -1;
@@ -332,10 +333,9 @@ const fn is_epoch_bump(current: &TxnTransitMetadata, next: &TxnTransitMetadata) 
 /// A read-only view of a transactional id.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TransactionView {
-    /// Kafka's name for the transaction state.
-    pub state: &'static str,
+    pub state: TransactionState,
     /// The target state of the transition in progress, if any.
-    pub pending: Option<&'static str>,
+    pub pending: Option<TransactionState>,
     pub producer_id: i64,
     pub producer_epoch: i16,
     /// The partitions of the transaction that have no marker yet.

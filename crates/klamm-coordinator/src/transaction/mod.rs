@@ -23,10 +23,10 @@ mod metrics;
 mod outbox;
 mod records;
 mod requests;
-pub mod state;
 #[cfg(test)]
 mod tests;
 pub(crate) mod timer;
+pub mod version;
 
 use std::collections::VecDeque;
 
@@ -50,7 +50,7 @@ use config::TransactionConfig;
 use metadata::TransactionMetadata;
 use metrics::LoadTimes;
 use outbox::MarkerQueues;
-use state::TransactionVersion;
+use version::TransactionVersion;
 
 static TOPIC: StateTopic = StateTopic {
     name: TRANSACTION_STATE_TOPIC,
@@ -249,8 +249,8 @@ pub(crate) fn server_version(host: &dyn Host) -> TransactionVersion {
 
 fn view(coordinator_epoch: i32, metadata: &TransactionMetadata) -> TransactionView {
     TransactionView {
-        state: metadata.current.state.name(),
-        pending: metadata.pending.map(state::TransactionState::name),
+        state: metadata.current.state,
+        pending: metadata.pending,
         producer_id: metadata.current.producer_id,
         producer_epoch: metadata.current.producer_epoch,
         partitions: metadata.current.partitions.clone(),

@@ -7,7 +7,7 @@ use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, Writabl
 use klamm_wire::messages::{ProducerId, TopicName};
 
 use super::change::Completion;
-use super::state::TransactionVersion;
+use super::version::TransactionVersion;
 
 /// The markers of one transaction for a set of partitions.
 #[derive(Debug, Clone, PartialEq, Eq)]

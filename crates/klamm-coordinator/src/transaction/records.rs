@@ -3,6 +3,7 @@
 
 use bytes::Bytes;
 use klamm_common::TopicPartition;
+use klamm_common::state::TransactionState;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::txn::{
     PartitionsSchema, TransactionLogKey, TransactionLogValue, TransactionRecordKey,
@@ -12,7 +13,7 @@ use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::metadata::{NO_PRODUCER_EPOCH, TxnTransitMetadata};
-use super::state::{TransactionState, TransactionVersion};
+use super::version::TransactionVersion;
 use crate::owned::to_owned_str;
 use crate::record::decode_batch;
 

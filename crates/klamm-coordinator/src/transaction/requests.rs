@@ -8,7 +8,7 @@ use klamm_wire::messages::{TopicName, TransactionalId};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::add_partitions_response::AddPartitionsResponseId;
-use super::state::TransactionVersion;
+use super::version::TransactionVersion;
 
 /// An InitProducerId request with a transactional id.
 #[derive(Debug, Clone)]

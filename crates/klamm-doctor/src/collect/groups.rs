@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use kafka_protocol::protocol::StrBytes;
+use klamm_common::state::GroupType;
 use klamm_net_client::client::{OFFSETS_TOPIC, check_error};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::messages::{FindCoordinatorRequest, ListGroupsRequest};
@@ -109,7 +110,11 @@ fn coordinated_groups(node: &mut Node, only: &SortedSet<String>) -> anyhow::Resu
     let mut groups = Vec::new();
     for listed in response.groups {
         if only.is_empty() || only.contains(listed.group_id.as_str()) {
-            let kind = if listed.group_type.is_empty() { "classic" } else { listed.group_type.as_str() };
+            let kind = if listed.group_type.is_empty() {
+                GroupType::Classic.name()
+            } else {
+                listed.group_type.as_str()
+            };
             groups.push(Group {
                 name: listed.group_id.to_string(),
                 kind: kind.to_ascii_lowercase(),

@@ -2,6 +2,7 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
+use klamm_common::state::{GroupState, GroupType};
 use klamm_net_client::client::{
     CONSUMER_PROTOCOL_TYPE, Connection, assigned_partitions, check_error, subscribed_topics,
 };
@@ -69,25 +70,25 @@ macro_rules! describe_subscribers {
 
 /// Describes groups of one type. Their committed offsets must have been fetched.
 pub(super) fn describe(connection: &mut Connection, groups: &mut [Group]) {
-    let Some(kind) = groups.first().map(|group| group.kind.clone()) else { return };
+    let Some(kind) = groups.first().map(Group::group_type) else { return };
     let ids = groups.iter().map(group_id).collect();
-    match kind.as_str() {
-        "consumer" => describe_subscribers!(
+    match kind {
+        Some(GroupType::Consumer) => describe_subscribers!(
             connection,
             groups,
             ConsumerGroupDescribeRequest::default().with_group_ids(ids)
         ),
-        "share" => describe_subscribers!(
+        Some(GroupType::Share) => describe_subscribers!(
             connection,
             groups,
             ShareGroupDescribeRequest::default().with_group_ids(ids)
         ),
-        "streams" => {
+        Some(GroupType::Streams) => {
             let response = connection.query(0, &StreamsGroupDescribeRequest::default().with_group_ids(ids));
             let described = response.map(|response| response.groups);
             apply_to_each(groups, ACTION, described, |group| group.group_id.as_str(), record_streams);
         }
-        _ => {
+        Some(GroupType::Classic) | None => {
             let response = connection.query(6, &DescribeGroupsRequest::default().with_groups(ids));
             let described = response.map(|response| response.groups);
             apply_to_each(groups, ACTION, described, |group| group.group_id.as_str(), record_classic);
@@ -147,7 +148,7 @@ fn record(group: &mut Group, state: &str, generation: u64, members: impl Iterato
     (group.state, group.generation) = (state.to_owned(), generation);
     let (mut clients, mut topics) = (SortedMap::new(), SortedSet::new());
     // A topic that matches a regular expression shows only in the assignments of a stable group.
-    let mut knows_topics = state == "Stable";
+    let mut knows_topics = group.group_state() == Some(GroupState::Stable);
     for member in members {
         knows_topics &= member.subscription.is_some();
         topics.extend(member.subscription.into_iter().flatten());

@@ -1,5 +1,6 @@
 //! Fetches the committed offsets of groups and the offsets of logs, and computes the lag.
 
+use klamm_common::state::GroupType;
 use klamm_net_client::client::{Connection, OffsetSpec, check_error, lag};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
@@ -24,7 +25,7 @@ type Results<T> = SortedMap<PartitionId, Result<T, String>>;
 impl Collector {
     /// Fetches the offsets of the groups' partitions and computes the lag.
     pub(super) fn compute_lag(&mut self, groups: &mut [Group]) {
-        for group in groups.iter_mut().filter(|group| group.kind == "streams") {
+        for group in groups.iter_mut().filter(|group| group.group_type() == Some(GroupType::Streams)) {
             // The input topics of a task may have different numbers of partitions.
             group
                 .positions

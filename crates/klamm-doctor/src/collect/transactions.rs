@@ -3,11 +3,12 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use kafka_protocol::protocol::StrBytes;
+use klamm_common::state::TransactionState;
 use klamm_net_client::client::{Connection, check_error};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_producers_request::TopicRequest;
-use klamm_wire::messages::describe_transactions_response::TransactionState;
+use klamm_wire::messages::describe_transactions_response::TransactionState as DescribedTransaction;
 use klamm_wire::messages::{
     DescribeProducersRequest, DescribeTransactionsRequest, ListTransactionsRequest, ProducerId,
 };
@@ -20,7 +21,8 @@ use crate::observed::{Gap, PartitionId, Transaction};
 /// The internal topic in which coordinators store transaction state.
 const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 /// The states of a transaction that has not completed.
-const OPEN_STATES: [&str; 3] = ["Ongoing", "PrepareCommit", "PrepareAbort"];
+const OPEN_STATES: [TransactionState; 3] =
+    [TransactionState::Ongoing, TransactionState::PrepareCommit, TransactionState::PrepareAbort];
 /// Maximum number of partitions per request.
 const BATCH_SIZE: usize = 1_000;
 
@@ -129,8 +131,8 @@ impl Collector {
     /// coordinator responded.
     fn merge_results(
         &mut self,
-        reported: Vec<Result<Vec<TransactionState>, Gap>>,
-    ) -> (Vec<TransactionState>, bool) {
+        reported: Vec<Result<Vec<DescribedTransaction>, Gap>>,
+    ) -> (Vec<DescribedTransaction>, bool) {
         let (mut all, mut is_complete) = (Vec::new(), true);
         for reported in reported {
             match reported {
@@ -147,7 +149,7 @@ impl Collector {
 
 /// Returns the open transactions that a broker coordinates and that are older than `max_age`
 /// milliseconds. An empty `producers` matches all producers.
-fn listed(node: &mut Node, producers: &[i64], max_age: i64) -> Result<Vec<TransactionState>, Gap> {
+fn listed(node: &mut Node, producers: &[i64], max_age: i64) -> Result<Vec<DescribedTransaction>, Gap> {
     describe(&mut node.connection, producers, max_age)
         .map_err(|error| node.gap(Area::Transactions, "transactions", &error))
 }
@@ -156,11 +158,11 @@ fn describe(
     connection: &mut Connection,
     producers: &[i64],
     max_age: i64,
-) -> anyhow::Result<Vec<TransactionState>> {
+) -> anyhow::Result<Vec<DescribedTransaction>> {
     // Since version 1, the coordinator filters by duration using its own clock.
     let by_coordinator = connection.version::<ListTransactionsRequest>(1)? >= 1;
     let request = ListTransactionsRequest::default()
-        .with_state_filters(OPEN_STATES.map(StrBytes::from_static_str).to_vec())
+        .with_state_filters(OPEN_STATES.map(|state| StrBytes::from_static_str(state.name())).to_vec())
         .with_producer_id_filters(producers.iter().map(|id| ProducerId(*id)).collect())
         .with_duration_filter(if by_coordinator { max_age } else { -1 });
     let listed = connection.query(1, &request)?;
@@ -174,7 +176,10 @@ fn describe(
     let mut open = described.transaction_states;
     open.retain(|reported| reported.error_code != ErrorCode::TransactionalIdNotFound.code());
     open.iter().try_for_each(|reported| check_error(reported.error_code, None))?;
-    open.retain(|reported| OPEN_STATES.contains(&reported.transaction_state.as_str()));
+    open.retain(|reported| {
+        let state = TransactionState::from_name(&reported.transaction_state);
+        state.is_some_and(|state| OPEN_STATES.contains(&state))
+    });
     if !by_coordinator && max_age >= 0 {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
         let now = i64::try_from(now).unwrap_or(i64::MAX);
@@ -183,7 +188,7 @@ fn describe(
     Ok(open)
 }
 
-fn partitions(reported: &TransactionState) -> impl Iterator<Item = PartitionId> {
+fn partitions(reported: &DescribedTransaction) -> impl Iterator<Item = PartitionId> {
     reported.topics.iter().flat_map(|topic| {
         let id = |index: &i32| PartitionId { topic: topic.topic.to_string(), index: *index };
         topic.partitions.iter().map(id)

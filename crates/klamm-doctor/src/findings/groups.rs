@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::fmt::{Display, Write as _};
 
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::DynSort as _;
 
 use super::offsets::missed;
@@ -15,9 +16,9 @@ pub(super) const MAX_COMMANDS: usize = 3;
 
 /// Returns the Kafka tool for the group's type.
 pub(super) fn tool(context: RuleContext<'_>, group: &Group) -> ToolCommand {
-    context.tool(match group.kind.as_str() {
-        "share" => "kafka-share-groups",
-        "streams" => "kafka-streams-groups",
+    context.tool(match group.group_type() {
+        Some(GroupType::Share) => "kafka-share-groups",
+        Some(GroupType::Streams) => "kafka-streams-groups",
         _ => "kafka-consumer-groups",
     })
 }
@@ -29,7 +30,7 @@ pub(super) fn partition_command(
     action: &str,
     partition: &PartitionId,
 ) -> ToolCommand {
-    let option = if group.kind == "streams" { "--input-topic" } else { "--topic" };
+    let option = if group.group_type() == Some(GroupType::Streams) { "--input-topic" } else { "--topic" };
     let command = tool(context, group).raw_args(action).option("--group", &group.name);
     command.option(option, format!("{}:{}", partition.topic, partition.index))
 }
@@ -68,7 +69,7 @@ fn lag_subject(context: RuleContext<'_>, group: &Group) -> Subject {
 }
 
 fn is_empty_group(group: &Group) -> bool {
-    group.state == "Empty"
+    group.group_state() == Some(GroupState::Empty)
 }
 
 /// Returns whether a group with members has read up to a transaction that stayed open in every

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::SortedMap;
 
 use super::PartitionId;
@@ -71,16 +72,23 @@ impl Group {
         self.members.as_ref().is_some_and(|members| !members.is_empty())
     }
 
+    /// Returns the group's type, or `None` if the cluster reported one that klamm does not know.
+    pub fn group_type(&self) -> Option<GroupType> {
+        GroupType::from_name(&self.kind)
+    }
+
+    /// Returns the group's state, or `None` if the cluster reported none or an unknown one.
+    pub fn group_state(&self) -> Option<GroupState> {
+        GroupState::from_name(&self.state)
+    }
+
     pub fn is_rebalancing(&self) -> bool {
-        matches!(
-            self.state.as_str(),
-            "PreparingRebalance" | "CompletingRebalance" | "Assigning" | "Reconciling"
-        )
+        self.group_state().is_some_and(GroupState::is_rebalancing)
     }
 
     /// Returns whether the group's consumers commit offsets. In a share group, the broker does.
     pub fn commits_offsets(&self) -> bool {
-        self.kind != "share"
+        self.group_type() != Some(GroupType::Share)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Endpoints that report a group's lag and reset its offsets.
 
 use klamm_common::TopicPartition;
+use klamm_common::state::GroupType;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
@@ -81,7 +82,7 @@ fn max_lag(world: &World, group: &GroupView, at: &TopicPartition) -> Option<i64>
     let offsets = LeaderLog::of(&world.partition(&at.topic, at.partition)?)?.offsets;
     let position = group.offsets.get(at).copied().unwrap_or(offsets.start);
     // A share group's progress is not in its committed offsets.
-    (group.kind != "share").then(|| lag(position, offsets.end))
+    (GroupType::from_name(group.kind) != Some(GroupType::Share)).then(|| lag(position, offsets.end))
 }
 
 /// Returns all partitions of the topics in which a group has an assignment or a committed offset.
@@ -214,7 +215,7 @@ fn reset(
 ) -> Result<Vec<CommittedOffset>, ApiError> {
     let (server, id, position) = (hosted.running_server()?, request.path_param(0), reset.position()?);
     let GroupStatus { coordinator, group } = server.inspect(|world| group(world, id))?;
-    if group.kind == "share" {
+    if GroupType::from_name(group.kind) == Some(GroupType::Share) {
         let message =
             format!("{id:?} is a share group, which has no committed offsets; use kafka-share-groups");
         return Err(ApiError::conflict("IMPOSSIBLE", message));

@@ -1,14 +1,12 @@
 //! Plans expectations about controllers.
 
 use klamm_common::NodeId;
+use klamm_common::state::QuorumState;
 
 use super::Planner;
 use super::values::LineValues as _;
 use crate::expect::{ControllerFact, Expectation};
 use crate::line::{Line, Spanned, Value};
-
-/// The states of a voter in the metadata quorum.
-const STATES: [&str; 6] = ["Unattached", "Prospective", "Candidate", "Leader", "Follower", "Resigned"];
 
 impl Planner<'_> {
     pub(super) fn controller(&mut self, line: &Line) -> Option<Vec<Expectation>> {
@@ -43,15 +41,16 @@ impl Planner<'_> {
         Some(controller)
     }
 
-    fn quorum_state(&mut self, line: &Line) -> Option<String> {
+    fn quorum_state(&mut self, line: &Line) -> Option<QuorumState> {
         let state = line.prop_text("state")?;
-        if STATES.contains(&state.as_str()) {
-            return Some(state);
+        if let Some(known) = QuorumState::from_name(&state) {
+            return Some(known);
         }
+        let names: Vec<_> = QuorumState::ALL.iter().map(|known| known.name()).collect();
         self.report_error(
             format!("unknown quorum state `{state}`"),
             line.get("state")?.span,
-            format!("expected one of: {}", STATES.join(", ")),
+            format!("expected one of: {}", names.join(", ")),
         );
         None
     }

@@ -1,5 +1,6 @@
 //! Plans expectations.
 
+use klamm_common::state::GroupState;
 use klamm_common::{NodeId, TopicPartition};
 
 use super::Planner;
@@ -9,10 +10,6 @@ use crate::expect::{
     BrokerFact, Expectation, Fate, GroupFact, MemberFact, PartitionFact, RecordPattern, ReplicaFact,
 };
 use crate::line::{Line, Value};
-
-/// The group states, by their Kafka names.
-const GROUP_STATES: &[&str] =
-    &["Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Assigning", "Reconciling"];
 
 impl Planner<'_> {
     pub(super) fn expectations(&mut self, line: &Line) -> Vec<Expectation> {
@@ -322,17 +319,17 @@ impl Planner<'_> {
         Some(vec![Expectation::Group { group: self.resolve_group(line)?, facts }])
     }
 
-    fn group_state(&mut self, line: &Line) -> Option<String> {
+    fn group_state(&mut self, line: &Line) -> Option<GroupState> {
         let state = line.prop_text("state")?;
-        if GROUP_STATES.contains(&state.as_str()) {
-            return Some(state);
+        if let Some(known) = GroupState::from_name(&state) {
+            return Some(known);
         }
         let diagnostic = ScenarioError::new(
             format!("unknown group state `{state}`"),
             line.get("state")?.span,
             "unknown state",
         );
-        self.diagnostics.push(diagnostic.suggest(&state, GROUP_STATES.iter().copied()));
+        self.diagnostics.push(diagnostic.suggest(&state, GroupState::ALL.iter().map(|known| known.name())));
         None
     }
 

@@ -79,7 +79,7 @@ impl<T: Backend> Runner<T> {
         };
         for fact in facts {
             match fact {
-                GroupFact::State(state) => check.text("state", state, status.group.state),
+                GroupFact::State(state) => check.text("state", state.name(), status.group.state),
                 GroupFact::Generation(generation) => {
                     check.number("generation", *generation, Some(status.group.generation.into()));
                 }

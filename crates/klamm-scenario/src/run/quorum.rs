@@ -22,7 +22,7 @@ impl<T: Backend> Runner<T> {
                     check.flag("active", *is, active == Some(controller));
                 }
                 ControllerFact::State(state) => {
-                    check.text("state", state, view.as_ref().map_or("down", |view| view.state));
+                    check.text("state", state.name(), view.as_ref().map_or("down", |view| view.state));
                 }
                 ControllerFact::Epoch(epoch) => {
                     check.number("epoch", *epoch, view.as_ref().map(|view| view.epoch.into()));

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_broker::{GROUP_METADATA_TOPIC, GroupLookup, GroupMemberInspection, GroupReasons};
+use klamm_common::state::{GroupState, GroupType};
 use klamm_common::trace::phrases::{List, seconds};
 use klamm_common::{EventKind, GroupEvent, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::{ApiKey, StrBytes};
@@ -35,7 +36,7 @@ impl World {
     #[doc(hidden)]
     pub fn protocol_requirement(&self, id: &StrBytes) -> Option<Explanation> {
         let GroupLookup::Found(details) = self.look_up_group(id) else { return None };
-        let assignor = details.view.protocol.filter(|_| details.view.kind == "classic")?;
+        let assignor = details.view.protocol.filter(|_| details.kind == GroupType::Classic)?;
         let mut explainer = Explainer::new(self, Scope::default());
         explainer.add_fact(Fact::Permanent, format!(
             "Group {id} uses the assignor {assignor}, and admits only a consumer that lists an assignor that all of its members support."
@@ -88,15 +89,15 @@ impl<'a> Explainer<'a> {
     fn group_apis(&self, id: &StrBytes, lookup: &GroupLookup) -> &'static [ApiKey] {
         match lookup {
             GroupLookup::Found(details) if !details.view.members.is_empty() || !details.is_simple => {
-                match details.view.kind {
-                    "classic" => &CLASSIC_APIS,
-                    "share" => &[ApiKey::ShareGroupHeartbeat],
-                    "streams" => &STREAMS_APIS,
-                    _ => &CONSUMER_APIS,
+                match details.kind {
+                    GroupType::Classic => &CLASSIC_APIS,
+                    GroupType::Share => &[ApiKey::ShareGroupHeartbeat],
+                    GroupType::Streams => &STREAMS_APIS,
+                    GroupType::Consumer => &CONSUMER_APIS,
                 }
             }
             GroupLookup::NoCoordinator => {
-                match (self.last_bump(id), self.last_state(id, "PreparingRebalance")) {
+                match (self.last_bump(id), self.last_state(id, GroupState::PreparingRebalance)) {
                     (Some(_), None) => &CONSUMER_APIS,
                     (None, Some(_)) => &CLASSIC_APIS,
                     _ => &ANY_APIS,
@@ -136,14 +137,15 @@ impl<'a> Explainer<'a> {
         // The group's timers end with the coordinator's role.
         let horizon = self.leads_for(&coordinator.partition, coordinator.broker);
         let coordinator = coordinator.broker;
-        match reasons.group.state {
-            "PreparingRebalance" => {
+        // A group that only has offsets is empty.
+        match reasons.group.state.unwrap_or(GroupState::Empty) {
+            GroupState::PreparingRebalance => {
                 let silent = missing_members(members, "JoinGroup");
                 self.add(format!("Group {id} is rebalancing and waiting for its members to join."));
                 if !silent.is_empty() {
                     self.state_fact(Fact::Blocked);
                 }
-                self.add_event(self.last_state(id, "PreparingRebalance"));
+                self.add_event(self.last_state(id, GroupState::PreparingRebalance));
                 if silent.is_empty() {
                     return self.add("All known members have joined, but a new group waits for more to arrive (group.initial.rebalance.delay.ms).");
                 }
@@ -163,7 +165,7 @@ impl<'a> Explainer<'a> {
                     }
                 }
             }
-            "CompletingRebalance" => {
+            GroupState::CompletingRebalance => {
                 self.add(format!("Group {id} is rebalancing: its members have joined, and it is waiting for the assignment."));
                 let silent = missing_members(members, "SyncGroup");
                 let left = reasons.sync_deadline.map(|deadline| self.until(coordinator, deadline));
@@ -173,7 +175,7 @@ impl<'a> Explainer<'a> {
                     left.filter(|left| *left < horizon && !silent.is_empty()),
                 );
             }
-            "Assigning" | "Reconciling" => {
+            GroupState::Assigning | GroupState::Reconciling => {
                 self.add(format!(
                     "Group {id} is rebalancing: not all members have reached their target assignment."
                 ));
@@ -182,11 +184,11 @@ impl<'a> Explainer<'a> {
                     self.member(coordinator, reasons, member);
                 });
             }
-            "Empty" => {
+            GroupState::Empty => {
                 self.add(format!("Group {id} has no members."));
                 self.add_event(self.last_removed(id));
             }
-            state => {
+            state @ (GroupState::Stable | GroupState::Dead | GroupState::NotReady) => {
                 self.add(format!("Group {id} is not rebalancing: its state is {state}."));
                 self.add_event(self.last_state(id, state));
             }
@@ -246,9 +248,12 @@ impl<'a> Explainer<'a> {
         partitions.filter_map(name).collect()
     }
 
-    fn last_state(&self, id: &StrBytes, state: &str) -> Option<&'a TraceEvent> {
+    fn last_state(&self, id: &StrBytes, state: GroupState) -> Option<&'a TraceEvent> {
         self.last(EventKind::GroupState, |event| {
-            matches!(&event.kind, TraceKind::Group(GroupEvent::GroupState { group, to, .. }) if group == id && *to == state)
+            let TraceKind::Group(GroupEvent::GroupState { group, to, .. }) = &event.kind else {
+                return false;
+            };
+            group == id && GroupState::from_name(to) == Some(state)
         })
     }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_broker::{LeaderReasons, TRANSACTION_STATE_TOPIC, TransactionView};
+use klamm_common::state::TransactionState;
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind, TransactionEvent, WallTime};
 use klamm_sorted::SortedSet;
@@ -182,7 +183,7 @@ impl Explainer<'_> {
 
     /// Explains when an open transaction times out, and what keeps its markers from being written.
     fn explain_end(&mut self, Coordinator { broker, partition }: &Coordinator, view: &TransactionView) {
-        if view.state == "Ongoing" {
+        if view.state == TransactionState::Ongoing {
             let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
             let after = limit.saturating_sub(self.age(*broker, view));
             let can_write = self.writes_promptly(partition, *broker);

@@ -2,6 +2,7 @@
 
 use klamm_broker::{Broker, TopicMetrics};
 use klamm_common::NodeId;
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::DynSort as _;
 
 use super::table::*;
@@ -154,16 +155,17 @@ fn transactions(to: &mut Collector, broker: &Broker, now_ms: i64) {
 
 fn groups(to: &mut Collector, broker: &Broker) {
     let groups = broker.groups();
-    let classic = |state: &str| {
-        groups
-            .values()
-            .filter(|group| group.kind == "classic" && (state.is_empty() || group.state == state))
-            .count()
-    };
-    to.add(&NUM_GROUPS, &[], classic(""));
+    let mut classic_states = Vec::new();
+    for group in groups.values() {
+        if GroupType::from_name(group.kind) == Some(GroupType::Classic) {
+            classic_states.push(GroupState::from_name(group.state));
+        }
+    }
+    let classic = |wanted| classic_states.iter().filter(|state| **state == Some(wanted)).count();
+    to.add(&NUM_GROUPS, &[], classic_states.len());
     to.add(&NUM_OFFSETS, &[], groups.values().map(|group| group.offsets.len()).sum::<usize>());
-    to.add(&NUM_GROUPS_PREPARING_REBALANCE, &[], classic("PreparingRebalance"));
-    to.add(&NUM_GROUPS_COMPLETING_REBALANCE, &[], classic("CompletingRebalance"));
-    to.add(&NUM_GROUPS_STABLE, &[], classic("Stable"));
-    to.add(&NUM_GROUPS_EMPTY, &[], classic("Empty"));
+    to.add(&NUM_GROUPS_PREPARING_REBALANCE, &[], classic(GroupState::PreparingRebalance));
+    to.add(&NUM_GROUPS_COMPLETING_REBALANCE, &[], classic(GroupState::CompletingRebalance));
+    to.add(&NUM_GROUPS_STABLE, &[], classic(GroupState::Stable));
+    to.add(&NUM_GROUPS_EMPTY, &[], classic(GroupState::Empty));
 }

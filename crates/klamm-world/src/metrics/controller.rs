@@ -1,5 +1,6 @@
 //! Controller metrics: the cluster and the metadata quorum.
 
+use klamm_common::state::QuorumState;
 use klamm_controller::Controller;
 
 use super::table::*;
@@ -30,12 +31,12 @@ impl World {
 
         let quorum = controller.quorum_view();
         to.add(&CONTROLLER_LAST_COMMITTED, &[], (quorum.high_watermark - 1).max(-1));
-        let state = match quorum.state {
-            "Leader" => "leader",
-            "Candidate" => "candidate",
-            "Prospective" if quorum.voted_for.is_some() => "prospective-voted",
-            "Prospective" => "prospective",
-            "Follower" => "follower",
+        let state = match QuorumState::from_name(quorum.state) {
+            Some(QuorumState::Leader) => "leader",
+            Some(QuorumState::Candidate) => "candidate",
+            Some(QuorumState::Prospective) if quorum.voted_for.is_some() => "prospective-voted",
+            Some(QuorumState::Prospective) => "prospective",
+            Some(QuorumState::Follower) => "follower",
             _ if quorum.voted_for.is_some() => "unattached-voted",
             _ => "unattached",
         };

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use klamm_broker::{Broker, GROUP_METADATA_TOPIC, GroupLookup, partition_for_group};
+use klamm_common::state::TransactionState;
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
 use klamm_log::{LogConfig, OffsetLookup, SegmentInfo};
@@ -102,8 +103,9 @@ impl World {
     #[doc(hidden)]
     pub fn committing_transaction(&self, partition: &TopicPartition) -> Option<StrBytes> {
         let mut transactions = self.brokers().flat_map(|(_, broker)| broker.transactions());
-        let (id, _) = transactions
-            .find(|(_, view)| view.state == "PrepareCommit" && view.partitions.contains(partition))?;
+        let (id, _) = transactions.find(|(_, view)| {
+            view.state == TransactionState::PrepareCommit && view.partitions.contains(partition)
+        })?;
         Some(id)
     }
 

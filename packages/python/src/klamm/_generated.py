@@ -3376,7 +3376,7 @@ class Expected:
         """Checks a group according to its coordinator.
 
         state: the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead,
-            Assigning or Reconciling
+            Assigning, Reconciling or NotReady
         generation: the group's generation
         members: the number of members
         coordinator: the broker that coordinates the group

@@ -7,6 +7,7 @@
 //! rare syntax.
 
 use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
+use klamm_common::state::GroupType;
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::GROUP_VERSION;
 use klamm_wire::ErrorCode;
@@ -36,6 +37,7 @@ pub(crate) fn handle(
 /// Whether the consumer protocol is enabled both in the broker configuration and by the cluster's
 /// `group.version`.
 pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
-    services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS).iter().any(|name| name == "consumer")
+    let protocols = services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS);
+    protocols.iter().any(|name| GroupType::from_name(name) == Some(GroupType::Consumer))
         && services.image().features.level(GROUP_VERSION) >= 1
 }

@@ -4,6 +4,7 @@
 //! * v1 members' changelog offsets, missing client tags, topology descriptions
 
 use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
+use klamm_common::state::GroupType;
 use klamm_common::{Ctx, RequestContext};
 use klamm_coordinator::host::is_internal;
 use klamm_metadata::features::STREAMS_VERSION;
@@ -45,7 +46,8 @@ pub(crate) fn handle(
 /// Whether streams groups are enabled both in the broker configuration and by the cluster's
 /// `streams.version`.
 pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
-    services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS).iter().any(|name| name == "streams")
+    let protocols = services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS);
+    protocols.iter().any(|name| GroupType::from_name(name) == Some(GroupType::Streams))
         && services.image().features.level(STREAMS_VERSION) >= 1
 }
 

@@ -2,24 +2,29 @@
 
 use super::super::GroupEvent;
 use super::phrases::{List, count};
+use crate::state::GroupState;
 use crate::trace::cause::RemovalCause;
 
 /// `broker` is the coordinator.
 pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
     match event {
         GroupEvent::GroupState { group, to, cause, .. } => {
-            let became = match *to {
-                "PreparingRebalance" => "started a rebalance and is waiting for its members to rejoin",
-                "CompletingRebalance" => {
+            let became = match GroupState::from_name(to) {
+                Some(GroupState::PreparingRebalance) => {
+                    "started a rebalance and is waiting for its members to rejoin"
+                }
+                Some(GroupState::CompletingRebalance) => {
                     "completed the join phase and is waiting for the group leader's assignment"
                 }
-                "Assigning" => "needs a new target assignment",
-                "Reconciling" => "has a new target assignment, and its members are reconciling",
-                "Stable" => "completed its rebalance",
-                "Empty" => "became empty",
-                "NotReady" => "is not ready",
-                "Dead" => "was removed",
-                _ => "changed state",
+                Some(GroupState::Assigning) => "needs a new target assignment",
+                Some(GroupState::Reconciling) => {
+                    "has a new target assignment, and its members are reconciling"
+                }
+                Some(GroupState::Stable) => "completed its rebalance",
+                Some(GroupState::Empty) => "became empty",
+                Some(GroupState::NotReady) => "is not ready",
+                Some(GroupState::Dead) => "was removed",
+                None => "changed state",
             };
             format!("group {group} {became} ({to}): {cause}")
         }

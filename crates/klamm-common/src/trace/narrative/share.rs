@@ -2,6 +2,7 @@
 
 use super::super::ShareEvent;
 use super::phrases::{count, offsets};
+use crate::state::RecordState;
 
 /// `broker` is the partition leader or the share coordinator.
 pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {
@@ -26,12 +27,12 @@ pub(super) fn clause(broker: &str, event: &ShareEvent) -> String {
             offsets(*first, last + 1)
         ),
         ShareEvent::ShareRecordsChanged { group, partition, first, last, state, deliveries, cause } => {
-            let became = match *state {
-                "AVAILABLE" => "became available for redelivery",
-                "ACKNOWLEDGED" => "completed processing",
-                "ARCHIVING" => "moved to the dead-letter queue",
-                "ARCHIVED" => "moved to the archived state",
-                _ => "changed state",
+            let became = match RecordState::from_name(state) {
+                Some(RecordState::Available) => "became available for redelivery",
+                Some(RecordState::Acknowledged) => "completed processing",
+                Some(RecordState::Archiving) => "moved to the dead-letter queue",
+                Some(RecordState::Archived) => "moved to the archived state",
+                Some(RecordState::Acquired) | None => "changed state",
             };
             format!(
                 "in share group {group}, {} of {partition} {became} after {} ({state}): {cause}",

@@ -4,6 +4,7 @@ use klamm_wire::ErrorCode;
 
 use super::super::TransactionEvent;
 use super::phrases::{List, count};
+use crate::state::TransactionState;
 
 /// `broker` is the transaction coordinator or the partition leader.
 pub(super) fn clause(broker: &str, event: &TransactionEvent) -> String {
@@ -26,15 +27,15 @@ pub(super) fn clause(broker: &str, event: &TransactionEvent) -> String {
             )
         }
         TransactionEvent::TransactionState { transactional_id, to, cause, .. } => {
-            let became = match *to {
-                "Ongoing" => "started a transaction",
-                "PrepareCommit" => "started committing its transaction",
-                "PrepareAbort" => "started aborting its transaction",
-                "CompleteCommit" => "committed its transaction",
-                "CompleteAbort" => "aborted its transaction",
-                "Empty" => "is ready for its next transaction",
-                "Dead" => "was removed",
-                _ => "changed state",
+            let became = match TransactionState::from_name(to) {
+                Some(TransactionState::Ongoing) => "started a transaction",
+                Some(TransactionState::PrepareCommit) => "started committing its transaction",
+                Some(TransactionState::PrepareAbort) => "started aborting its transaction",
+                Some(TransactionState::CompleteCommit) => "committed its transaction",
+                Some(TransactionState::CompleteAbort) => "aborted its transaction",
+                Some(TransactionState::Empty) => "is ready for its next transaction",
+                Some(TransactionState::Dead) => "was removed",
+                Some(TransactionState::PrepareEpochFence) | None => "changed state",
             };
             format!("transactional id {transactional_id} {became} ({to}): {cause}")
         }

@@ -1,5 +1,7 @@
 //! The states of a classic group and their valid transitions (Kafka's `ClassicGroupState`).
 
+use klamm_common::state::GroupState;
+
 /// State of a classic group.
 ///
 /// ```text
@@ -31,12 +33,17 @@ impl ClassicState {
 
     /// Returns Kafka's name for the state.
     pub(crate) const fn name(self) -> &'static str {
+        self.group_state().name()
+    }
+
+    /// Returns the same state among those of all group types.
+    pub(crate) const fn group_state(self) -> GroupState {
         match self {
-            Self::Empty => "Empty",
-            Self::PreparingRebalance => "PreparingRebalance",
-            Self::CompletingRebalance => "CompletingRebalance",
-            Self::Stable => "Stable",
-            Self::Dead => "Dead",
+            Self::Empty => GroupState::Empty,
+            Self::PreparingRebalance => GroupState::PreparingRebalance,
+            Self::CompletingRebalance => GroupState::CompletingRebalance,
+            Self::Stable => GroupState::Stable,
+            Self::Dead => GroupState::Dead,
         }
     }
 

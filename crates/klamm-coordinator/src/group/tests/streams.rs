@@ -113,7 +113,7 @@ impl Harness {
     }
 
     fn streams_state(&self) -> &'static str {
-        self.shard().groups.streams(&s("app")).expect("a streams group").state_name()
+        self.shard().groups.streams(&s("app")).expect("a streams group").state().name()
     }
 }
 

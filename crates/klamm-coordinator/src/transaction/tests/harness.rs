@@ -12,7 +12,7 @@ use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch, Response, StrBytes};
 use crate::host::{CoordinatorEvent, CoordinatorTimer, TRANSACTION_STATE_TOPIC};
 use crate::testing::{Driver, FakeBroker, Token, broker_config, error, s};
 use crate::transaction::metadata::TxnTransitMetadata;
-use crate::transaction::state::TransactionVersion;
+use crate::transaction::version::TransactionVersion;
 use crate::transaction::{
     AddPartitions, AddReply, EndReply, EndTransaction, InitProducerId, TransactionCoordinator,
     TransactionMetrics, TransactionView, records,
@@ -208,7 +208,7 @@ impl Harness {
 
     /// Returns Kafka's name for the state of a transactional id.
     pub(super) fn state(&self, id: &str) -> &'static str {
-        self.view(id).map_or("unknown", |view| view.state)
+        self.view(id).map_or("unknown", |view| view.state.name())
     }
 
     /// Returns the destination broker and partition of each marker in flight.

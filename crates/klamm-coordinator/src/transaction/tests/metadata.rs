@@ -1,13 +1,14 @@
 //! Unit and property tests of the state machine of one transactional id.
 
 use klamm_common::TopicPartition;
+use klamm_common::state::TransactionState as S;
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;
 
 use crate::transaction::metadata::{NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
 use crate::transaction::records;
-use crate::transaction::state::{TransactionState as S, TransactionVersion as V};
+use crate::transaction::version::TransactionVersion as V;
 
 const TIMEOUT_MS: i32 = 60_000;
 

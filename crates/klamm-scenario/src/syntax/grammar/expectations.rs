@@ -247,7 +247,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
                 "state",
                 Kind::Text,
                 "the group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, \
-                 Assigning or Reconciling",
+                 Assigning, Reconciling or NotReady",
             ),
             prop("generation", Kind::Int, "the group's generation"),
             prop("members", Kind::Count, "the number of members"),

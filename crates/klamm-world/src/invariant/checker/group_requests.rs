@@ -1,6 +1,7 @@
 //! Tracks the requests of group members, and checks their responses.
 
 use klamm_broker::assigned_partitions;
+use klamm_common::state::GroupType;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{OffsetCommitRequest, OffsetCommitResponse, ResponseKind};
@@ -105,7 +106,7 @@ impl Checker {
     }
 
     fn is_consumer_group(&self, world: &World, node: NodeId, group: &StrBytes) -> bool {
-        self.inspect(world, node, group).is_some_and(|group| group.kind == "consumer")
+        self.inspect(world, node, group).is_some_and(|group| group.kind == Some(GroupType::Consumer))
     }
 
     /// Records the member activity that a request implies, and checks the group.
@@ -164,7 +165,8 @@ impl Checker {
                 offsets.insert(name, partition.committed_offset);
             }
         }
-        let inspection = self.inspect(world, node, &group).filter(|group| group.kind == "consumer");
+        let inspection =
+            self.inspect(world, node, &group).filter(|group| group.kind == Some(GroupType::Consumer));
         let violation_if_accepted = match inspection {
             Some(inspection) => g04_consumer_groups::violation_if_accepted(
                 &inspection,

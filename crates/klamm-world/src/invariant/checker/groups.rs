@@ -61,7 +61,7 @@ impl Checker {
     fn cannot_complete(&self, id: &StrBytes, view: &TransactionView) -> Option<Exemption> {
         let included =
             || self.partitions.iter().filter(|partition| view.partitions.contains(&partition.name));
-        let is_decided = matches!(view.state, "PrepareCommit" | "PrepareAbort");
+        let is_decided = view.state.is_prepared();
         if self.transactions.exemptions.lost_logs.contains(id)
             || included().any(|partition| partition.txns.is_lost)
         {

@@ -18,6 +18,7 @@ mod transactions;
 use klamm_broker::Broker;
 use klamm_common::config::{BrokerConfig, repair};
 use klamm_common::legacy_behavior::{LegacyBehavior, LegacyBehaviors};
+use klamm_common::state::QuorumState;
 use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::MetadataPublisher;
 use klamm_sim_client::DELIVERY_TIMEOUT;
@@ -481,5 +482,7 @@ impl Checker {
 }
 
 fn has_quorum_leader(world: &World) -> bool {
-    world.controllers().any(|(_, controller)| controller.quorum_view().state == "Leader")
+    world.controllers().any(|(_, controller)| {
+        QuorumState::from_name(controller.quorum_view().state) == Some(QuorumState::Leader)
+    })
 }

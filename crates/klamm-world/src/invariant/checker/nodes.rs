@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use klamm_broker::{Broker, ReplicaInspection};
 use klamm_common::config::topic;
+use klamm_common::state::QuorumState;
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
@@ -107,13 +108,14 @@ impl Checker {
             self.quorum.lost_power.remove(&node);
         }
         let model = self.nodes.entry(node).or_default();
-        if view.state == "Leader" {
+        let state = QuorumState::from_name(view.state);
+        if state == Some(QuorumState::Leader) {
             self.stability.check_leader(node, view.epoch, voters, world.now(), &mut self.report);
             if model.led_epoch != Some(view.epoch) {
                 model.led_epoch = Some(view.epoch);
                 self.quorum.check_new_leader(node, view.log_end, voters.len(), &mut self.report);
             }
-        } else if view.state != "Resigned" || model.led_epoch != Some(view.epoch) {
+        } else if state != Some(QuorumState::Resigned) || model.led_epoch != Some(view.epoch) {
             // A leader that is removed from the voter set resigns in the step in which the removal
             // commits.
             return;

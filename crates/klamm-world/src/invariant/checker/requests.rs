@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_common::state::QuorumState;
 use klamm_common::{ConnectionId, NodeId, ReplyTo};
 use klamm_wire::messages::{
     DeleteRecordsRequest, FetchRequest, ListOffsetsRequest, ListOffsetsResponse, ProduceRequest, ResponseKind,
@@ -213,7 +214,8 @@ impl Checker {
             };
             let Traffic::Response(response) = traffic else { continue };
             if let Some((_, view)) = quorum.filter(|(id, _)| id == node) {
-                let is_ok = is_ok(response).unwrap_or(view.state == "Leader");
+                let is_leader = QuorumState::from_name(view.state) == Some(QuorumState::Leader);
+                let is_ok = is_ok(response).unwrap_or(is_leader);
                 self.writes.on_response(*node, *peer, is_ok, view.high_watermark, &mut self.report);
             }
             // A deposed controller that has not learned of its successor may respond from stale

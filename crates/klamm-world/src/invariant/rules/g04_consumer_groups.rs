@@ -3,6 +3,7 @@
 
 use klamm_broker::{GroupInspection, GroupMemberInspection};
 use klamm_common::TopicPartition;
+use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{KafkaVersion, StrBytes, Uuid};
 
@@ -66,7 +67,7 @@ impl Epochs {
         report: &mut Report,
     ) {
         check_unique_instances(name, group, report);
-        if group.kind != "consumer" {
+        if group.kind != Some(GroupType::Consumer) {
             *self = Self::default();
             return;
         }
@@ -156,7 +157,7 @@ fn check_assignments(
             );
             report.violation(G5, name, detail);
         }
-        if group.state != "Stable" {
+        if group.state != Some(GroupState::Stable) {
             continue;
         }
         let has: SortedSet<_> = member.assigned.keys().copied().collect();
@@ -251,8 +252,8 @@ mod tests {
 
     fn stable() -> GroupInspection {
         GroupInspection {
-            kind: "consumer",
-            state: "Stable",
+            kind: Some(GroupType::Consumer),
+            state: Some(GroupState::Stable),
             epoch: 4,
             target_epoch: 4,
             checked_metadata_offset: Some(20),
@@ -293,7 +294,7 @@ mod tests {
             assert_eq!(run_check(&mut Epochs::default(), 0, &group), expected);
         }
         let mut moving = stable();
-        (moving.state, moving.epoch) = ("Assigning", 5);
+        (moving.state, moving.epoch) = (Some(GroupState::Assigning), 5);
         moving.members[0].assigned.clear();
         assert!(run_check(&mut Epochs::default(), 0, &moving).is_empty());
     }
@@ -304,7 +305,8 @@ mod tests {
         let mut unassigned_partitions = stable();
         unassigned_partitions.members.pop();
         assert_eq!(run_check(&unassigned_partitions), ["G5"]);
-        let raised = GroupInspection { epoch: 5, state: "Assigning", ..unassigned_partitions.clone() };
+        let raised =
+            GroupInspection { epoch: 5, state: Some(GroupState::Assigning), ..unassigned_partitions.clone() };
         assert!(run_check(&raised).is_empty(), "the target assignment is from an older epoch");
         let unknown = GroupInspection { checked_metadata_offset: None, ..unassigned_partitions };
         assert!(run_check(&unknown).is_empty(), "a new coordinator has not compared the topics yet");
@@ -314,7 +316,7 @@ mod tests {
         grown.checked_metadata_offset = Some(30);
         assert_eq!(run_check(&grown), ["G5"]);
         let mut revoking = stable();
-        (revoking.state, revoking.members[0].is_reconciled) = ("Reconciling", false);
+        (revoking.state, revoking.members[0].is_reconciled) = (Some(GroupState::Reconciling), false);
         revoking.members[1].assigned.clear();
         revoking.members[0].revoking = [((TOPIC, 1), 3)].into();
         assert!(run_check(&revoking).is_empty(), "the partition is moving to the other member");
@@ -325,7 +327,7 @@ mod tests {
         let mut epochs = Epochs::default();
         assert!(run_check(&mut epochs, 1, &stable()).is_empty());
         let mut back = stable();
-        (back.state, back.target_epoch) = ("Reconciling", 4);
+        (back.state, back.target_epoch) = (Some(GroupState::Reconciling), 4);
         back.members[0].epoch = 3;
         assert_eq!(run_check(&mut epochs.clone(), 1, &back), ["G4"]);
         back.members[0].epoch = -2;
@@ -354,7 +356,7 @@ mod tests {
             is_invalid("a", 2, new, 0) && is_invalid("a", 3, new, 1),
             "the member did not own the partition in that epoch"
         );
-        let empty = GroupInspection { kind: "consumer", ..GroupInspection::default() };
+        let empty = GroupInspection { kind: Some(GroupType::Consumer), ..GroupInspection::default() };
         assert!(violation_if_accepted(&empty, (&name(""), -1), new, &of(0)).is_none());
     }
 }

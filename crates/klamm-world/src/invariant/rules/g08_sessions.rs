@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_broker::{GroupInspection, GroupMemberInspection};
 use klamm_common::Timestamp;
+use klamm_common::state::GroupType;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
@@ -63,7 +64,7 @@ impl Sessions {
         member: &GroupMemberInspection,
     ) -> bool {
         let key = (name.clone(), member.id.clone());
-        group.kind == "consumer"
+        group.kind == Some(GroupType::Consumer)
             && member.is_classic
             && !self.joined.contains(&key)
             && *self.joining.entry(key).or_insert(coordinator) == coordinator
@@ -159,7 +160,8 @@ mod tests {
     fn classic_member_of_consumer_group_has_no_session_until_it_has_joined() {
         let (name, id) = (StrBytes::from_static_str("g"), StrBytes::from_static_str("a"));
         let member = GroupMemberInspection { id: id.clone(), is_classic: true, ..Default::default() };
-        let group = GroupInspection { kind: "consumer", members: vec![member], ..Default::default() };
+        let group =
+            GroupInspection { kind: Some(GroupType::Consumer), members: vec![member], ..Default::default() };
         let is_overdue = |sessions: &mut Sessions, coordinator| {
             let mut times = (1..=4).map(|seconds| Timestamp::from_millis(seconds * 1_000));
             times.any(|now| {

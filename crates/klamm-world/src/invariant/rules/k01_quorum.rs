@@ -2,6 +2,7 @@
 //! properties of its own quorum.
 
 use klamm_common::NodeId;
+use klamm_common::state::QuorumState;
 use klamm_controller::QuorumView;
 use klamm_sorted::SortedMap;
 
@@ -95,7 +96,7 @@ impl Quorum {
             );
             report.violation(K6, &subject, detail);
         }
-        if view.state != "Leader" {
+        if QuorumState::from_name(view.state) != Some(QuorumState::Leader) {
             return;
         }
         let end = self.ends.insert((node, view.epoch), view.log_end);
@@ -207,7 +208,7 @@ mod tests {
 
     fn view(leader: i32, epoch: i32, high_watermark: i64, log_end: i64) -> QuorumView {
         QuorumView {
-            state: "Leader",
+            state: QuorumState::Leader.name(),
             epoch,
             leader: NodeId(leader),
             voted_for: Some(NodeId(leader)),

@@ -1,6 +1,7 @@
 //! L6: after the faults have healed, no transaction stays open beyond its timeout.
 
 use klamm_broker::TransactionView;
+use klamm_common::state::TransactionState;
 use klamm_wire::StrBytes;
 
 use crate::invariant::report::{Invariant, Report, When};
@@ -19,7 +20,13 @@ const SLACK_MS: i64 = 20_000;
 
 /// Checks a transactional id's state at its coordinator, whose wall clock reads `wall_ms`.
 pub(crate) fn check(name: &StrBytes, view: &TransactionView, wall_ms: i64, report: &mut Report) {
-    let is_open = matches!(view.state, "Ongoing" | "PrepareCommit" | "PrepareAbort" | "PrepareEpochFence");
+    let is_open = matches!(
+        view.state,
+        TransactionState::Ongoing
+            | TransactionState::PrepareCommit
+            | TransactionState::PrepareAbort
+            | TransactionState::PrepareEpochFence
+    );
     let due = view.start_ms.saturating_add(i64::from(view.timeout_ms)).saturating_add(SLACK_MS);
     if is_open && view.start_ms >= 0 && wall_ms > due {
         let detail = format!(
@@ -44,7 +51,7 @@ mod tests {
     #[test]
     fn detects_transaction_open_beyond_its_timeout() {
         let mut view = TransactionView {
-            state: "Ongoing",
+            state: TransactionState::Ongoing,
             pending: None,
             producer_id: 4,
             producer_epoch: 0,
@@ -57,9 +64,9 @@ mod tests {
         let run_check = |view: &TransactionView, wall| violations(|report| check(&name, view, wall, report));
         assert!(run_check(&view, 81_000).is_empty());
         assert_eq!(run_check(&view, 81_001), ["L6"]);
-        view.state = "PrepareAbort";
+        view.state = TransactionState::PrepareAbort;
         assert_eq!(run_check(&view, 81_001), ["L6"]);
-        view.state = "CompleteAbort";
+        view.state = TransactionState::CompleteAbort;
         assert!(run_check(&view, 81_001).is_empty());
     }
 }

@@ -1,6 +1,7 @@
 //! L8: after the faults have healed, groups become stable and consume all records.
 
 use klamm_broker::GroupInspection;
+use klamm_common::state::GroupState;
 use klamm_sim_client::scripted::{MemberState, MemberStatus};
 use klamm_wire::StrBytes;
 
@@ -26,8 +27,9 @@ pub(crate) fn members(
     if members.is_empty() {
         return;
     }
-    if group.state != "Stable" {
-        report.violation(L8, name, format!("the group is {} in epoch {}", group.state, group.epoch));
+    if group.state != Some(GroupState::Stable) {
+        let state = group.state.map_or("missing", GroupState::name);
+        report.violation(L8, name, format!("the group is {state} in epoch {}", group.epoch));
     }
     for (status, _) in members {
         let known = group.member(&status.member_id);
@@ -90,12 +92,16 @@ mod tests {
             coordinator: None,
         };
         let known = GroupMemberInspection { id: status.member_id.clone(), ..Default::default() };
-        let group = GroupInspection { state: "Stable", members: vec![known], ..Default::default() };
+        let group =
+            GroupInspection { state: Some(GroupState::Stable), members: vec![known], ..Default::default() };
         let run_check = |group: &GroupInspection, status: &MemberStatus| {
             violations(|report| members(&name, group, &[(status.clone(), Vec::new())], report))
         };
         assert!(run_check(&group, &status).is_empty());
-        assert_eq!(run_check(&GroupInspection { state: "Reconciling", ..group.clone() }, &status), ["L8"]);
+        assert_eq!(
+            run_check(&GroupInspection { state: Some(GroupState::Reconciling), ..group.clone() }, &status),
+            ["L8"]
+        );
         assert_eq!(run_check(&GroupInspection { members: Vec::new(), ..group.clone() }, &status), ["L8"]);
         assert_eq!(
             run_check(&group, &MemberStatus { state: MemberState::Joining, ..status.clone() }),

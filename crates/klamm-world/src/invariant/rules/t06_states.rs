@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
+use klamm_common::state::TransactionState;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
@@ -317,16 +318,8 @@ pub(crate) fn marker(
     }
 }
 
-pub(crate) const fn name(status: i8) -> &'static str {
-    match status {
-        EMPTY => "Empty",
-        ONGOING => "Ongoing",
-        PREPARE_COMMIT => "PrepareCommit",
-        PREPARE_ABORT => "PrepareAbort",
-        COMPLETE_COMMIT => "CompleteCommit",
-        COMPLETE_ABORT => "CompleteAbort",
-        _ => "an unknown state",
-    }
+pub(crate) fn name(status: i8) -> &'static str {
+    TransactionState::from_id(status).map_or("an unknown state", TransactionState::name)
 }
 
 #[cfg(test)]

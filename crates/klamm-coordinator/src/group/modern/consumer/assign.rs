@@ -1,6 +1,7 @@
 //! Target assignment and member reconciliation for consumer groups (Kafka's
 //! `maybeUpdateTargetAssignment`, `maybeReconcile` and `TargetAssignmentBuilder`).
 
+use klamm_common::state::GroupState;
 use klamm_common::{GroupEvent, TopicPartition};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
@@ -111,7 +112,7 @@ impl Shard {
         if !env.ctx.tracing() {
             return self.write(env, records, true, deferred);
         }
-        let state = |shard: &Self| shard.groups.group(id).map_or("Dead", |group| group.state_name());
+        let state = |shard: &Self| shard.groups.group(id).map_or(GroupState::Dead, |group| group.state());
         let from = state(self);
         let events: Vec<GroupEvent> =
             records.iter().filter_map(|record| trace_event(env, record, cause)).collect();
@@ -123,7 +124,13 @@ impl Shard {
             let to = state(self);
             if from != to {
                 let generation = self.groups.group(id).map_or(0, |group| group.generation());
-                env.ctx.trace(GroupEvent::GroupState { group: id.clone(), from, to, generation, cause });
+                env.ctx.trace(GroupEvent::GroupState {
+                    group: id.clone(),
+                    from: from.name(),
+                    to: to.name(),
+                    generation,
+                    cause,
+                });
             }
         }
         write_outcome

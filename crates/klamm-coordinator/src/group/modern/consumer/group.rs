@@ -1,6 +1,7 @@
 //! The members of a consumer group and the state derived from them (Kafka's `ConsumerGroup`). Has
 //! no access to logs, timers or the clock.
 
+use klamm_common::state::GroupState;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
@@ -9,31 +10,6 @@ use super::super::error::ApiError;
 use super::super::subscriptions::{Change, Subscriptions};
 use super::member::{Assigned, ConsumerMember, MemberState};
 use super::records::ResolvedRegex;
-
-/// State of a consumer group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ConsumerState {
-    /// No members.
-    Empty,
-    /// The target assignment epoch is older than the group epoch.
-    Assigning,
-    /// Some members have not yet reached their target assignment.
-    Reconciling,
-    /// All members have reached their target assignment.
-    Stable,
-}
-
-impl ConsumerState {
-    /// Returns Kafka's name for the state.
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Empty => "Empty",
-            Self::Assigning => "Assigning",
-            Self::Reconciling => "Reconciling",
-            Self::Stable => "Stable",
-        }
-    }
-}
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ConsumerGroup {
@@ -78,15 +54,15 @@ impl ConsumerGroup {
     }
 
     /// Returns the group state, derived from the epochs and members.
-    pub(crate) fn state(&self) -> ConsumerState {
+    pub(crate) fn state(&self) -> GroupState {
         if self.members.is_empty() {
-            ConsumerState::Empty
+            GroupState::Empty
         } else if self.base.epoch > self.base.target.epoch {
-            ConsumerState::Assigning
+            GroupState::Assigning
         } else if self.members.values().all(|m| m.is_reconciled_to(self.base.target.epoch)) {
-            ConsumerState::Stable
+            GroupState::Stable
         } else {
-            ConsumerState::Reconciling
+            GroupState::Reconciling
         }
     }
 

@@ -2,6 +2,7 @@
 //! migration"; Kafka's `ConsumerGroup.fromClassicGroup`, `ClassicGroup.fromConsumerGroup` and the
 //! `validateOnline…` checks).
 
+use klamm_common::state::GroupType;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
@@ -68,7 +69,7 @@ impl Shard {
             self.cancel_session(env, &id, &member);
         }
         fail_parked_requests(env, &mut old);
-        trace_conversion(env, &id, "classic", "consumer", old.generation());
+        trace_conversion(env, &id, GroupType::Classic, GroupType::Consumer, old.generation());
         self.schedule_consumer_sessions(env, &id, false);
     }
 
@@ -159,7 +160,7 @@ impl Shard {
         }
         let sessions: Vec<(StrBytes, i32)> =
             classic.members().map(|m| (m.id.clone(), m.session_timeout_ms)).collect();
-        trace_conversion(env, &id, "consumer", "classic", classic.generation());
+        trace_conversion(env, &id, GroupType::Consumer, GroupType::Classic, classic.generation());
         self.groups.insert(Group::Classic(Box::new(classic)));
         for (member, timeout_ms) in sessions {
             self.restart_session(env, &id, &member, timeout_ms);
@@ -175,12 +176,17 @@ impl Shard {
 pub(super) fn trace_conversion(
     env: &mut Env<'_, '_>,
     group: &StrBytes,
-    from: &'static str,
-    to: &'static str,
+    from: GroupType,
+    to: GroupType,
     epoch: i32,
 ) {
     if env.ctx.tracing() {
-        env.ctx.trace(klamm_common::GroupEvent::GroupConverted { group: group.clone(), from, to, epoch });
+        env.ctx.trace(klamm_common::GroupEvent::GroupConverted {
+            group: group.clone(),
+            from: from.name(),
+            to: to.name(),
+            epoch,
+        });
     }
 }
 

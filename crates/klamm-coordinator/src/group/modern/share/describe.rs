@@ -23,7 +23,7 @@ impl Shard {
         response
             .with_assignor_name(StrBytes::from_static_str(assignor::NAME))
             .with_group_epoch(group.base.epoch)
-            .with_group_state(StrBytes::from_static_str(group.state_name()))
+            .with_group_state(StrBytes::from_static_str(group.state().name()))
             .with_assignment_epoch(group.base.target.epoch)
             .with_members(group.members().map(|member| describe_member(host, member)).collect())
     }

@@ -1,5 +1,6 @@
 //! A share group (Kafka's `ShareGroup`).
 
+use klamm_common::state::GroupState;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
@@ -32,9 +33,9 @@ impl ShareGroup {
         &self.base.id
     }
 
-    /// Returns Kafka's name for the group state.
-    pub(crate) fn state_name(&self) -> &'static str {
-        if self.members.is_empty() { "Empty" } else { "Stable" }
+    /// Returns the group's state.
+    pub(crate) fn state(&self) -> GroupState {
+        if self.members.is_empty() { GroupState::Empty } else { GroupState::Stable }
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -26,7 +26,7 @@ impl Shard {
         response
             .with_assignor_name(Some(StrBytes::from_static_str(assignor::NAME)))
             .with_group_epoch(group.metadata.epoch)
-            .with_group_state(StrBytes::from_static_str(group.state_name()))
+            .with_group_state(StrBytes::from_static_str(group.state().name()))
             .with_assignment_epoch(group.target.0)
             .with_topology(topology(group))
             .with_members(group.members().map(|member| described(group, member)).collect())

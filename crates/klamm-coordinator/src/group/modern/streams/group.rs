@@ -1,5 +1,6 @@
 //! A streams group (Kafka's `StreamsGroup`).
 
+use klamm_common::state::GroupState;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
@@ -76,19 +77,19 @@ impl StreamsGroup {
         &self.id
     }
 
-    /// Returns Kafka's name for the group state, derived from the epochs and members.
-    pub(crate) fn state_name(&self) -> &'static str {
+    /// Returns the group's state, derived from the epochs and members.
+    pub(crate) fn state(&self) -> GroupState {
         let topology = self.topology.as_ref().map(|topology| topology.epoch);
         if self.members.is_empty() {
-            "Empty"
+            GroupState::Empty
         } else if topology != Some(self.metadata.validated_topology_epoch) {
-            "NotReady"
+            GroupState::NotReady
         } else if self.metadata.epoch > self.target.0 {
-            "Assigning"
+            GroupState::Assigning
         } else if self.members.values().all(|member| member.is_reconciled_to(self.target.0)) {
-            "Stable"
+            GroupState::Stable
         } else {
-            "Reconciling"
+            GroupState::Reconciling
         }
     }
 

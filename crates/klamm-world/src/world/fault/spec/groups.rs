@@ -1,5 +1,6 @@
 //! Faults that make a group receive records again.
 
+use klamm_common::state::GroupType;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_sim_client::rules::offsets::offset_commit_topics;
 use klamm_sim_client::rules::response_kind;
@@ -79,7 +80,7 @@ impl World {
         }
         let status = self.check_group(group)?;
         let view = &status.group;
-        if view.kind == "share" {
+        if GroupType::from_name(view.kind) == Some(GroupType::Share) {
             return Err(cannot(spec, "it is a share group, which has no committed offsets"));
         }
         if !self.is_responsive(status.coordinator) {

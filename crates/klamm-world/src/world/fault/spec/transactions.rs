@@ -1,5 +1,6 @@
 //! Faults that time out a transaction.
 
+use klamm_common::state::TransactionState;
 use klamm_common::{Incoming, NodeId};
 use klamm_wire::{Request, StrBytes};
 
@@ -13,7 +14,7 @@ impl World {
     /// Returns the coordinator of a producer's open transaction, if that transaction can time out.
     pub(super) fn open_transaction(&self, transactional_id: &StrBytes) -> Result<NodeId, FaultError> {
         let (coordinator, view) = self.check_transactional_id(transactional_id)?;
-        let reason = if view.state != "Ongoing" {
+        let reason = if view.state != TransactionState::Ongoing {
             format!("it has no open transaction (its state is {}); send a record in one first", view.state)
         } else if view.pending.is_some() {
             "its coordinator is still writing a change to it; try again when that has completed".to_owned()
@@ -91,6 +92,6 @@ impl World {
 
     fn is_writing_abort(&self, coordinator: NodeId, transactional_id: &StrBytes) -> bool {
         let view = self.broker(coordinator).and_then(|broker| broker.transactions().remove(transactional_id));
-        view.is_some_and(|view| view.pending == Some("PrepareAbort"))
+        view.is_some_and(|view| view.pending == Some(TransactionState::PrepareAbort))
     }
 }

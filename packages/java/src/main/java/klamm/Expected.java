@@ -1186,7 +1186,8 @@ public final class Expected {
     }
 
     /**
-     * The group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning or Reconciling.
+     * The group state: Empty, PreparingRebalance, CompletingRebalance, Stable, Dead, Assigning, Reconciling or
+     * NotReady.
      *
      * @param value a string
      * @return this line

@@ -31,16 +31,19 @@ test("groups may be missing only while a partition of the offsets topic is offli
 });
 
 test("a lag is a single number only if it is known exactly", () => {
-  for (const [lag, max_lag, text] of [
-    [3, 3, "3"],
-    [null, 0, "0"],
-    [3, 2003, "3 to 2,003"],
-    [0, 2000, "up to 2,000"],
-    [null, 2000, "up to 2,000"],
-    [3, null, "at least 3"],
-    [0, null, "–"],
-    [null, null, "–"],
+  for (const [remaining, known_remaining, max_remaining, text] of [
+    [3, 3, 3, "3"],
+    [0, 0, 0, "0"],
+    [3, 3, null, "3"],
+    [3, 3, 2003, "3 (up to 2,003)"],
+    [null, 3, 2003, "3 to 2,003"],
+    [null, 0, 2000, "up to 2,000"],
+    [null, undefined, 2000, "up to 2,000"],
+    [null, 3, null, "at least 3"],
+    [null, 3, 3, "at least 3"],
+    [null, 0, null, "–"],
+    [null, undefined, null, "–"],
   ]) {
-    assert.equal(lagRange({ lag, max_lag }), text);
+    assert.equal(lagRange({ remaining, known_remaining, max_remaining }), text);
   }
 });

@@ -58,6 +58,7 @@ pub use klamm_coordinator::group::{
     assigned_partitions, owned_partitions,
 };
 pub use klamm_coordinator::host::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC, is_internal};
+pub use klamm_coordinator::share_coordinator::progress::ShareProgress;
 pub use klamm_coordinator::transaction::{TransactionMetrics, TransactionView, TransactionViews};
 pub use quota::ClientQuotaUsage;
 pub use replication::fast_fetch_response::FastFetchResponse;

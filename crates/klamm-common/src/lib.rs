@@ -17,6 +17,7 @@ pub mod ids;
 mod java_hash;
 #[cfg(test)]
 mod kafka_versions_doc;
+pub mod lag;
 pub mod legacy_behavior;
 mod opaque_box;
 mod principal;

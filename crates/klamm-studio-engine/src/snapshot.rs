@@ -1,10 +1,10 @@
-//! A snapshot of a whole cluster: the control API's snapshot, plus the clock and the records of
-//! each log.
+//! A snapshot of a whole cluster: the control API's snapshot, plus the clock, the groups' lag and
+//! the records of each log.
 
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, host_port};
-use klamm_views::{Clock, Event, Record, Snapshot, metrics};
+use klamm_views::{Clock, Event, Record, Snapshot, groups_with_lag, metrics};
 use klamm_world::World;
 use serde_json::{Value, json};
 
@@ -26,6 +26,7 @@ pub(crate) fn snapshot(world: &World, elapsed: Duration) -> Value {
     }
     // The cluster's clock is paused between requests.
     all["clock"] = json!(Clock::new(world, world.now().since(Timestamp::ZERO), true, 1.0));
+    all["groups"] = json!(groups_with_lag(world));
     all["metrics"] = json!(metrics(world));
     all["at_ms"] = json!(elapsed.as_secs_f64() * 1e3);
     all

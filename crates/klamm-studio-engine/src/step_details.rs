@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Backend as _;
-use klamm_views::{groups, metrics};
+use klamm_views::{groups_with_lag, metrics};
 use serde_json::{Value, json};
 
 use crate::messages;
@@ -13,7 +13,9 @@ use crate::messages;
 /// the first step.
 pub(crate) fn details(backend: &mut SimulatedBackend, elapsed: Duration) -> Value {
     let messages = messages::take(backend, elapsed);
-    let to_json =
-        |world: &_| json!({ "messages": messages, "metrics": metrics(world), "groups": groups(world) });
+    let to_json = |world: &_| {
+        let groups = groups_with_lag(world);
+        json!({ "messages": messages, "metrics": metrics(world), "groups": groups })
+    };
     json!(backend.with_world(to_json))
 }

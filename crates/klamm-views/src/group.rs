@@ -1,7 +1,7 @@
 //! Groups, as seen by their coordinators.
 
 use klamm_wire::StrBytes;
-use klamm_world::World;
+use klamm_world::{GroupStatus, World};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -50,9 +50,42 @@ struct Offset {
     offset: i64,
 }
 
+/// A group with its lag, for the studio.
+#[derive(Debug, Serialize)]
+pub struct GroupWithLag {
+    #[serde(flatten)]
+    group: Group,
+    lags: Vec<Lag>,
+}
+
+/// A group's lag in a partition, as `klamm lag` reports it.
+#[derive(Debug, Serialize)]
+struct Lag {
+    topic: String,
+    partition: i32,
+    remaining: Option<i64>,
+}
+
 /// Returns all groups.
 pub fn groups(world: &World) -> Vec<Group> {
-    let group = |(id, status): (StrBytes, klamm_world::GroupStatus)| Group {
+    world.groups().into_iter().map(|(id, status)| group(&id, status)).collect()
+}
+
+/// Returns all groups with their lag.
+pub fn groups_with_lag(world: &World) -> Vec<GroupWithLag> {
+    let mut groups = Vec::new();
+    for (id, status) in world.groups() {
+        let mut lags = Vec::new();
+        for (at, partition) in world.group_lag(&id, &status).partitions {
+            lags.push(Lag { topic: at.topic.to_string(), partition: at.partition, remaining: partition.lag });
+        }
+        groups.push(GroupWithLag { group: group(&id, status), lags });
+    }
+    groups
+}
+
+fn group(id: &StrBytes, status: GroupStatus) -> Group {
+    Group {
         id: id.to_string(),
         kind: status.group.kind,
         state: status.group.state,
@@ -75,6 +108,5 @@ pub fn groups(world: &World) -> Vec<Group> {
                 offset: *offset,
             })
             .collect(),
-    };
-    world.groups().into_iter().map(group).collect()
+    }
 }

@@ -18,7 +18,7 @@ pub use cluster::{Cluster, Snapshot};
 pub use event::Event;
 pub use explain::{About, Sentence, Why, partition};
 pub use fact::Fact;
-pub use group::{Group, groups};
+pub use group::{Group, GroupWithLag, groups, groups_with_lag};
 pub use message::{Message, messages};
 pub use metric::{Measured, Metric, metrics};
 pub use node::{Node, nodes};

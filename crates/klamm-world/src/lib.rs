@@ -26,6 +26,7 @@ mod inbox;
 mod input;
 #[cfg(feature = "invariants")]
 pub mod invariant;
+mod lag;
 mod livelock;
 mod metrics;
 mod network;
@@ -95,6 +96,8 @@ pub use klamm_sim_client::{
     ProducerReport, ProducerSpec, SeenRecord, StandaloneClient, TransactionOutcome, TransactionalReport,
     TransactionalSpec, WatcherSpec,
 };
+#[doc(hidden)]
+pub use lag::{GroupLag, PartitionLag};
 pub use livelock::Livelock;
 pub use metrics::{
     ClientSeries, METRICS, Metric, MetricError, MetricFormat, MetricResult, MetricValue, Series,

@@ -64,10 +64,11 @@ export interface TopicSummary {
   records: number | null;
 }
 
-/** The lag of a group or partition. `lag` omits the partitions without a committed offset. */
+/** The lag of a group or partition as `klamm lag` reports it, and its bounds. Only a group has a lower bound. */
 export interface Lag {
-  lag: number | null;
-  max_lag: number | null;
+  remaining: number | null;
+  known_remaining?: number;
+  max_remaining: number | null;
 }
 
 export interface FoundRecord extends RecordData {

@@ -134,7 +134,8 @@ function LiveMetrics() {
     <Card>
       <SampledMetrics now={data} atMs={performance.now()} />
       <small>
-        As in Kafka, these include internal topics, and the lag omits partitions without a committed offset.
+        As in Kafka, these include internal topics. The lag is the Kafka Exporter's, so it can differ from the Groups
+        tab: it includes deleted records, and omits partitions without a committed offset.
       </small>
     </Card>
   );

@@ -13,11 +13,13 @@ export function plural(value: number, noun: string): string {
   return `${count(value)} ${noun}${value === 1 ? "" : "s"}`;
 }
 
-/** Formats a lag as a range, unless it is known exactly. */
-export function lagRange({ lag, max_lag }: Lag): string {
-  if (max_lag === null) return lag ? `at least ${count(lag)}` : count(null);
-  if (max_lag === (lag ?? 0)) return count(max_lag);
-  return lag ? `${count(lag)} to ${count(max_lag)}` : `up to ${count(max_lag)}`;
+/** Formats a lag with its upper bound if that is higher, or as a range if the lag is unknown. */
+export function lagRange({ remaining, known_remaining: known = 0, max_remaining: most }: Lag): string {
+  if (remaining !== null) {
+    return most !== null && most > remaining ? `${count(remaining)} (up to ${count(most)})` : count(remaining);
+  }
+  if (most === null || most === known) return known ? `at least ${count(known)}` : count(null);
+  return known ? `${count(known)} to ${count(most)}` : `up to ${count(most)}`;
 }
 
 /** Rounds a measurement, with one decimal place if it is small. */

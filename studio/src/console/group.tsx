@@ -18,6 +18,7 @@ interface PartitionLag extends Lag {
   partition: number;
   committed: number | null;
   high_watermark: number | null;
+  unsubscribed: boolean;
   member: string | null;
 }
 
@@ -107,12 +108,12 @@ function describeAssignment(assigned: Group["members"][number]["assigned"]): str
 }
 
 function LagTable({ partitions, group }: { partitions: PartitionLag[]; group: Group }) {
-  const most = Math.max(1, ...partitions.map(({ max_lag }) => max_lag ?? 0));
+  const most = Math.max(1, ...partitions.map(({ max_remaining }) => max_remaining ?? 0));
   return (
     <Table label="Offsets">
       <Columns names={["Partition", "Client", "Committed#", "High watermark#", "Lag#"]} />
       <tbody>
-        {partitions.map(({ topic, partition, committed, high_watermark, member, ...lag }) => (
+        {partitions.map(({ topic, partition, committed, high_watermark, member, unsubscribed, ...lag }) => (
           <tr key={`${topic} ${partition}`}>
             <th scope="row" class="console-name">
               <a
@@ -128,12 +129,14 @@ function LagTable({ partitions, group }: { partitions: PartitionLag[]; group: Gr
               </a>
             </th>
             <td class="console-name">
-              {group.members.find(({ id }) => id === member)?.client_id ?? <span class="quiet">unassigned</span>}
+              {group.members.find(({ id }) => id === member)?.client_id ?? (
+                <span class="quiet">{unsubscribed ? "unsubscribed" : "unassigned"}</span>
+              )}
             </td>
             <td class="numeric">{count(committed)}</td>
             <td class="numeric">{count(high_watermark)}</td>
             <td class="numeric console-lag">
-              <i style={{ width: `${(5 * (lag.max_lag ?? 0)) / most}rem` }} /> {lagRange(lag)}
+              <i style={{ width: `${(5 * (lag.max_remaining ?? 0)) / most}rem` }} /> {lagRange(lag)}
             </td>
           </tr>
         ))}

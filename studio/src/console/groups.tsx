@@ -86,10 +86,12 @@ function GroupTable({ groups }: { groups: GroupSummary[] }) {
 
 /** Explains the ranges among the lags, if there are any. */
 export function LagNote({ lags }: { lags: Lag[] }) {
-  if (!lags.some(({ lag, max_lag }) => (max_lag ?? 0) > (lag ?? 0))) return null;
+  const hasRange = (lag: Lag) => (lag.max_remaining ?? 0) > (lag.remaining ?? lag.known_remaining ?? 0);
+  if (!lags.some(hasRange)) return null;
   return (
     <p class="console-footer quiet">
-      The lag of a partition without a committed offset is unknown. The upper bound counts all of its records.
+      The lag of a partition is unknown if it has no committed offset, or one after its end. The upper bound counts all
+      of its records.
     </p>
   );
 }

@@ -37,6 +37,8 @@ export interface Group {
   coordinator: number;
   members: { id: string; client_id: string; assigned: { topic: string; partition: number }[] }[];
   offsets: { topic: string; partition: number; offset: number }[];
+  /** The lag in each partition, as `klamm lag` reports it. The control API's groups lack it. */
+  lags?: { topic: string; partition: number; remaining: number | null }[];
 }
 
 export interface StepDetails {

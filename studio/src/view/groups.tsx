@@ -1,6 +1,6 @@
 /** The consumer groups, with their assignments, committed offsets and lag. */
 
-import type { Group, Metric, StepDetails } from "../engine/step_details";
+import type { Group, StepDetails } from "../engine/step_details";
 import type { Store } from "../studio";
 import { Why } from "./why";
 
@@ -22,7 +22,7 @@ export function Groups({ details, why }: Props) {
     <section class="groups" aria-label="Groups">
       {details.groups.map((group) => (
         <div key={group.id}>
-          <Table group={group} metrics={details.metrics} />
+          <Table group={group} />
           <Why
             name={`group ${group.id}`}
             queries={{ [group.state]: { group: group.id } }}
@@ -35,11 +35,11 @@ export function Groups({ details, why }: Props) {
   );
 }
 
-function Table({ group, metrics }: { group: Group; metrics: Metric[] }) {
+function Table({ group }: { group: Group }) {
   const { id, kind, state, generation, coordinator, members, offsets } = group;
   const partitions = [...offsets, ...members.flatMap(({ assigned }) => assigned)];
   const names = [...new Set(partitions.map(nameOf))].sort(new Intl.Collator("en", { numeric: true }).compare);
-  const lags = new Map(names.map((name) => [name, lag(metrics, id, name)]));
+  const lags = new Map(names.map((name) => [name, lagOf(group, name)]));
   const most = Math.max(1, ...[...lags.values()].map((value) => value ?? 0));
   return (
     <table>
@@ -91,7 +91,6 @@ function committedOf({ offsets }: Group, name: string): number | undefined {
   return offsets.find((topicPartition) => nameOf(topicPartition) === name)?.offset;
 }
 
-function lag(metrics: Metric[], group: string, name: string): number | undefined {
-  const series = metrics.find((metric) => metric.name === "kafka_consumergroup_lag")?.series ?? [];
-  return series.find(({ tags }) => tags.consumergroup === group && `${tags.topic}-${tags.partition}` === name)?.value;
+function lagOf({ lags }: Group, name: string): number | undefined {
+  return lags?.find((topicPartition) => nameOf(topicPartition) === name)?.remaining ?? undefined;
 }

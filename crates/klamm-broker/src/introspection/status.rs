@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 
 use klamm_common::{NodeId, TopicPartition};
 use klamm_coordinator::group::{GroupInspection, GroupLookup, GroupView};
+use klamm_coordinator::share_coordinator::progress::ShareProgress;
 use klamm_coordinator::transaction::TransactionViews;
 use klamm_log::Disk;
 use klamm_metadata::MetadataImage;
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::record::recompress::Codecs;
@@ -91,6 +92,17 @@ impl Broker {
     /// changes. Returns `None` if this broker is not that partition's coordinator.
     pub fn inspect_group(&self, partition: i32, group: &StrBytes) -> Option<GroupInspection> {
         self.components.coordinators.groups.inspect(partition, group)
+    }
+
+    /// Returns the topics that a group's members subscribe to, if this broker knows them.
+    pub fn group_subscription(&self, group: &StrBytes) -> Option<SortedSet<StrBytes>> {
+        self.components.coordinators.groups.subscription(group)
+    }
+
+    /// Returns a share group's progress in the partitions whose share coordinator is this broker.
+    pub fn share_progress(&self, group: &StrBytes) -> Vec<(TopicPartition, ShareProgress)> {
+        let name = |topic| self.components.services.metadata().topic_name(topic);
+        self.components.coordinators.share_coordinator.progress(group, name)
     }
 
     /// Returns all transactional IDs that this broker coordinates.

@@ -3,8 +3,9 @@
 pub(crate) mod requests;
 
 use clap::{Args, Subcommand};
+use klamm_common::lag::partition_lag;
 use klamm_common::state::GroupType;
-use klamm_net_client::client::{OFFSETS_TOPIC, lag};
+use klamm_net_client::client::OFFSETS_TOPIC;
 use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::json;
 
@@ -111,7 +112,8 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
             })
         });
         let (committed, log) = (committed.get(key).copied(), ranges.get(index));
-        let (end, lag) = (log.map(|log| log.end), log.and_then(|log| lag(committed, log.start, log.end)));
+        let (end, lag) =
+            (log.map(|log| log.end), log.and_then(|log| partition_lag(committed, log.start..log.end)));
         // In a table, an unassigned partition has an empty member cell, whereas a missing number is
         // a dash.
         let owner = owners.get(key).map(label);

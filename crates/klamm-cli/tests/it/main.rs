@@ -16,6 +16,7 @@ mod import;
 mod initial_records;
 mod kafka_tools;
 mod killed;
+mod lag;
 mod listeners;
 mod process;
 mod proxy;

@@ -85,6 +85,17 @@ impl GroupCoordinator {
         })
     }
 
+    /// Returns the topics that a group's members subscribe to, or `None` if the group is not on
+    /// this broker or its protocol has no subscriptions.
+    pub fn subscription(&self, id: &StrBytes) -> Option<SortedSet<StrBytes>> {
+        match self.shards.iter().find_map(|owned| owned.state.groups.group(id))? {
+            Group::Classic(group) if !group.uses_consumer_protocol() => None,
+            Group::Streams(_) => None,
+            Group::Share(group) => Some(group.members().flat_map(|member| &member.topics).cloned().collect()),
+            group @ (Group::Classic(_) | Group::Consumer(_)) => Some(subscribed_topics(group)),
+        }
+    }
+
     /// Returns a view of every group on this broker, by group id. `name` resolves topic ids to
     /// names.
     pub fn views(&self, name: impl Fn(Uuid) -> Option<StrBytes>) -> BTreeMap<StrBytes, GroupView> {

@@ -8,6 +8,7 @@
 mod config;
 pub mod key;
 mod operations;
+pub mod progress;
 mod records;
 pub mod request;
 mod serve;

@@ -2,7 +2,8 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use klamm_common::state::{GroupState, GroupType};
+use klamm_common::lag::reveals_unsubscribed_topics;
+use klamm_common::state::GroupType;
 use klamm_net_client::client::{
     CONSUMER_PROTOCOL_TYPE, Connection, assigned_partitions, check_error, subscribed_topics,
 };
@@ -147,8 +148,7 @@ fn record_streams(
 fn record(group: &mut Group, state: &str, generation: u64, members: impl Iterator<Item = Member>) {
     (group.state, group.generation) = (state.to_owned(), generation);
     let (mut clients, mut topics) = (SortedMap::new(), SortedSet::new());
-    // A topic that matches a regular expression shows only in the assignments of a stable group.
-    let mut knows_topics = group.group_state() == Some(GroupState::Stable);
+    let mut knows_topics = true;
     for member in members {
         knows_topics &= member.subscription.is_some();
         topics.extend(member.subscription.into_iter().flatten());
@@ -162,7 +162,7 @@ fn record(group: &mut Group, state: &str, generation: u64, members: impl Iterato
         }
         clients.insert(member.id, member.client);
     }
-    if knows_topics && !clients.is_empty() {
+    if knows_topics && reveals_unsubscribed_topics(group.group_state(), clients.len()) {
         for (partition, position) in &mut group.positions {
             position.is_unsubscribed = !topics.contains(&partition.topic);
         }

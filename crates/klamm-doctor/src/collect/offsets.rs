@@ -1,7 +1,8 @@
 //! Fetches the committed offsets of groups and the offsets of logs, and computes the lag.
 
+use klamm_common::lag::partition_lag;
 use klamm_common::state::GroupType;
-use klamm_net_client::client::{Connection, OffsetSpec, check_error, lag};
+use klamm_net_client::client::{Connection, OffsetSpec, check_error};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -80,7 +81,7 @@ fn locate(position: &mut GroupPosition, log: LogOffsets, has_all_commits: bool) 
         Some(_) => PositionStatus::InRange,
     };
     // The coordinator reports the lag of a share group.
-    position.lag = position.lag.or_else(|| lag(position.committed, log.start, log.end));
+    position.lag = position.lag.or_else(|| partition_lag(position.committed, log.start..log.end));
 }
 
 fn fetch_logs(

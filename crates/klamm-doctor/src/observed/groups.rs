@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::lag::TotalLag;
 use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::SortedMap;
 
@@ -51,15 +52,20 @@ impl Group {
     /// Returns the total lag, or `None` if the lag of any partition is unknown or there is no
     /// partition.
     pub fn lag(&self) -> Option<i64> {
-        let is_known = self.error.is_none()
-            && !self.positions.is_empty()
-            && self.consumed().all(|(_, position)| position.lag.is_some());
-        is_known.then(|| self.known_lag())
+        self.total_lag().exact().filter(|_| self.error.is_none())
     }
 
     /// Returns the lag of the partitions for which it is known: a lower bound of the total.
     pub fn known_lag(&self) -> i64 {
-        self.consumed().filter_map(|(_, position)| position.lag).fold(0, i64::saturating_add)
+        self.total_lag().known()
+    }
+
+    fn total_lag(&self) -> TotalLag {
+        let mut total = TotalLag::default();
+        for position in self.positions.values() {
+            total.add_partition(position.lag, position.is_unsubscribed);
+        }
+        total
     }
 
     /// Returns the positions, without those in topics that the group no longer subscribes to.

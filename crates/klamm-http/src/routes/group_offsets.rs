@@ -2,14 +2,14 @@
 
 use klamm_common::TopicPartition;
 use klamm_common::state::GroupType;
-use klamm_sorted::{SortedMap, SortedSet};
+use klamm_sorted::SortedMap;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use klamm_wire::messages::{
     BrokerId, GroupId, ListOffsetsRequest, OffsetCommitRequest, ResponseKind, TopicName,
 };
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{GroupStatus, GroupView, World};
+use klamm_world::{GroupLag, GroupStatus, GroupView, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,8 +34,17 @@ struct PartitionLag {
     committed: Option<i64>,
     /// The leader's high watermark, or null if there is no running leader.
     high_watermark: Option<i64>,
-    /// The number of offsets from the committed offset to the high watermark, or null if either is
-    /// unknown.
+    /// The lag as `klamm lag` reports it, without deleted records. Null if there is no running
+    /// leader, or if the consumer's position depends on `auto.offset.reset`.
+    remaining: Option<i64>,
+    /// An upper bound of `remaining`: all offsets of the log if `remaining` is unknown. Null if
+    /// there is no running leader.
+    max_remaining: Option<i64>,
+    /// Whether the group has members, of which none subscribes to the topic. The group's
+    /// `remaining` then omits the partition.
+    unsubscribed: bool,
+    /// The number of offsets from the committed offset to the high watermark, including those of
+    /// deleted records, or null if either is unknown.
     lag: Option<i64>,
     /// An upper bound of the lag: `lag`, or all records of the partition if it has no committed
     /// offset. Null for a share group, or if there is no running leader.
@@ -71,9 +80,9 @@ pub(super) fn total_lag(world: &World, group: &GroupView) -> Option<i64> {
 
 /// Returns the sum of [`max_lag`] over all partitions of a group's topics, or `None` if there are
 /// none or one is unknown.
-pub(super) fn max_total_lag(world: &World, group: &GroupView) -> Option<i64> {
-    let partitions = topic_partitions(world, group);
-    if partitions.is_empty() { None } else { partitions.iter().map(|at| max_lag(world, group, at)).sum() }
+pub(super) fn max_total_lag(world: &World, group: &GroupView, group_lag: &GroupLag) -> Option<i64> {
+    let partitions = &group_lag.partitions;
+    if partitions.is_empty() { None } else { partitions.keys().map(|at| max_lag(world, group, at)).sum() }
 }
 
 /// Returns the lag, counted from the log start offset if there is no committed offset. The actual
@@ -83,16 +92,6 @@ fn max_lag(world: &World, group: &GroupView, at: &TopicPartition) -> Option<i64>
     let position = group.offsets.get(at).copied().unwrap_or(offsets.start);
     // A share group's progress is not in its committed offsets.
     (GroupType::from_name(group.kind) != Some(GroupType::Share)).then(|| lag(position, offsets.end))
-}
-
-/// Returns all partitions of the topics in which a group has an assignment or a committed offset.
-fn topic_partitions(world: &World, group: &GroupView) -> Vec<TopicPartition> {
-    let used = group.offsets.keys().chain(group.assigned.values().flatten());
-    let used: SortedSet<_> = used.map(|at| &at.topic).collect();
-    let topics = world.topics().into_iter().filter(|(topic, _)| used.contains(topic));
-    topics
-        .flat_map(|(topic, count)| (0..count).map(move |index| TopicPartition::new(topic.clone(), index)))
-        .collect()
 }
 
 fn lag(committed: i64, high_watermark: i64) -> i64 {
@@ -106,19 +105,25 @@ fn group(world: &World, id: &str) -> Result<GroupStatus, ApiError> {
 
 fn partition_lags(world: &World, id: &str, query: LagQuery) -> Result<Page<PartitionLag>, ApiError> {
     let LagQuery { all_partitions, skip, limit } = query;
-    let group = group(world, id)?.group;
-    let others = if all_partitions { topic_partitions(world, &group) } else { Vec::new() };
-    let mut members: SortedMap<_, _> = group.offsets.keys().chain(&others).map(|at| (at, None)).collect();
+    let status = group(world, id)?;
+    let group_lag = world.group_lag(&StrBytes::from(id.to_owned()), &status);
+    let group = status.group;
+    let others = group_lag.partitions.keys().filter(|_| all_partitions);
+    let mut members: SortedMap<_, _> = group.offsets.keys().chain(others).map(|at| (at, None)).collect();
     for (member, assigned) in &group.assigned {
         members.extend(assigned.iter().map(|at| (at, Some(member))));
     }
     PageQuery { skip, limit }.select(members.into_iter().collect(), |(at, member)| {
         let (committed, high_watermark) = (group.offsets.get(at).copied(), high_watermark(world, at));
+        let remaining = group_lag.partitions.get(at)?;
         Some(PartitionLag {
             topic: at.topic.to_string(),
             partition: at.partition,
             committed,
             high_watermark,
+            remaining: remaining.lag,
+            max_remaining: remaining.upper_bound,
+            unsubscribed: remaining.is_unsubscribed,
             lag: committed.zip(high_watermark).map(|(committed, end)| lag(committed, end)),
             max_lag: max_lag(world, &group, at),
             member: member.map(ToString::to_string),

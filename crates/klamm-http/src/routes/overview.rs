@@ -91,7 +91,16 @@ struct GroupSummary {
     state: &'static str,
     /// The number of members.
     members: usize,
-    /// The total lag, or null if the group has no committed offsets or a partition is offline.
+    /// The lag as `klamm lag` reports it, without deleted records and unsubscribed topics. Null if
+    /// the group has no partitions, or the lag of one is unknown.
+    remaining: Option<i64>,
+    /// A lower bound of `remaining`: the sum over the partitions whose lag is known.
+    known_remaining: i64,
+    /// An upper bound of `remaining`, which adds all offsets of the other partitions in the group's
+    /// topics. Null if the group has no partitions or one is offline.
+    max_remaining: Option<i64>,
+    /// The number of offsets from the committed offsets to the high watermarks, including those of
+    /// deleted records. Null if the group has no committed offsets or a partition is offline.
     lag: Option<i64>,
     /// An upper bound of the lag, which adds all records of the partitions without a committed
     /// offset in the group's topics. Null for a share group, or if the group has no partitions or
@@ -197,10 +206,19 @@ impl TopicSummary {
 }
 
 impl GroupSummary {
-    fn new(world: &World, (id, GroupStatus { group, .. }): (StrBytes, GroupStatus)) -> Self {
-        let (lag, members) = (total_lag(world, &group), group.members.len());
-        let max_lag = max_total_lag(world, &group);
-        Self { id: id.to_string(), kind: group.kind, state: group.state, members, lag, max_lag }
+    fn new(world: &World, (id, status): (StrBytes, GroupStatus)) -> Self {
+        let (group, group_lag) = (&status.group, world.group_lag(&id, &status));
+        Self {
+            id: id.to_string(),
+            kind: group.kind,
+            state: group.state,
+            members: group.members.len(),
+            remaining: group_lag.total.exact(),
+            known_remaining: group_lag.total.known(),
+            max_remaining: group_lag.upper_bound(),
+            lag: total_lag(world, group),
+            max_lag: max_total_lag(world, group, &group_lag),
+        }
     }
 }
 

@@ -14,15 +14,3 @@ pub use error::{check_error, describe_without_code, error_code, is_retriable, is
 
 /// The internal topic whose partition leaders are the group coordinators.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
-
-/// Returns the number of offsets that a group has yet to read in a log that spans `start..end`.
-/// Deleted records do not count.
-///
-/// Returns `None` if that depends on the consumer's `auto.offset.reset`, because the group has no
-/// committed offset or one after the end of the log.
-pub fn lag(committed: Option<i64>, start: i64, end: i64) -> Option<i64> {
-    match committed {
-        Some(committed) => (committed <= end).then(|| end.saturating_sub(committed.max(start)).max(0)),
-        None => (start == end).then_some(0),
-    }
-}

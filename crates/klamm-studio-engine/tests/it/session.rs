@@ -146,3 +146,13 @@ fn why_explains_partition_state() {
         assert!(explanation["error"].as_str().unwrap().contains(expected), "{explanation}");
     }
 }
+
+#[test]
+fn snapshot_has_the_lag_without_deleted_records() {
+    let mut engine = Engine::default();
+    let session = open(&mut engine, "topic t")["session"].take();
+    play(&mut engine, &session, "producer p\nconsumer m group=g");
+    play(&mut engine, &session, "produce p a b c\ncommit m t-0 offset=0\ndelete-records t-0 before=2");
+    let snapshot = send_ok(&mut engine, json!({ "op": "look", "session": session }));
+    assert_eq!(snapshot["groups"][0]["lags"], json!([{ "topic": "t", "partition": 0, "remaining": 1 }]));
+}

@@ -47,6 +47,7 @@ fn step_details_contain_metrics_and_groups_after_that_step() {
     assert_eq!(metric(&produced, "MessagesInPerSec")["value"], 2.0);
     assert_eq!(produced["groups"], json!([]));
     assert_eq!(committed["groups"][0]["offsets"], json!([{ "topic": "t", "partition": 0, "offset": 2 }]));
+    assert_eq!(committed["groups"][0]["lags"], json!([{ "topic": "t", "partition": 0, "remaining": 0 }]));
     let lag = &metric(&committed, "kafka_consumergroup_lag")["series"][0];
     assert_eq!((&lag["value"], &lag["tags"]["consumergroup"]), (&json!(0.0), &json!("readers")));
 }

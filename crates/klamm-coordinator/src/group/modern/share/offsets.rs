@@ -18,6 +18,7 @@ use crate::group::shard::Shard;
 use crate::host::EndOffsets;
 use crate::host::Host;
 use crate::share_coordinator::key::SharePartitionKey;
+use crate::share_coordinator::progress::{has_computable_lag, lag};
 use crate::share_coordinator::request::{ShareStateRequest, ShareStateResult};
 use crate::share_coordinator::state::UNINITIALIZED_START_OFFSET;
 
@@ -64,8 +65,7 @@ fn describe(
     match end {
         None => known(described),
         Some(Ok(end)) => {
-            let offset_span = end.wrapping_sub(result.start_offset);
-            known(described).with_lag(offset_span.wrapping_sub(result.delivery_complete_count.into()))
+            known(described).with_lag(lag(result.start_offset, result.delivery_complete_count, end))
         }
         Some(Err(error)) => {
             let message = format!("Failed to fetch the end offset of the partition: {error}.");
@@ -74,16 +74,14 @@ fn describe(
     }
 }
 
-/// Returns the partitions whose lag can be computed, which requires a known start offset and
-/// delivery complete count (`shouldComputeSharePartitionLag`).
+/// Returns the partitions whose lag can be computed.
 pub(crate) fn partitions_with_computable_lag(
     host: &dyn Host,
     results: &PersisterResults,
 ) -> SortedSet<TopicPartition> {
     let is_known = |result: &ShareStateResult| {
         result.error == ErrorCode::None
-            && result.start_offset != UNINITIALIZED_START_OFFSET
-            && result.delivery_complete_count != -1
+            && has_computable_lag(result.start_offset, result.delivery_complete_count)
     };
     let known = results.iter().filter(|(_, result)| is_known(result));
     known.filter_map(|(key, _)| partition_name(host, key)).collect()

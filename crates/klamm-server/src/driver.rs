@@ -6,6 +6,7 @@ mod idle;
 mod listeners;
 mod overrides;
 mod progress;
+mod recipes;
 mod recording;
 mod routing;
 

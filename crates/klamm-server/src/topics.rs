@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_common::config::{suggest_key, topic_key};
-use klamm_metadata::{ConfigResource, PartitionRegistration};
+use klamm_metadata::PartitionRegistration;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
@@ -16,6 +16,7 @@ use klamm_wire::messages::{
     BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, ResponseKind, TopicName,
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+use klamm_world::recipe::{RecreationStage, TopicDefinition};
 use klamm_world::{NodeRole, NodeState, World};
 use tokio::time::timeout;
 
@@ -69,8 +70,7 @@ pub(crate) async fn add(
     wait_until_ready(driver, topic, created, deadline).await
 }
 
-/// Creates a deleted topic again, and waits until each partition has a leader. If a client has
-/// created it meanwhile, possibly with the default settings, that topic is replaced.
+/// Runs the [stages](RecreationStage) that follow the deletion of a topic that is being recreated.
 pub(crate) async fn restore(
     driver: &Arc<Driver>,
     layout: &TopicLayout,
@@ -78,14 +78,22 @@ pub(crate) async fn restore(
 ) -> Result<(), StartError> {
     let topic = &layout.spec;
     let created = async {
+        let mut stage = RecreationStage::Create;
         loop {
-            let results = send_to_live_broker(driver, layout.creatable()).await?;
-            if results.iter().all(|result| result.error_code != ErrorCode::TopicAlreadyExists.code()) {
-                return results
-                    .iter()
-                    .try_for_each(|result| check_created(std::slice::from_ref(topic), result));
+            let mut results = Vec::new();
+            match stage {
+                RecreationStage::Delete => delete(driver, &topic.name, deadline).await?,
+                RecreationStage::Create => results = send_to_live_broker(driver, layout.creatable()).await?,
+                RecreationStage::AwaitReady => return Ok(()),
             }
-            delete(driver, &topic.name, deadline).await?;
+            match stage.after(results.first().map_or(ErrorCode::None, error_of)) {
+                Some(next) => stage = next,
+                None => {
+                    return results
+                        .iter()
+                        .try_for_each(|result| check_created(std::slice::from_ref(topic), result));
+                }
+            }
         }
     };
     wait_until_ready(driver, topic, created, deadline).await
@@ -172,7 +180,7 @@ pub(crate) async fn add_partition(
         .unwrap_or_else(|_| Err(failed(format!("{} {deadline:?}", FailureReason::TopicNotReady))))
 }
 
-/// What is needed to create an existing topic again.
+/// A [`TopicDefinition`] in the terms of a CreateTopics request.
 #[derive(Debug)]
 pub(crate) struct TopicLayout {
     pub(crate) spec: TopicSpec,
@@ -189,18 +197,16 @@ impl TopicLayout {
 
 /// Returns the layout and the configuration of an existing topic.
 pub(crate) fn describe(world: &World, name: &str) -> Option<TopicLayout> {
-    let metadata = world.metadata()?;
+    let definition = TopicDefinition::of(world.metadata()?, name)?;
     let mut assignments = Vec::new();
-    for (index, partition) in metadata.topics.by_name(name)?.iter() {
-        let brokers = partition.replicas.iter().map(|replica| BrokerId(replica.0)).collect();
+    for (index, replicas) in (0..).zip(&definition.replicas) {
+        let brokers = replicas.iter().map(|replica| BrokerId(replica.0)).collect();
         assignments
             .push(CreatableReplicaAssignment::default().with_partition_index(index).with_broker_ids(brokers));
     }
     let replicas = assignments.first()?.broker_ids.len();
     let mut spec = TopicSpec::new(name, assignments.len().try_into().ok()?, replicas.try_into().ok()?);
-    for (key, value) in metadata.configs.get(&ConfigResource::topic(name.to_owned())).into_iter().flatten() {
-        spec = spec.config(&**key, &**value);
-    }
+    spec.config.extend(definition.configs);
     Some(TopicLayout { spec, assignments })
 }
 
@@ -256,9 +262,13 @@ async fn send_create_topics(
     }
 }
 
+fn error_of(result: &CreatableTopicResult) -> ErrorCode {
+    ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError)
+}
+
 /// Converts one topic's result to an error with Kafka's message and a hint, unless it was created.
 fn check_created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), StartError> {
-    let error = ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError);
+    let error = error_of(result);
     if error == ErrorCode::None {
         return Ok(());
     }

@@ -9,6 +9,7 @@
 //! - The top-level modules are components that do not depend on `World`: the schedule and its
 //!   events, the network, a node with its clocks and inbox, and client connections.
 //! - [`fault`] defines the faults. `world/fault/` applies them.
+//! - `recipe/` defines the stages of a rolling restart, a failover and the recreation of a topic.
 //! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state, and `explain/`
 //!   explains it.
 //! - [`invariant`] checks a world from the outside after each step.
@@ -34,6 +35,8 @@ mod node;
 #[doc(hidden)]
 pub mod observer;
 mod quorum;
+#[doc(hidden)]
+pub mod recipe;
 pub mod recording;
 #[doc(hidden)]
 pub mod request_list;

@@ -29,7 +29,7 @@ impl Planner<'_> {
             self.report_error("a load is limited to 1000 records per second", span, "must be at least 1ms");
         }
         let during = line.prop_time("during");
-        self.names.loads.insert(client.clone(), during.is_none());
+        self.names.loads.insert(client.clone());
         let mut partitions = 1;
         let to = if let Some(topic) = line.prop_text("topic") {
             if let Some(to) = line.get("to") {
@@ -53,7 +53,6 @@ impl Planner<'_> {
 
     pub(super) fn end_load(&mut self, line: &Line) -> Option<Step> {
         let client = self.resolve_load_producer(line)?;
-        self.names.loads.insert(client.clone(), false);
         let wait = line.prop_flag("wait").unwrap_or(true);
         if let Some(within) = line.get("within").filter(|_| !wait) {
             self.report_error("`within` has no effect with `wait=#false`", within.span, "remove one of them");
@@ -70,7 +69,7 @@ impl Planner<'_> {
     /// Resolves the producer in the first argument, which must have started a load.
     fn resolve_load_producer(&mut self, line: &Line) -> Option<String> {
         let client = self.resolve_producer(line)?;
-        if self.names.loads.contains_key(&client) {
+        if self.names.loads.contains(&client) {
             return Some(client);
         }
         let span = line.args.first()?.span;
@@ -78,22 +77,5 @@ impl Planner<'_> {
             ScenarioError::new(format!("`{client}` has no background load"), span, "no load was started");
         self.diagnostics.push(diagnostic.help(format!("start one first with `load {client}`")));
         None
-    }
-
-    /// Rejects `settle` during an unbounded load, because the replicas of a growing log never
-    /// converge.
-    pub(super) fn check_can_settle(&mut self, line: &Line) {
-        let running =
-            self.names.loads.iter().find(|(_, is_running)| **is_running).map(|(client, _)| client.clone());
-        if let Some(client) = running {
-            self.diagnostics.push(
-                ScenarioError::new(
-                    format!("the load of `{client}` is still running"),
-                    line.span,
-                    "the cluster cannot settle",
-                )
-                .help(format!("stop it first with `end-load {client}`")),
-            );
-        }
     }
 }

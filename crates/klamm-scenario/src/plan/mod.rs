@@ -87,9 +87,8 @@ pub(crate) struct Symbols {
     combined: klamm_world::CombinedNodes,
     topics: SortedMap<String, i32>,
     producers: SortedMap<String, SentRecords>,
-    /// The producers that have run a background load, and whether an unbounded one is still
-    /// running.
-    loads: SortedMap<String, bool>,
+    /// The producers that have run a background load.
+    loads: SortedSet<String>,
     /// The transactional producers.
     transactional: SortedSet<String>,
     consumers: SortedSet<String>,

@@ -131,10 +131,7 @@ impl Planner<'_> {
                 self.repeat(line);
                 return None;
             }
-            "settle" => {
-                self.check_can_settle(line);
-                Step::Settle(line.prop_time("within").unwrap_or(Duration::from_secs(60)))
-            }
+            "settle" => Step::Settle(line.prop_time("within").unwrap_or(Duration::from_secs(60))),
             "heartbeat" => self.member_request(line)?,
             "commit" if line.get("generation").is_some() => self.member_request(line)?,
             "subscribe" | "unsubscribe" | "assign" | "poll" | "seek" | "commit" | "fetch-from"

@@ -141,7 +141,7 @@ impl<T: Backend> Runner<T> {
                 }
             }
             Step::Settle(within) => {
-                if !self.wait(*within + self.backend.tolerance(), Self::is_settled) {
+                if !self.settle(*within + self.backend.tolerance()) {
                     let unsettled = self.describe_unsettled();
                     return vec![Failure::new("all replicas", "in sync, with identical logs", unsettled)];
                 }

@@ -300,6 +300,41 @@ fn rolling_restart_moves_the_leader_and_keeps_the_records() {
 }
 
 #[test]
+fn rolling_restart_under_a_load_loses_no_record() {
+    for every in ["1ms", "100ms", "500ms", "2s"] {
+        assert_passes(&format!(
+            "topic t replicas=\"1,2,3\" min.insync.replicas=2\nproducer p java-defaults=#true\nload p every={every}\n\
+             rolling-restart\nexpect {{ partition isr=\"1,2,3\"; }}\nend-load p\nexpect {{ load p failed=0 lost=0; }}"
+        ));
+    }
+}
+
+#[test]
+fn rolling_restart_leaves_the_partitions_without_traffic_settled() {
+    assert_passes(
+        "topic t replicas=\"1,2,3\"\ntopic idle replicas=\"3,2,1\"\nproducer p java-defaults=#true\n\
+         produce p a b to=idle-0\nload p to=t-0\nrolling-restart\n\
+         expect { replica 1 2 3 of=idle-0 log-end=2 high-watermark=2; }",
+    );
+}
+
+#[test]
+fn settle_waits_for_the_end_of_a_load_that_ends_in_time() {
+    assert_passes(&format!(
+        "{TOPIC}load p during=5s\nadvance 1s\nsettle\nexpect {{ load p at-least=50; same-logs 1 2 3; }}"
+    ));
+}
+
+#[test]
+fn settle_under_a_load_waits_for_a_replica_that_is_behind() {
+    let steps = format!("{TOPIC}producer q acks=1\nload q\nadvance 1s\nhold-fetches 3\nadvance 1s\n");
+    failure_of(&format!("{steps}settle"));
+    assert_passes(&format!(
+        "{steps}advance 1m\nrelease-fetches\nsettle\nexpect {{ partition isr=\"1,2,3\"; }}"
+    ));
+}
+
+#[test]
 fn topic_is_recreated_although_a_client_auto_creates_it() {
     assert_passes(
         "config auto.create.topics.enable=#true\ntopic t partitions=2 replicas=\"1,2,3\"\nconsumer m group=g\n\

@@ -189,7 +189,6 @@ fn invalid_load_and_offset_steps_are_rejected_before_running() {
     for (lines, text) in [
         ("load p every=1us", "a load is limited to 1000 records per second; "),
         ("end-load p", "`p` has no background load; start one first with `load p`"),
-        ("load p\nsettle", "the load of `p` is still running; stop it first with `end-load p`"),
         (
             "producer x transactional-id=X\nload x",
             "`x` is a transactional producer; use a separate producer without `transactional-id` for \

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_world::fault::NodeFault;
-use klamm_world::{Fault, FaultError};
+use klamm_world::FaultError;
+use klamm_world::recipe::{self, ObservedCluster as _};
 use tokio::time::timeout;
 
 use super::{Core, NodeError, Server};
@@ -52,17 +52,18 @@ impl Core {
         partition: &TopicPartition,
         deadline: Duration,
     ) -> Result<NodeId, FailOverError> {
-        let old = self.driver.with("fail over", |state| {
+        let stage = self.driver.with("fail over", |state| {
             check_running(state)?;
-            let leader = state.world.check_fail_over(partition)?;
-            state.end_broker_role(leader, false);
-            state.inject(Fault::Node { node: leader, fault: NodeFault::ExpireSession })?;
-            Ok::<_, FailOverError>(leader)
+            let stage = recipe::fail_over(partition, state.world.check_fail_over(partition)?);
+            state.apply_actions(&stage.actions)?;
+            Ok::<_, FailOverError>(stage)
         })?;
+        let old = stage.broker;
         self.until_listening(old, false).await;
-        let elected = self.driver.wait_for("fail over", |state| {
-            let status = state.world.partition(&partition.topic, partition.partition);
-            check_running(state).map(|()| status?.new_leader(old)).transpose()
+        let elected = self.driver.wait_for("fail over", |state| match check_running(state) {
+            Ok(()) if stage.until.is_met(&state.world) => state.world.new_leader(partition, old).map(Ok),
+            Ok(()) => None,
+            Err(error) => Some(Err(error)),
         });
         timeout(deadline, elected).await.unwrap_or_else(|_| {
             let message = self.driver.inspect("fail over", |state| timeout_message(state, partition, old));

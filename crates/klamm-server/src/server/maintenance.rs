@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_world::recipe::{self, ObservedCluster as _};
 use klamm_world::{Command, NodeRole, NodeState, World};
 use tokio::time::timeout;
 
 use super::Server;
-use super::restore::is_in_sync;
+use super::restore::has_recovered;
 use crate::config::settings::StartError;
 use crate::driver::Driver;
 use crate::error_phrase::{FailedChange, FailureReason};
@@ -47,7 +48,7 @@ impl Server {
             for node in nodes.iter().filter(|node| !node.up) {
                 self.command(Command::Start(node.node));
             }
-            let in_sync = self.wait_for(deadline, |world| is_in_sync(world).then_some(())).await;
+            let in_sync = self.wait_for(deadline, |world| has_recovered(world).then_some(())).await;
             in_sync
                 .ok_or_else(|| not_in_sync(&self.core.driver, "starting the stopped brokers", deadline))?;
         }
@@ -69,18 +70,20 @@ impl Server {
 }
 
 pub(crate) async fn rolling_restart(driver: &Arc<Driver>, deadline: Duration) -> Result<(), StartError> {
-    let brokers = driver.inspect("restart", |state| state.world.settings().brokers.clone());
-    for node in brokers.into_iter().map(|broker| broker.node) {
-        let restart = async {
-            driver.with("restart", |state| state.end_broker_role(node, true));
-            driver.wait_for("restart", |state| (!state.world.is_up(node)).then_some(())).await;
-            driver.with("restart", |state| state.command(Command::Start(node)));
-            driver.wait_for("restart", |state| is_in_sync(&state.world).then_some(())).await;
-        };
-        let restarted = timeout(deadline, restart).await;
-        restarted.map_err(|_| not_in_sync(driver, &format!("restarting broker {node}"), deadline))?;
+    let brokers = driver.inspect("restart", |state| state.world.brokers());
+    for stage in recipe::rolling_restart(&brokers) {
+        let applied = driver.with("restart", |state| state.apply_actions(&stage.actions));
+        applied
+            .map_err(|error| StartError::Settings(format!("{}: {error}", FailedChange::RollingRestart)))?;
+        let is_met = driver.wait_for("restart", |state| stage.until.is_met(&state.world).then_some(()));
+        let timed_out = |_| not_in_sync(driver, &format!("restarting broker {}", stage.broker), deadline);
+        timeout(deadline, is_met).await.map_err(timed_out)?;
     }
-    Ok(())
+    // The caller's next request may go to any broker.
+    let has_recovered = driver.wait_for("restart", |state| has_recovered(&state.world).then_some(()));
+    timeout(deadline, has_recovered)
+        .await
+        .map_err(|_| not_in_sync(driver, "restarting the brokers", deadline))
 }
 
 fn not_in_sync(driver: &Driver, action: &str, after: Duration) -> StartError {

@@ -7,6 +7,7 @@ use klamm_metadata::{MetadataImage, PartitionRegistration};
 use klamm_wire::messages::ElectLeadersRequest;
 use klamm_wire::{ApiKey, Request};
 use klamm_world::fault::NodeFault;
+use klamm_world::recipe::Condition;
 use klamm_world::{Fault, NodeRole, NodeState, NodeStatus, World};
 use tokio::time::timeout;
 
@@ -108,7 +109,7 @@ impl Core {
         }
         loop {
             // A node that was shutting down stops only now.
-            self.until(|world| is_in_sync(world) || first_stopped(world).is_some()).await?;
+            self.until(|world| has_recovered(world) || first_stopped(world).is_some()).await?;
             if let Some(node) = self.driver.inspect("restore", |state| first_stopped(&state.world)) {
                 self.start_node(node).await?;
             } else if self.driver.inspect("restore", |state| is_restored(&state.world)) {
@@ -160,19 +161,12 @@ fn has_offline_log_dir(world: &World, broker: NodeId) -> bool {
     world.metric("OfflineLogDirectoryCount", Some(broker)).is_ok_and(|metric| metric.value > 0.0)
 }
 
-/// Returns whether all nodes serve requests with the current metadata, and all their replicas are
-/// in the ISR, except those that a reassignment is adding.
-pub(super) fn is_in_sync(world: &World) -> bool {
-    let Some(metadata) = world.metadata().filter(|_| world.is_ready()) else { return false };
-    let is_unfenced = |node| metadata.cluster.broker(node).is_some_and(|broker| !broker.fenced);
-    let has_full_isr = |partition: &PartitionRegistration| {
-        let is_expected = |node: &&NodeId| world.is_up(**node) && !partition.adding_replicas.contains(node);
-        let mut expected = partition.replicas.iter().filter(is_expected);
-        partition.has_leader() && expected.all(|node| partition.isr.contains(node))
-    };
-    world.metadata_known() >= metadata.provenance.last_contained_offset
-        && world.settings().brokers.iter().all(|broker| is_unfenced(broker.node))
-        && all_partitions(metadata, has_full_isr)
+/// Returns whether all nodes serve requests with the current metadata, and all replicas are
+/// [in sync](Condition::InSync).
+pub(super) fn has_recovered(world: &World) -> bool {
+    let is_known =
+        |metadata: &MetadataImage| world.metadata_known() >= metadata.provenance.last_contained_offset;
+    world.is_ready() && world.metadata().is_some_and(is_known) && Condition::InSync.is_met(world)
 }
 
 /// Returns whether the cluster is in sync and no preferred leader is waiting to be elected.
@@ -180,7 +174,7 @@ fn is_restored(world: &World) -> bool {
     let has_preferred_leader = |partition: &PartitionRegistration| {
         partition.replicas.first().is_none_or(|it| *it == partition.leader || !partition.isr.contains(it))
     };
-    is_in_sync(world) && world.metadata().is_some_and(|image| all_partitions(image, has_preferred_leader))
+    has_recovered(world) && world.metadata().is_some_and(|image| all_partitions(image, has_preferred_leader))
 }
 
 fn all_partitions(metadata: &MetadataImage, condition: impl Fn(&PartitionRegistration) -> bool) -> bool {

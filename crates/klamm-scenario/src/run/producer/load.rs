@@ -158,6 +158,12 @@ impl Producer {
         self.load.running = None;
     }
 
+    /// Returns the time at which the load ends by itself, which is [`Timestamp::MAX`] without
+    /// `during`. Returns `None` if no load is running.
+    pub(crate) fn load_end(&self) -> Option<Timestamp> {
+        self.load.running.as_ref().map(|running| running.until.unwrap_or(Timestamp::MAX))
+    }
+
     /// Returns the number of load records that have no result yet.
     pub(crate) fn pending_load_records(&self) -> usize {
         let pending = |batch: &&Batch| batch.is_load && !matches!(batch.state, State::Done(_));

@@ -26,6 +26,8 @@ use crate::sockets::{DEFAULT_CLIENT_ID, Sockets, address_of};
 
 /// The least time between two polls while a step waits.
 const POLL_INTERVAL: Duration = Duration::from_micros(500);
+/// The time between two polls while a jump of the clock waits for a response.
+const RESPONSE_POLL_INTERVAL: Duration = Duration::from_micros(50);
 /// The longest time for which a step waits without checking whether it was cancelled.
 const MAX_PAUSE: Duration = Duration::from_millis(250);
 /// The precision of the timeout of a wait for a change.
@@ -55,6 +57,7 @@ pub struct AttachedBackend {
     changes: Option<Changes>,
     /// The last time at which a step sent a request or noticed a change.
     last_activity: Instant,
+    attached_at: Instant,
     pub(crate) has_application: bool,
     own_requests: OwnRequests,
     findings: RefCell<Option<RecentFindings>>,
@@ -110,6 +113,7 @@ impl AttachedBackend {
             skipped: Duration::ZERO,
             changes: None,
             last_activity: Instant::now(),
+            attached_at: Instant::now(),
             has_application: false,
             own_requests: OwnRequests::default(),
             findings: RefCell::default(),
@@ -243,10 +247,25 @@ impl Backend for AttachedBackend {
         true
     }
 
-    fn jump_to(&mut self, to: Timestamp) -> bool {
-        if self.has_application {
-            return false;
+    fn real_time(&self) -> Option<Duration> {
+        (!self.has_application).then(|| self.attached_at.elapsed())
+    }
+
+    fn await_response(&mut self, timeout: Duration) -> bool {
+        let started_at = Instant::now();
+        loop {
+            self.poll();
+            if self.sockets.take_has_received() {
+                return true;
+            }
+            if started_at.elapsed() >= timeout {
+                return false;
+            }
+            std::thread::sleep(RESPONSE_POLL_INTERVAL);
         }
+    }
+
+    fn jump_to(&mut self, to: Timestamp) -> bool {
         let cancelled = &self.cancelled;
         self.server.advance_clock_while(to.since(self.now()), || !cancelled.load(Ordering::Relaxed));
         self.poll();

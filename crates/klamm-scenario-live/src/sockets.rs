@@ -38,6 +38,7 @@ pub struct Sockets {
     next_ticket: u64,
     next_connection: u64,
     outcomes: SortedMap<Ticket, RequestOutcome>,
+    has_received: bool,
 }
 
 #[derive(Debug)]
@@ -185,7 +186,13 @@ impl Sockets {
             any = true;
             self.close(client, broker);
         }
+        self.has_received |= any;
         any
+    }
+
+    /// Returns `true` if any poll has received something since the last call.
+    pub(crate) fn take_has_received(&mut self) -> bool {
+        std::mem::take(&mut self.has_received)
     }
 
     /// Returns the number of a client's connection to a broker.

@@ -99,9 +99,20 @@ pub trait Backend: Transport {
     /// Skips idle time, if possible, up to the next event or `end`. Events at the new time have not
     /// run yet.
     fn skip(&mut self, _end: Timestamp) {}
-    /// Jumps the clock to `to` and runs everything that is due by then. Returns `false`, without
-    /// any effect, if the backend can only advance step by step.
+    /// Returns the real time since an arbitrary moment, if the cluster's clock can jump. Returns
+    /// `None` if the backend can only advance step by step.
+    fn real_time(&self) -> Option<Duration> {
+        None
+    }
+    /// Jumps the clock to `to` and runs everything that is due by then. Returns `false` if the
+    /// steps were cancelled. It is called only on a backend that has a [`Backend::real_time`].
     fn jump_to(&mut self, _to: Timestamp) -> bool {
+        false
+    }
+    /// Waits in real time, without advancing a paused clock, until a client has received something
+    /// since the last call. Returns `false` on timeout. It is called only on a backend that has a
+    /// [`Backend::real_time`].
+    fn await_response(&mut self, _timeout: Duration) -> bool {
         false
     }
     /// Returns `true` if the steps were cancelled. The time then jumps to `until` without running

@@ -271,3 +271,70 @@ fn step_clients_authenticate_to_secured_cluster() {
         api.run_steps("producer p\nproduce p a");
     }
 }
+
+/// Returns the lines that the step at `index` has reported about the clients.
+fn client_results(outcome: &Value, index: usize) -> String {
+    outcome["steps"][index]["client_results"].to_string()
+}
+
+#[test]
+fn advance_keeps_pace_with_a_load() {
+    for pause in [false, true] {
+        let api = Api::start(&["--topic", "t:1:3"]);
+        if pause {
+            api.post("/v1/clock/pause");
+        }
+        let outcome = api.run_steps(
+            "producer p java-defaults=#true\nload p every=1s size=50000\nadvance 3m\nend-load p\n\
+             expect { load p at-least=180 failed=0 lost=0; }",
+        );
+        assert!(!client_results(&outcome, 2).contains("jumped"), "{outcome:#}");
+    }
+}
+
+#[test]
+fn advance_keeps_pace_with_a_load_that_waits_for_the_isr_to_shrink() {
+    let api = Api::start(&["--topic", "t:1:3", "--config", "broker.session.timeout.ms=3000"]);
+    let follower = &api.get("/v1/topics/t/partitions/0")["replicas"][2];
+    api.post("/v1/clock/pause");
+    api.run_steps(&format!(
+        "producer p java-defaults=#true\nload p every=1s\nadvance 2s\ncrash {follower}\nadvance 3m\nend-load p\n\
+         expect {{ load p at-least=182 failed=0 lost=0; }}"
+    ));
+}
+
+#[test]
+fn advance_jumps_and_says_so_when_it_cannot_keep_pace_with_a_load() {
+    let api = Api::start(&["--topic", "t:1:3"]);
+    let outcome = api.run_steps("producer p\nload p every=1ms during=5m\nadvance 5m");
+    assert!(
+        client_results(&outcome, 2).contains("for 5 s of real time, and jumped the remaining"),
+        "{outcome:#}"
+    );
+}
+
+#[test]
+fn advance_warns_when_it_expires_the_session_of_a_real_consumer() {
+    if toolchain::skip("control", &["kcat"]) {
+        return;
+    }
+    let api = Api::start(&["--topic", "orders:1:3", "--config", "group.initial.rebalance.delay.ms=0"]);
+    let mut kcat = Command::new("kcat");
+    kcat.args(["-b", api.serve.bootstrap(), "-G", "billing", "orders"]);
+    let name = format!("kcat-{}", api.serve.pid());
+    let _consumer = process::Running::start(&name, kcat, &workspace::cache().join("logs")).unwrap();
+    api.run_steps("expect-eventually { group billing state=Stable; }");
+    assert!(!client_results(&api.run_steps("advance 5s"), 0).contains("warning"));
+    let results = client_results(&api.run_steps("advance 1h"), 0);
+    assert!(results.contains("expired the session of 1 member of group billing"), "{results}");
+}
+
+#[test]
+fn advance_does_not_warn_of_a_consumer_that_a_step_has_killed() {
+    let api = Api::start(&["--topic", "t:1:3", "--config", "group.initial.rebalance.delay.ms=0"]);
+    let outcome = api.run_steps(
+        "consumer m group=g\nsubscribe m t\npoll m within=1s\nkill-consumer m\nadvance 1m\n\
+         expect { group g state=Empty; }",
+    );
+    assert!(!client_results(&outcome, 4).contains("warning"), "{outcome:#}");
+}

@@ -6,6 +6,7 @@ pub(crate) mod analyzed;
 mod blocked;
 mod check;
 mod checkpoints;
+mod clock_jump;
 mod consumer;
 mod coordinators;
 mod dispatch;

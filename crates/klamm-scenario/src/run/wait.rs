@@ -74,26 +74,6 @@ impl<T: Backend> Runner<T> {
         while self.tick(until) {}
     }
 
-    /// Jumps the clock forward, if the backend supports that. Returns `false` if the time must
-    /// really elapse.
-    pub(super) fn jump_clock(&mut self, time: Duration) -> bool {
-        let mut now = self.backend.now();
-        let until = now + time;
-        // Real time also passes meanwhile: do not skip deadlines that became due since the clients
-        // were last polled.
-        loop {
-            let to = self.next_client_deadline_after(now, until).unwrap_or(until);
-            if !self.backend.jump_to(to) {
-                return false;
-            }
-            now = self.backend.now();
-            self.poll_clients();
-            if now >= until {
-                return true;
-            }
-        }
-    }
-
     /// Returns the time by which the steps may be late, because they share an application's clock.
     pub(super) fn clock_tolerance(&self) -> Duration {
         if self.backend.has_application() { self.backend.tolerance() } else { Duration::ZERO }

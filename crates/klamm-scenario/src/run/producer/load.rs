@@ -164,6 +164,17 @@ impl Producer {
         self.load.running.as_ref().map(|running| running.until.unwrap_or(Timestamp::MAX))
     }
 
+    /// Returns the time at which the load's next record is due.
+    pub(crate) fn next_load_record_at(&self) -> Option<Timestamp> {
+        self.load.next_at()
+    }
+
+    /// Returns `true` if a load record waits for a broker's response, and not only for a timer.
+    pub(crate) fn has_load_in_flight(&self) -> bool {
+        let is_in_flight = |batch: &Batch| !matches!(batch.state, State::Waiting(_) | State::Done(_));
+        self.batches.iter().any(|batch| batch.is_load && is_in_flight(batch))
+    }
+
     /// Returns the number of load records that have no result yet.
     pub(crate) fn pending_load_records(&self) -> usize {
         let pending = |batch: &&Batch| batch.is_load && !matches!(batch.state, State::Done(_));

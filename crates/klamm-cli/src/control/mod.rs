@@ -47,7 +47,7 @@ impl ControlApi {
         path: &str,
         body: &str,
         timeout: Option<Duration>,
-    ) -> Result<Value, UsageError> {
+    ) -> Result<Response, UsageError> {
         let url = self.url()?;
         let unreachable = |reason: &dyn std::fmt::Display| {
             UsageError(format!(
@@ -64,14 +64,28 @@ impl ControlApi {
         let value: Value = serde_json::from_slice(response.as_bytes())
             .map_err(|_| unreachable(&"the response is not JSON"))?;
         if response.status_code == 200 {
-            return Ok(value);
+            return Ok(Response::Success(value));
         }
         let message = value["message"].as_str().ok_or_else(|| unreachable(&response.reason_phrase))?;
-        if value["error"] != "INVALID_STEPS" {
-            return Err(UsageError(message.to_owned()));
+        Ok(Response::Error {
+            code: value["error"].as_str().unwrap_or_default().to_owned(),
+            message: message.to_owned(),
+        })
+    }
+}
+
+/// A response of the control API.
+enum Response {
+    Success(Value),
+    Error { code: String, message: String },
+}
+
+impl Response {
+    fn into_result(self) -> Result<Value, UsageError> {
+        match self {
+            Self::Success(value) => Ok(value),
+            Self::Error { message, .. } => Err(UsageError(message)),
         }
-        message.lines().for_each(|line| eprintln!("{}", sanitize(line)));
-        Err(UsageError("the steps are invalid, so none has run".to_owned()))
     }
 }
 

@@ -2,11 +2,14 @@
 
 use std::process::ExitCode;
 
+use klamm_explore::text::quote;
+use klamm_scenario::syntax::grammar::{Scope, keyword};
 use minreq::Method;
 
-use super::{ControlApi, elements, print_text};
+use super::{ControlApi, Response, elements, print_text};
+use crate::errors::UsageError;
 use crate::help::HelpLayout as _;
-use crate::output;
+use crate::output::{self, sanitize};
 
 /// Run steps of the scenario language on a running cluster
 ///
@@ -27,7 +30,13 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(Arguments { steps, api }: &Arguments) -> anyhow::Result<ExitCode> {
     // A step can wait for any time.
-    let outcome = api.send(Method::Post, "/v1/steps", &steps.join("\n"), None)?;
+    let outcome = match api.send(Method::Post, "/v1/steps", &steps.join("\n"), None)? {
+        Response::Error { code, message } if code == "INVALID_STEPS" => {
+            message.lines().for_each(|line| eprintln!("{}", sanitize(line)));
+            return Err(invalid_steps(steps, api).into());
+        }
+        response => response.into_result()?,
+    };
     if api.json {
         output::line(&outcome.to_string())?;
     } else {
@@ -40,4 +49,37 @@ pub(crate) fn run(Arguments { steps, api }: &Arguments) -> anyhow::Result<ExitCo
         print_text("", &outcome["message"])?;
     }
     Ok(if outcome["passed"] == true { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Returns the error for invalid steps. It shows the quoted command if the shell has split a step.
+fn invalid_steps(arguments: &[String], api: &ControlApi) -> UsageError {
+    let mut message = "the steps are invalid, so none has run".to_owned();
+    let steps = join_unquoted_steps(arguments);
+    if steps.len() < arguments.len() {
+        let mut command = vec!["klamm step".to_owned()];
+        command.extend(api.url.as_deref().map(|url| format!("--url {}", quote(url))));
+        command.extend(api.json.then(|| "--json".to_owned()));
+        command.extend(steps.iter().map(|step| quote(step)));
+        message +=
+            &format!("; each argument is one step, so put it in quotes: {}", sanitize(&command.join(" ")));
+    }
+    UsageError(message)
+}
+
+/// Joins each argument that is only a keyword with the words that follow it, up to the next step.
+fn join_unquoted_steps(arguments: &[String]) -> Vec<String> {
+    let mut steps: Vec<String> = Vec::new();
+    let mut is_in_unquoted_step = false;
+    for argument in arguments {
+        let is_keyword = keyword(Scope::Step, argument).is_some();
+        let starts_step = is_keyword || argument.contains(char::is_whitespace);
+        match steps.last_mut() {
+            Some(step) if is_in_unquoted_step && !starts_step => step.extend([" ", argument]),
+            _ => {
+                steps.push(argument.clone());
+                is_in_unquoted_step = is_keyword;
+            }
+        }
+    }
+    steps
 }

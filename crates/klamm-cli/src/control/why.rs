@@ -66,7 +66,10 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
     ] {
         query.extend(value.map(|value| format!("{name}={}", utf8_percent_encode(&value, NON_ALPHANUMERIC))));
     }
-    let why = arguments.api.send(Method::Get, &format!("/v1/why?{}", query.join("&")), "", Some(TIMEOUT))?;
+    let why = arguments
+        .api
+        .send(Method::Get, &format!("/v1/why?{}", query.join("&")), "", Some(TIMEOUT))?
+        .into_result()?;
     if arguments.api.json {
         return output::line(&why.to_string());
     }

@@ -23,6 +23,22 @@ fn steps_change_a_running_cluster_and_why_explains_it() {
 }
 
 #[test]
+fn error_for_unquoted_steps_shows_the_quoted_command() {
+    let cluster = KlammProcess::start(&["--http=0"]);
+    let url = cluster.line["http"].as_str().unwrap();
+    let error_of = |steps: &[&str]| {
+        let output = klamm(&[&["step", "--url", url], steps].concat());
+        assert_eq!(output.status.code(), Some(2), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    let error = error_of(&["crash", "1", "advance", "10s", "start 1", "settle"]);
+    let (_, command) = error.split_once("in quotes: ").unwrap();
+    let words = shlex::split(command).unwrap();
+    assert_eq!(words, ["klamm", "step", "--url", url, "crash 1", "advance 10s", "start 1", "settle"]);
+    assert!(!error_of(&["crash 1", "setle"]).contains("in quotes"));
+}
+
+#[test]
 fn missing_address_is_a_usage_error() {
     let output = klamm(&["step", "--url=", "crash 1"]);
     assert_eq!(output.status.code(), Some(2));

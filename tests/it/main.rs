@@ -48,6 +48,7 @@ mod serializers;
 mod serve_shutdown;
 mod share;
 mod simulator;
+mod steady_load;
 mod streams;
 mod studio;
 mod teardown;

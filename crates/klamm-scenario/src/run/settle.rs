@@ -49,13 +49,15 @@ impl<T: Backend> Runner<T> {
         })
     }
 
-    /// Waits until each partition has either settled or received records. Returns `false` on
-    /// timeout.
+    /// Waits until each partition has settled, unless it receives records or needs a stopped
+    /// replica. Returns `false` on timeout.
     pub(super) fn settle_idle_partitions(&mut self, timeout: Duration) -> bool {
         let earlier = self.log_ends();
         self.wait(timeout, |runner| {
             runner.all_partitions(|partition| {
-                runner.is_partition_settled(partition) || runner.has_grown(partition, &earlier)
+                runner.is_partition_settled(partition)
+                    || runner.has_grown(partition, &earlier)
+                    || runner.needs_stopped_replica(partition)
             })
         })
     }
@@ -86,6 +88,13 @@ impl<T: Backend> Runner<T> {
         };
         let has_caught_up = |replica| status.logs.get(replica).is_some_and(|log| log.high_watermark >= end);
         self.has_grown(partition, earlier) && status.isr.iter().all(has_caught_up)
+    }
+
+    /// Returns `true` if a partition has uncommitted records while one of its replicas is down. With
+    /// too small an ISR, the high watermark cannot advance until that replica has started.
+    fn needs_stopped_replica(&self, partition: &TopicPartition) -> bool {
+        let Some(status) = self.in_sync_status(partition) else { return false };
+        status.is_under_replicated() && status.high_watermark() < status.log_end()
     }
 
     fn has_grown(&self, partition: &TopicPartition, earlier: &LogEnds) -> bool {

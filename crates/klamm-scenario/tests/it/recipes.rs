@@ -319,6 +319,14 @@ fn rolling_restart_leaves_the_partitions_without_traffic_settled() {
 }
 
 #[test]
+fn rolling_restart_under_a_load_starts_the_broker_that_the_high_watermark_needs() {
+    assert_passes(
+        "topic t replicas=\"1,2\" min.insync.replicas=2\nproducer p java-defaults=#true\nload p\nadvance 1s\n\
+         crash 2\nadvance 1s\nrolling-restart\nend-load p\nexpect { load p failed=0 lost=0; }",
+    );
+}
+
+#[test]
 fn settle_waits_for_the_end_of_a_load_that_ends_in_time() {
     assert_passes(&format!(
         "{TOPIC}load p during=5s\nadvance 1s\nsettle\nexpect {{ load p at-least=50; same-logs 1 2 3; }}"

@@ -3,7 +3,7 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use klamm_tests::{TIMEOUT, process, toolchain, wait_until, workspace};
+use klamm_tests::{TIMEOUT, clients, process, toolchain, wait_until, workspace};
 use serde_json::{Value, json};
 
 use super::{Api, read};
@@ -315,18 +315,17 @@ fn advance_jumps_and_says_so_when_it_cannot_keep_pace_with_a_load() {
 
 #[test]
 fn advance_warns_when_it_expires_the_session_of_a_real_consumer() {
-    if toolchain::skip("control", &["kcat"]) {
+    if toolchain::skip("confluent-kafka", clients::find("confluent-kafka").unwrap().toolchain()) {
         return;
     }
-    let api = Api::start(&["--topic", "orders:1:3", "--config", "group.initial.rebalance.delay.ms=0"]);
-    let mut kcat = Command::new("kcat");
-    kcat.args(["-b", api.serve.bootstrap(), "-G", "billing", "orders"]);
-    let name = format!("kcat-{}", api.serve.pid());
-    let _consumer = process::Running::start(&name, kcat, &workspace::cache().join("logs")).unwrap();
-    api.run_steps("expect-eventually { group billing state=Stable; }");
+    let api = Api::start(&["--topic", "idle:1:3", "--config", "group.initial.rebalance.delay.ms=0"]);
+    let environment = [("KLAMM_BOOTSTRAP_SERVERS", api.serve.bootstrap())];
+    let _consumer =
+        clients::start_extra_with("confluent-kafka", "idle_consumer.py", &["100"], &environment).unwrap();
+    api.run_steps("expect-eventually within=100s { group idle state=Stable; }");
     assert!(!client_results(&api.run_steps("advance 5s"), 0).contains("warning"));
     let results = client_results(&api.run_steps("advance 1h"), 0);
-    assert!(results.contains("expired the session of 1 member of group billing"), "{results}");
+    assert!(results.contains("expired the session of 1 member of group idle"), "{results}");
 }
 
 #[test]

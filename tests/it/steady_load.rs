@@ -7,6 +7,7 @@ mod cases;
 mod producer;
 
 use std::process::Command;
+use std::sync::{Mutex, PoisonError};
 
 use klamm::Builder;
 use klamm::blocking::Cluster;
@@ -21,12 +22,17 @@ use self::producer::{Library, SteadyProducer};
 /// The number of live clusters that run at the same time. They mostly wait.
 const CONCURRENCY: usize = 12;
 
+/// Keeps the tests of this module from overlapping. A process that is being spawned shares all open
+/// sockets for a moment, which keeps an in-process broker from listening on its port again.
+static ONE_TEST_AT_A_TIME: Mutex<()> = Mutex::new(());
+
 type Outcome = Result<(), Box<dyn std::error::Error + Send + Sync>>;
 
 /// Runs a check for each case, and reports all failures together.
 fn check_all<T: Sync>(cases: &[T], name: impl Fn(&T) -> &str + Sync, check: impl Fn(&T) -> Outcome + Sync) {
-    let remaining = std::sync::Mutex::new(cases.iter());
-    let failures = std::sync::Mutex::new(Vec::new());
+    let _exclusive = ONE_TEST_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let remaining = Mutex::new(cases.iter());
+    let failures = Mutex::new(Vec::new());
     let next = || remaining.lock().unwrap().next();
     std::thread::scope(|scope| {
         for _ in 0..CONCURRENCY {

@@ -45,7 +45,11 @@ fn case(keyword: &Keyword) -> Case {
         keyword: keyword.name,
         steps: format!("producer p java-defaults=#true\n{steps}"),
         controllers: if keyword.name == "remove-voter" { 3 } else { 1 },
-        config: if keyword.name.ends_with("-acl") { AUTHORIZER } else { &[] },
+        config: match keyword.name {
+            "create-acl" | "delete-acl" => AUTHORIZER,
+            "delete-topic" => &[("auto.create.topics.enable", "false")],
+            _ => &[],
+        },
         serve_options: match keyword.name {
             "wrong-certificate" => &["--secure=ssl", "--listener=PLAIN=127.0.0.1:0"],
             "schema-registry-fault" => &["--schema-registry=0"],

@@ -90,8 +90,8 @@ impl<T: Backend> Runner<T> {
         self.has_grown(partition, earlier) && status.isr.iter().all(has_caught_up)
     }
 
-    /// Returns `true` if a partition has uncommitted records while one of its replicas is down. With
-    /// too small an ISR, the high watermark cannot advance until that replica has started.
+    /// Returns `true` if a partition has uncommitted records while one of its replicas is down.
+    /// With too small an ISR, the high watermark cannot advance until that replica has started.
     fn needs_stopped_replica(&self, partition: &TopicPartition) -> bool {
         let Some(status) = self.in_sync_status(partition) else { return false };
         status.is_under_replicated() && status.high_watermark() < status.log_end()

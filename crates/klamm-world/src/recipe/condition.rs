@@ -5,7 +5,7 @@ use klamm_metadata::{MetadataImage, PartitionRegistration};
 
 use crate::world::World;
 
-/// The state that a [`Condition`] reads. Scenarios also run on Apache Kafka, which has no [`World`].
+/// The state that a [`Condition`] reads. Scenarios also run on Apache Kafka, without a [`World`].
 pub trait ObservedCluster {
     /// Returns all brokers, including those that are down.
     fn brokers(&self) -> Vec<NodeId>;

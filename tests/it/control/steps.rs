@@ -304,6 +304,11 @@ fn advance_keeps_pace_with_a_load_that_waits_for_the_isr_to_shrink() {
 }
 
 #[test]
+fn advance_does_not_time_out_a_record_that_was_just_sent() {
+    Api::start(&["--topic", "t:1:3"]).run_steps("producer p\nsend p a b\nadvance 3m\nawait p a b");
+}
+
+#[test]
 fn advance_jumps_and_says_so_when_it_cannot_keep_pace_with_a_load() {
     let api = Api::start(&["--topic", "t:1:3"]);
     let outcome = api.run_steps("producer p\nload p every=1ms during=5m\nadvance 5m");

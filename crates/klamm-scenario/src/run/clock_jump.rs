@@ -35,7 +35,9 @@ impl<T: Backend> Runner<T> {
         let Some(real_start) = self.backend.real_time() else { return false };
         let mut now = self.backend.now();
         let until = now + duration;
-        let mut pacing = Some(Pacing { real_deadline: real_start + PACING_LIMIT, resume_at: now });
+        let real_deadline = real_start + PACING_LIMIT;
+        self.await_sent_records(real_deadline);
+        let mut pacing = Some(Pacing { real_deadline, resume_at: now });
         let mut expired_members: SortedMap<StrBytes, usize> = SortedMap::new();
         // Real time also passes meanwhile: do not skip deadlines that became due since the clients
         // were last polled.
@@ -65,6 +67,17 @@ impl<T: Backend> Runner<T> {
             self.warn_of_expired_members(&group, count);
         }
         true
+    }
+
+    /// Gives the records of earlier `send` steps the real time to reach the brokers, so that they
+    /// do not time out on their way.
+    fn await_sent_records(&mut self, real_deadline: Duration) {
+        while self.producers.values().any(Producer::has_sent_records_in_flight)
+            && self.backend.real_time() < Some(real_deadline)
+            && self.backend.await_response(RESPONSE_TIMEOUT)
+        {
+            self.poll_clients();
+        }
     }
 
     fn has_active_load(&self) -> bool {

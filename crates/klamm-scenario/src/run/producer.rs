@@ -147,6 +147,13 @@ struct Batch {
     progress: Progress,
 }
 
+impl Batch {
+    /// Returns `true` if the batch waits for a broker's response, and not only for a timer.
+    const fn is_in_flight(&self) -> bool {
+        !matches!(self.state, State::Waiting(_) | State::Done(_))
+    }
+}
+
 #[derive(Debug, Clone)]
 enum State {
     /// Waiting until this time.
@@ -297,6 +304,11 @@ impl Producer {
         let named = self.batches.iter().filter(|batch| !batch.is_load);
         let pending = named.filter(|batch| !matches!(batch.state, State::Done(_)));
         pending.flat_map(|batch| batch.records.clone()).collect()
+    }
+
+    /// Returns `true` if a record that is not the load's waits for a broker's response.
+    pub(super) fn has_sent_records_in_flight(&self) -> bool {
+        self.batches.iter().any(|batch| !batch.is_load && batch.is_in_flight())
     }
 
     /// Returns the partitions of the records that have no result yet, including the load's.

@@ -169,10 +169,9 @@ impl Producer {
         self.load.next_at()
     }
 
-    /// Returns `true` if a load record waits for a broker's response, and not only for a timer.
+    /// Returns `true` if a load record waits for a broker's response.
     pub(crate) fn has_load_in_flight(&self) -> bool {
-        let is_in_flight = |batch: &Batch| !matches!(batch.state, State::Waiting(_) | State::Done(_));
-        self.batches.iter().any(|batch| batch.is_load && is_in_flight(batch))
+        self.batches.iter().any(|batch| batch.is_load && batch.is_in_flight())
     }
 
     /// Returns the number of load records that have no result yet.

@@ -2,7 +2,7 @@
 //! while the broker is down.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{Shutdown, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -143,6 +143,9 @@ pub(crate) async fn run(
                     // An error means that the server is shutting down, which is detected below.
                     let _ = desired.wait_for(|state| *state != ListenerState::Silent).await;
                 }
+                // A child that another thread has just forked would keep the socket listening. Only
+                // Linux supports this call on a listener.
+                let _ = SockRef::from(&listener).shutdown(Shutdown::Both);
             }
             Err(error) => {
                 let message = format!("cannot listen on {}: {}", port.address, explain(&error));

@@ -26,3 +26,23 @@ fn start_fails_while_another_process_listens_on_the_port() {
     block_on(server.start_node(1)).unwrap();
     socket(port);
 }
+
+/// A child process has a copy of each socket between its fork and its exec.
+#[cfg(target_os = "linux")]
+#[test]
+fn node_restarts_while_a_copy_of_its_listening_socket_is_open() {
+    let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
+    let port = server.brokers()[0].port;
+    let mut copies = Vec::new();
+    for entry in std::fs::read_dir("/proc/self/fd").unwrap() {
+        let number = entry.unwrap().file_name().to_str().unwrap().parse().unwrap();
+        // SAFETY: if another test has closed the descriptor, duplicating it only fails.
+        let copy = unsafe { std::os::fd::BorrowedFd::borrow_raw(number) }.try_clone_to_owned();
+        let is_on_port = |socket: &TcpListener| socket.local_addr().is_ok_and(|local| local.port() == port);
+        copies.extend(copy.map(TcpListener::from).ok().filter(is_on_port));
+    }
+    assert!(!copies.is_empty());
+    block_on(server.crash_node(1)).unwrap();
+    block_on(server.start_node(1)).unwrap();
+    socket(port);
+}

@@ -8,7 +8,8 @@ use klamm_explore_plan::{Action, Sighting};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{ApiKey, BatchIter, ErrorCode, Request, StrBytes};
-use klamm_world::fault::{ClusterFault, NodeFault, RequestAction, RequestMatch};
+use klamm_world::fault::{ClusterFault, RequestAction, RequestMatch};
+use klamm_world::recipe;
 use klamm_world::{ClientRequest, Fault, FaultError, FaultId, FaultSpec, Input, World};
 
 use super::sightings::Target;
@@ -144,7 +145,7 @@ fn fail_over(
         let fault = FaultSpec::lose_unreplicated_records(partition);
         state.inject(request.client_id.iter().cloned().fold(fault, FaultSpec::client_id))?;
     } else {
-        crash_and_fence(state, leader)?;
+        state.apply_actions(&recipe::fail_over(&partition, leader).actions)?;
     }
     Ok(leader)
 }
@@ -161,12 +162,7 @@ fn take_down_leader(state: &mut State, partition: &TopicPartition) -> Result<(),
             )));
         }
     }
-    crash_and_fence(state, leader)
-}
-
-fn crash_and_fence(state: &mut State, broker: NodeId) -> Result<(), FaultError> {
-    state.end_broker_role(broker, false);
-    state.inject(Fault::Node { node: broker, fault: NodeFault::ExpireSession }).map(drop)
+    state.apply_actions(&recipe::fail_over(partition, leader).actions)
 }
 
 /// Returns the internal partition whose leader coordinates a request, and another of its replicas.

@@ -4,9 +4,10 @@ use std::process::Command;
 
 use klamm::blocking::Cluster;
 use klamm_tests::{TIMEOUT, clients, process, serve, toolchain};
+use klamm_world::recording::{RecordingReader, replay};
 
 #[test]
-fn run_with_real_clients_replays_to_final_state() {
+fn run_with_real_clients_replays_to_final_state_and_table_of_clients() {
     let names = ["confluent-kafka", "java", "franz-go"];
     let chosen = names.map(|name| clients::find(name).unwrap());
     if chosen.iter().any(|client| toolchain::skip("recording", client.toolchain())) {
@@ -33,6 +34,27 @@ fn run_with_real_clients_replays_to_final_state() {
     for name in names {
         assert!(live.contains(&format!("{name}-")), "the topic of {name} must still exist:\n{live}");
     }
+
+    let table = cluster.look(|world| world.client_table().clone());
+    for name in names {
+        let (mut has_write, mut has_fetch, mut has_commit) = (false, false, false);
+        cluster.look(|world| {
+            for id in table.partitions() {
+                let Some(partition) = id.name(world).filter(|partition| partition.topic.contains(name))
+                else {
+                    continue;
+                };
+                let topic_id = world.metadata().unwrap().topics.id(&partition.topic).unwrap();
+                let mut clients = table.connections().map(|(_, connection)| &connection.identity);
+                has_write |= clients.any(|client| table.latest_write(client, &partition, topic_id).is_some());
+                has_fetch |= table.activities(id).any(|(_, activity)| !activity.fetches.is_empty());
+                has_commit |= table.activities(id).any(|(_, activity)| !activity.commits.is_empty());
+            }
+        });
+        assert!(has_write && has_fetch && has_commit, "{name}: {has_write} {has_fetch} {has_commit}");
+    }
+    let replayed = replay(RecordingReader::start(std::fs::File::open(&file).unwrap()).unwrap()).unwrap();
+    assert!(*replayed.client_table() == table, "the replay has another table of clients");
 
     let mut replay = Command::new(serve::binary().unwrap());
     replay.arg("replay").arg(&file);

@@ -82,8 +82,8 @@ named_enums! {
         /// The record will not be delivered again, and is being written to the group's dead-letter
         /// queue (KIP-1191).
         Archiving => "ARCHIVING",
-        /// The record will not be delivered again: it was rejected, reached the delivery limit, or is
-        /// no longer in the log.
+        /// The record will not be delivered again: it was rejected, reached the delivery limit, or
+        /// is no longer in the log.
         Archived => "ARCHIVED",
     }
 

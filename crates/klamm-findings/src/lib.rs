@@ -40,7 +40,6 @@ use crate::observer::Observer;
 pub use analysis::Analysis;
 pub use analyzer::Analyzer;
 pub use cause::{Cause, Departure, FailedAttempt};
-pub use consumers::ConsumerPosition;
 pub use faults::FiredFault;
 pub use finding::{FailedSend, Finding, FindingKind, Guarantee, Severity, UnknownName};
 pub use fix::FIXES;
@@ -65,17 +64,6 @@ pub fn analyze(recording: impl Read) -> Result<Analysis, RecordingError> {
 /// See [`analyze`].
 pub fn analyze_since(recording: impl Read, since: EventId) -> Result<Analysis, RecordingError> {
     replay_with(recording, &mut Observer::new(since))
-}
-
-/// Like [`analyze`], and also returns how far each consumer has got.
-///
-/// # Errors
-///
-/// See [`analyze`].
-pub fn analyze_with_positions(recording: &[u8]) -> Result<(Analysis, Vec<ConsumerPosition>), RecordingError> {
-    let mut observer = Observer::new(EventId(0));
-    let analysis = replay_with(recording, &mut observer)?;
-    Ok((analysis, observer.consumers.positions(&observer.model)))
 }
 
 fn replay_with(recording: impl Read, observer: &mut Observer) -> Result<Analysis, RecordingError> {

@@ -1,5 +1,6 @@
 //! Findings about transactions: those left open, and producers that did not recover from fencing.
 
+use klamm_common::state::TransactionState;
 use klamm_common::trace::cause::TransactionCause;
 use klamm_common::{ConnectionId, TransactionEvent};
 use klamm_sorted::SortedMap;
@@ -54,7 +55,7 @@ impl Transactions {
             return;
         };
         let Some(state) = self.0.get_mut(transactional_id) else { return };
-        if *to == "Ongoing" {
+        if TransactionState::from_name(to) == Some(TransactionState::Ongoing) {
             state.open_since.get_or_insert(model.now);
         } else if state.open_since.take().is_some()
             && TransactionCause::from_text(cause) == Some(TransactionCause::TimedOut)

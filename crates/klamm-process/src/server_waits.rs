@@ -77,6 +77,9 @@ impl Cluster {
     /// partition with records and no committed offset is not caught up, and neither is a group
     /// that does not exist yet.
     ///
+    /// A record that was acknowledged with `acks=1` can still be above the high watermark. This
+    /// waits for such records for up to three seconds, and then succeeds with a warning.
+    ///
     /// # Errors
     ///
     /// See [`Cluster::wait_until_consuming`].

@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
+use klamm_world::clients::Sequence;
 use klamm_world::fault::NodeFault;
 use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
 use parking_lot::{Mutex, ReentrantMutex, ReentrantMutexGuard};
@@ -25,7 +26,6 @@ use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
 
 use crate::clock::Clock;
-use crate::consumers::Consumers;
 use crate::explore::Explorer;
 use crate::explore::lasting::Lasting;
 use crate::fast::Waits;
@@ -108,7 +108,9 @@ pub(crate) struct State {
     /// The channel to the task that ends an exploration's lasting faults.
     pub(crate) lasting_faults: Option<mpsc::UnboundedSender<Lasting>>,
     pub(crate) waits: Waits,
-    pub(crate) consumers: Consumers,
+    /// The connections that their clients have closed while requests are pending. A recording has
+    /// such a close only after the responses.
+    pub(crate) ended_connections: SortedMap<ConnectionId, Sequence>,
     /// The open connections, each with its node.
     connections: FxHashMap<ConnectionId, (NodeId, Arc<Outbox>)>,
     /// The number of times that a fault has reset each node's client connections.
@@ -161,7 +163,7 @@ impl Driver {
             explorer: None,
             lasting_faults: None,
             waits: Waits::default(),
-            consumers: Consumers::default(),
+            ended_connections: SortedMap::new(),
             connections: FxHashMap::default(),
             resets: SortedMap::new(),
             listening: Vec::new(),
@@ -240,7 +242,7 @@ impl Driver {
         loop {
             let sleep = self.with("timer", |state| {
                 state.input(Input::Tick);
-                while let Some(input) = state.waits.pop_due(state.clock.now()) {
+                while let Some(input) = state.waits.pop_due(&state.world, state.clock.now()) {
                     state.input(input);
                 }
                 state.explored_tick();

@@ -7,7 +7,6 @@
 mod admin;
 mod clock;
 mod config;
-mod consumers;
 mod driver;
 mod error_phrase;
 mod explore;

@@ -6,7 +6,7 @@ mod clock;
 mod explore;
 pub(crate) mod fail_over;
 mod faults;
-mod high_watermark;
+pub(crate) mod high_watermark;
 pub(crate) mod maintenance;
 mod new_address;
 mod nodes;

@@ -45,6 +45,7 @@ impl Clocks {
     }
 
     /// Returns the monotonic clock's reading at world time `now`.
+    #[inline]
     pub(crate) fn monotonic(&self, now: Timestamp) -> Timestamp {
         let reading = now + self.uptime + self.jumped;
         Timestamp(reading.0.saturating_add_signed(self.gained(now)))
@@ -74,6 +75,7 @@ impl Clocks {
     }
 
     /// Returns the wall clock's reading at world time `now`.
+    #[inline]
     pub(crate) fn wall(&self, now: Timestamp) -> WallTime {
         let gained = self.gained(now).div_euclid(1_000_000);
         WallTime(

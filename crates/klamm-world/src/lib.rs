@@ -8,6 +8,7 @@
 //! - `world/` is the event loop. `world/messages.rs` delivers messages between nodes.
 //! - The top-level modules are components that do not depend on `World`: the schedule and its
 //!   events, the network, a node with its clocks and inbox, and client connections.
+//! - `clients/` records what the clients have done, and `wait/` derives a group's progress from it.
 //! - [`fault`] defines the faults. `world/fault/` applies them.
 //! - `recipe/` defines the stages of a rolling restart, a failover and the recreation of a topic.
 //! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state, and `explain/`
@@ -18,6 +19,8 @@
 //! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
 
 mod capture;
+#[doc(hidden)]
+pub mod clients;
 mod clocks;
 mod connection;
 mod event;
@@ -32,6 +35,7 @@ mod livelock;
 mod metrics;
 mod network;
 mod node;
+mod nodes;
 #[doc(hidden)]
 pub mod observer;
 mod quorum;

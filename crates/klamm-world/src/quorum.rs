@@ -8,16 +8,12 @@ use klamm_controller::Controller;
 pub use klamm_controller::QuorumView;
 use klamm_wire::Uuid;
 
-use crate::node::Node;
 use crate::world::World;
 
 impl World {
     /// Iterates over the running controllers.
     pub(crate) fn controllers(&self) -> impl Iterator<Item = (NodeId, &Controller)> {
-        self.slots.iter().filter_map(|slot| match &slot.node {
-            Some(Node::Controller(controller)) => Some((slot.id, &**controller)),
-            _ => None,
-        })
+        self.all_nodes().controllers()
     }
 
     /// Returns each running controller's view of the quorum.

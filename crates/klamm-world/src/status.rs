@@ -6,7 +6,6 @@ use std::fmt;
 use bytes::Bytes;
 use klamm_broker::{Broker, GroupView, LogRecord, ReplicaView, StoredLog};
 use klamm_common::{NodeId, TopicPartition};
-use klamm_controller::Controller;
 use klamm_log::ReadError;
 use klamm_metadata::{LeaderRecoveryState, MetadataImage};
 use klamm_sorted::SortedMap;
@@ -280,12 +279,7 @@ impl World {
     /// one.
     #[doc(hidden)]
     pub fn metadata(&self) -> Option<&MetadataImage> {
-        let recency = |controller: &Controller| {
-            let epoch = if controller.is_active() { controller.epoch() } else { -1 };
-            (epoch, controller.image().provenance.last_contained_offset)
-        };
-        let most = self.controllers().max_by_key(|(_, controller)| recency(controller));
-        most.map(|(_, controller)| controller.image())
+        self.all_nodes().metadata()
     }
 
     /// Returns a partition's status, or `None` if the controller does not know the partition or no
@@ -297,10 +291,7 @@ impl World {
     /// Like [`World::metadata`], but uses the brokers' latest metadata if no controller is running.
     #[doc(hidden)]
     pub fn last_known_metadata(&self) -> Option<&MetadataImage> {
-        self.metadata().or_else(|| {
-            let images = self.slots.iter().filter_map(|slot| self.broker(slot.id)).map(Broker::image);
-            images.max_by_key(|image| image.provenance.last_contained_offset)
-        })
+        self.all_nodes().last_known_metadata()
     }
 
     /// Returns a partition's status according to [`World::last_known_metadata`].
@@ -389,7 +380,7 @@ impl World {
     /// Returns a broker's own view of a replica, or `None` if it is down or has no such replica.
     #[doc(hidden)]
     pub fn replica_view(&self, node: NodeId, partition: &TopicPartition) -> Option<ReplicaView> {
-        Some(self.broker(node)?.inspect().find(|replica| replica.name() == partition)?.view())
+        self.broker(node)?.replica_view(partition)
     }
 
     /// Returns about `max_bytes` of a replica's encoded batches, starting with the one that

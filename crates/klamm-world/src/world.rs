@@ -14,6 +14,7 @@ use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 
 use crate::capture::MessageCapture;
+use crate::clients::{ClientTable, Host};
 use crate::clocks::Clocks;
 use crate::connection::Connections;
 use crate::event::Event;
@@ -23,6 +24,7 @@ use crate::input::{Command, DriverInput, Input, Output};
 use crate::livelock::{Livelock, StepBudget};
 use crate::network::Network;
 use crate::node::Slot;
+use crate::nodes::Nodes;
 use crate::observer::Observer;
 use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
@@ -54,7 +56,9 @@ pub struct World {
     pub(crate) slots: Vec<Slot>,
     pub(crate) network: Network,
     pub(crate) schedule: Schedule<Event>,
+    /// The brokers' side of the clients' connections.
     pub(crate) connections: Connections,
+    pub(crate) client_table: ClientTable,
     /// The simulated clients, ordered by id.
     pub(crate) clients: Vec<Client>,
     next_client: ClientId,
@@ -124,6 +128,7 @@ impl World {
             network: Network::new(settings.seed, settings.link),
             schedule: Schedule::default(),
             connections: Connections::default(),
+            client_table: ClientTable::default(),
             clients: Vec::new(),
             next_client: ClientId(0),
             stopped_clients: VecDeque::new(),
@@ -260,6 +265,7 @@ impl World {
     #[doc(hidden)]
     pub fn listen_to_trace(&mut self, on: bool) {
         self.trace.listen(on);
+        self.client_table.listen(on);
     }
 
     pub(crate) const fn trace_mut(&mut self) -> &mut Trace {
@@ -275,6 +281,7 @@ impl World {
     /// Drains the trace events buffered since the last call. See [`World::listen_to_trace`].
     #[doc(hidden)]
     pub fn take_buffered_events(&mut self) -> Vec<Arc<TraceEvent>> {
+        self.client_table.on_events_taken();
         self.trace.take_buffered_events()
     }
 
@@ -404,6 +411,7 @@ impl World {
         match input {
             Input::Tick | Input::Pass { .. } => {}
             Input::Connect { connection, broker, host, login: sasl_listener } => {
+                self.client_table.on_connect(Nodes(&self.slots), connection, broker, Host::of(&host));
                 self.open_connection(connection, broker, host, sasl_listener, out)
             }
             Input::Certificate { connection, listener, name } => {
@@ -508,8 +516,7 @@ impl World {
             }
             Event::FromExternalClient { request, .. } => self.queue_request(*request, out),
             Event::ToExternalClient { broker, output } => {
-                self.observe_output(broker, &output, None);
-                out.push(output);
+                self.deliver_to_external_client(broker, output, out)
             }
             Event::RejectConnection { broker, connection } => {
                 if self.connections.is_open(connection) {

@@ -89,6 +89,9 @@ impl Cluster {
     /// partition with records and no committed offset is not caught up, and neither is a group
     /// that does not exist yet.
     ///
+    /// A record that was acknowledged with `acks=1` can still be above the high watermark. This
+    /// waits for such records for up to three seconds, and then succeeds with a warning.
+    ///
     /// # Errors
     ///
     /// See [`Cluster::wait_until_consuming`].
@@ -102,7 +105,11 @@ impl Cluster {
     ///
     /// See [`Cluster::wait_until_consuming`].
     pub async fn wait_until_caught_up_for(&self, timeout: Duration, group: &str) -> Result<(), Error> {
-        self.server().wait_until_caught_up(group, timeout).await.map_err(|error| wait_error(error, timeout))
+        let result = self.server().wait_until_caught_up_with_warning(group, timeout).await;
+        if let Some(warning) = result.map_err(|error| wait_error(error, timeout))? {
+            eprintln!("klamm: warning: {warning}");
+        }
+        Ok(())
     }
 }
 

@@ -110,6 +110,12 @@ impl Broker {
             .map(move |(_, partition)| ReplicaInspection { partition, disk })
     }
 
+    /// Returns the view of one replica, or `None` if this broker does not host it.
+    pub fn replica_view(&self, name: &TopicPartition) -> Option<ReplicaView> {
+        let partition = self.components.replica_manager.replicas.by_name(name)?;
+        Some(ReplicaInspection { partition, disk: &*self.components.services.storage.disk }.view())
+    }
+
     /// Returns a counter that changes in every step in which a [`ReplicaView`] of this broker
     /// changed, or a replica was added or removed.
     pub const fn modification_count(&self) -> u64 {

@@ -144,3 +144,21 @@ fn share_group_lag_omits_acknowledged_records() {
     ]);
     cluster.assert_lag(&json!({ "total": 2, "known": 2, "partitions": [2] }));
 }
+
+#[test]
+fn wait_for_a_group_warns_about_unreplicated_records() {
+    let cluster = Cluster::start();
+    cluster.steps(&[
+        "create-topic v replicas=\"1,2\"",
+        "consumer c group=g",
+        "commit c v-0 offset=0",
+        "cut 1 2",
+        "producer quick acks=1",
+        "produce quick a to=v-0",
+    ]);
+    let address = cluster.url().trim_start_matches("http://");
+    let response = http::request(address, "GET /v1/groups/g/caught-up?timeout=50ms", "", b"").unwrap();
+    assert_eq!(response.status, 200);
+    let log = cluster.0.log();
+    assert!(log.contains("v-0 has 1 record above its high watermark"), "{log}");
+}

@@ -5,6 +5,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, StrBytes};
 use klamm_world::World;
+use klamm_world::clients::is_membership_error;
 
 use super::{Consumers, Owner};
 use crate::connections::Sent;
@@ -113,27 +114,14 @@ impl Consumers {
             #[cfg(feature = "activity")]
             progress.journal.on_commit(model, &commit, progress.is_by_consumer(&commit), is_accepted);
             if is_accepted {
-                self.readers.forget_lookups(group, log);
                 progress.on_commit_accepted(commit);
                 continue;
             }
             commit.error = result.copied().flatten();
-            if commit.error.is_some_and(is_rebalance_error) {
+            if commit.error.is_some_and(is_membership_error) {
                 commit.fault = commit.fault.or(rebalance_fault);
             }
             progress.on_commit_failed(commit);
         }
     }
-}
-
-/// Returns `true` if the error means that the group's membership or assignment has changed.
-pub(super) const fn is_rebalance_error(error: ErrorCode) -> bool {
-    matches!(
-        error,
-        ErrorCode::RebalanceInProgress
-            | ErrorCode::IllegalGeneration
-            | ErrorCode::UnknownMemberId
-            | ErrorCode::StaleMemberEpoch
-            | ErrorCode::FencedMemberEpoch
-    )
 }

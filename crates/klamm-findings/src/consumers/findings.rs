@@ -2,8 +2,9 @@
 
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
+use klamm_world::clients::is_membership_error;
 
-use super::commits::{Commit, is_rebalance_error};
+use super::commits::Commit;
 use super::members::Removal;
 use super::progress::{Gap, GapCause, Progress, Redelivery, RedeliveryCause};
 use super::{Consumers, Owner, failing_record};
@@ -134,7 +135,7 @@ impl<'a> Subject<'a> {
                 ErrorCode::RebalanceInProgress if *by_member => {
                     (Cause::CommitDuringRebalance { is_covered }, keep_polling)
                 }
-                _ if is_rebalance_error(error) && *by_member => {
+                _ if is_membership_error(error) && *by_member => {
                     (Cause::CommitAfterMembershipChange { is_covered }, keep_polling)
                 }
                 ErrorCode::UnknownMemberId if fault.is_none() => {
@@ -200,7 +201,7 @@ impl<'a> Subject<'a> {
             redelivery.handover.map_or(Departure::Unknown, |handover| handover.departure(self.model));
         match &redelivery.cause {
             RedeliveryCause::CommitFailed(commit) => {
-                let is_too_late = commit.error.is_some_and(is_rebalance_error)
+                let is_too_late = commit.error.is_some_and(is_membership_error)
                     && redelivery.handover.is_some_and(|handover| handover.at < commit.ended);
                 failed_commit(commit, is_too_late.then_some(departure))
             }
@@ -355,7 +356,7 @@ impl<'a> Subject<'a> {
                 let fix = match commit.error {
                     // A consumer that started on the partition again did continue to poll.
                     _ if self.progress.resumed > commit.at => None,
-                    Some(error) if is_rebalance_error(error) => Some(Fix::KeepPolling),
+                    Some(error) if is_membership_error(error) => Some(Fix::KeepPolling),
                     Some(error) if !error.is_retriable() && commit.fault.is_none() => None,
                     _ if is_last => Some(Fix::RetryCommit),
                     _ => Some(Fix::KeepPolling),

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use klamm_common::state::GroupState;
 use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{ConnectionId, GroupEvent};
-use klamm_sim_client::rules::POLL_TIMEOUT_REASON;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Request, StrBytes};
+use klamm_world::clients::{MemberKey, is_poll_timeout};
 
 use super::handover::SilentLeave;
 use crate::cause::{Cause, Departure};
@@ -17,10 +18,6 @@ use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::library::Library;
 use crate::observer::{Model, Moment};
-
-/// The reasons for leaving that the Java client (`AbstractCoordinator`) and a simulated consumer
-/// send after `max.poll.interval.ms`.
-const POLL_TIMEOUT_REASONS: [&str; 2] = ["poll timeout has expired", POLL_TIMEOUT_REASON];
 
 #[derive(Debug)]
 struct Member {
@@ -143,15 +140,6 @@ impl Group {
     pub(super) fn has_member_on(&self, connection: ConnectionId) -> bool {
         self.members.values().any(|member| member.connection == connection)
     }
-
-    /// Returns the id of the only member that uses a connection, if there is one. Members can share
-    /// a `client.id`.
-    pub(super) fn member_id(&self, client: &StrBytes, connection: Option<ConnectionId>) -> Option<&StrBytes> {
-        let is_same = |member: &Member| member.client == *client && Some(member.connection) == connection;
-        let mut members = self.members.iter().filter(|(_, member)| is_same(member));
-        let (id, _) = members.next()?;
-        members.next().is_none().then_some(id)
-    }
 }
 
 /// The membership of all groups that have had members.
@@ -174,13 +162,9 @@ impl Members {
 
     /// Returns the member that sent a request which extends its session.
     fn sender_of_heartbeat(&mut self, request: &Request) -> Option<&mut Member> {
-        match request {
-            Request::Heartbeat(request) => self.find(&request.group_id, &request.member_id),
-            Request::JoinGroup(request) => self.find(&request.group_id, &request.member_id),
-            Request::ConsumerGroupHeartbeat(request) => self.find(&request.group_id, &request.member_id),
-            Request::StreamsGroupHeartbeat(request) => self.find(&request.group_id, &request.member_id),
-            _ => None,
-        }
+        let key = MemberKey::of(request)
+            .filter(|_| !matches!(request, Request::SyncGroup(_) | Request::OffsetCommit(_)))?;
+        self.find(&key.group, &key.id)
     }
 
     pub(super) fn on_request(&mut self, sent: &Sent) {
@@ -194,7 +178,7 @@ impl Members {
                     if let Some(reason) = leaving.reason.as_ref().filter(|reason| !reason.is_empty())
                         && let Some(member) = self.find(&request.group_id, &leaving.member_id)
                     {
-                        let timed_out = POLL_TIMEOUT_REASONS.iter().any(|known| reason.contains(known));
+                        let timed_out = is_poll_timeout(reason);
                         member.announced =
                             Some(if timed_out { Departure::PollTimeout } else { Departure::Left });
                     }
@@ -258,8 +242,9 @@ impl Members {
             group.rebalanced = model.now;
         }
         match event {
-            GroupEvent::GroupState { group, to: "PreparingRebalance", .. }
-            | GroupEvent::GroupEpochBumped { group, .. } => {
+            GroupEvent::GroupState { to, .. }
+                if GroupState::from_name(to) != Some(GroupState::PreparingRebalance) => {}
+            GroupEvent::GroupState { group, .. } | GroupEvent::GroupEpochBumped { group, .. } => {
                 if let Some(group) = self.groups.get_mut(group) {
                     group.rebalance_fault = fault;
                     group.rebalances.push(model.now);

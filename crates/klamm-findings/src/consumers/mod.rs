@@ -9,7 +9,6 @@ mod commits;
 mod findings;
 mod handover;
 mod members;
-mod position;
 mod progress;
 mod readers;
 
@@ -20,7 +19,6 @@ use klamm_wire::{Compression, Request, Response, StrBytes};
 use klamm_world::World;
 
 use self::members::Members;
-pub use self::position::ConsumerPosition;
 pub(crate) use self::progress::{AcceptedCommit, Received};
 use self::progress::{GapCause, Progress};
 use self::readers::Readers;
@@ -30,9 +28,6 @@ use crate::faults::FaultRef;
 use crate::fix::Fix;
 use crate::logs::{EntryId, LogId};
 use crate::observer::{Model, Moment};
-
-/// The replica id of tools that inspect a log (`FetchRequest.DEBUGGING_CONSUMER_ID`).
-const DEBUGGING_CONSUMER_ID: i32 = -2;
 
 /// The unit that progress is tracked for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,7 +112,7 @@ impl Consumers {
             };
             let start = progress.gaps.iter().find(|gap| matches!(gap.cause, GapCause::NoCommit { .. }));
             reads.push(Read {
-                group: owner.group(),
+                group: owner.group().or(progress.assigned_group.as_ref()),
                 client,
                 log: *log,
                 started: progress.started.unwrap_or_default(),
@@ -145,9 +140,7 @@ impl Consumers {
 
     pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
         match &sent.request {
-            // A tool that inspects the log is not a consumer.
-            Request::Fetch(request) if request.replica_id.0 == DEBUGGING_CONSUMER_ID => {}
-            Request::Fetch(request) => self.on_fetch_request(model, world, sent, request),
+            Request::Fetch(_) => self.on_fetch_request(model, world, sent),
             Request::OffsetCommit(_) | Request::TxnOffsetCommit(_) => {
                 self.on_commit_request(model, world, sent)
             }
@@ -171,9 +164,6 @@ impl Consumers {
             (Request::OffsetCommit(_) | Request::TxnOffsetCommit(_), _) => {
                 self.on_commit_outcome(model, world, sent, other);
             }
-            (Request::OffsetFetch(request), Some(ResponseKind::OffsetFetch(response))) => {
-                self.readers.on_offset_fetch(model, world, sent, (request, response));
-            }
             (Request::ListOffsets(request), Some(ResponseKind::ListOffsets(response))) => {
                 self.readers.on_list_offsets(model, sent, (request, response));
             }
@@ -195,7 +185,6 @@ impl Consumers {
 
     /// Observes that a new leader does not have the records from `offset` onwards.
     pub(crate) fn on_truncation(&mut self, log: LogId, offset: i64, fault: Option<FaultRef>) {
-        self.readers.on_truncation(log, offset);
         for (_, progress) in self.progress.iter_mut().filter(|((_, of), _)| *of == log) {
             progress.truncate(offset, fault);
         }

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use klamm_common::ConnectionId;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Compression, StrBytes};
 
@@ -26,8 +25,6 @@ pub(super) enum Move {
     /// It starts on the partition, at the committed offset if there is one.
     Resume {
         has_commit: bool,
-        /// The connection on which it looked up the committed offset.
-        lookup: Option<ConnectionId>,
     },
     /// It applied `auto.offset.reset`, because its position was below the log start offset.
     Reset {
@@ -142,7 +139,9 @@ pub(super) struct Progress {
     /// The time at which a consumer last started on the partition.
     pub(super) resumed: Moment,
     /// The member id of that consumer, if it is known.
-    member: Option<StrBytes>,
+    pub(super) member: Option<StrBytes>,
+    /// The group of a consumer that has chosen its offset itself.
+    pub(super) assigned_group: Option<StrBytes>,
     /// The highest offset that a consumer has reached.
     pub(super) frontier: Option<i64>,
     /// Set if a truncation lowered `frontier`, with the fault that caused it.
@@ -237,7 +236,7 @@ impl Progress {
         #[cfg(feature = "activity")]
         self.journal.on_fetch(sent, offset, kind, handover);
         match kind {
-            Move::Resume { has_commit, lookup } => {
+            Move::Resume { has_commit } => {
                 let injected = self.rewound_by.take().map(RedeliveryCause::Injected);
                 let cause = injected.unwrap_or_else(|| self.redelivery_cause(offset, group));
                 // Consumers that never commit, such as a test's own, start from the beginning.
@@ -248,7 +247,6 @@ impl Progress {
                     self.redeliveries.push(Redelivery { client, at: sent.at, cause, handover, entries });
                 }
                 self.resumed = sent.at;
-                self.member = group.and_then(|group| group.member_id(&sent.client, lookup)).cloned();
             }
             Move::Seek | Move::Retry => {
                 self.may_repeat = true;
@@ -291,10 +289,10 @@ impl Progress {
     fn gap_cause(&self, kind: Move) -> GapCause {
         match (self.truncation, kind) {
             (Some(fault), _) => GapCause::Truncated(fault),
-            (None, Move::Resume { has_commit: false, .. }) => {
+            (None, Move::Resume { has_commit: false }) => {
                 GapCause::NoCommit { had_committed: self.committed.is_some() }
             }
-            (None, Move::Resume { has_commit: true, .. }) => {
+            (None, Move::Resume { has_commit: true }) => {
                 let by_member = self.committed.as_ref().is_some_and(|commit| commit.by_member);
                 GapCause::Commit { by_consumer: by_member && self.frontier.is_some() }
             }

@@ -249,14 +249,6 @@ impl Groups {
     pub(super) fn members(&self) -> impl Iterator<Item = (&StrBytes, &Member)> {
         self.0.iter().flat_map(|(group, members)| members.iter().map(move |member| (group, member)))
     }
-
-    /// Returns the group that assigned a partition to a client, if only one did.
-    pub(super) fn of_reader(&self, client: &StrBytes, partition: &TopicPartition) -> Option<&StrBytes> {
-        let owners =
-            self.members().filter(|(_, member)| member.client == *client && member.was_assigned(partition));
-        let mut groups = SortedSet::from_iter(owners.map(|(group, _)| group));
-        groups.pop_first().filter(|_| groups.is_empty())
-    }
 }
 
 #[cfg(test)]

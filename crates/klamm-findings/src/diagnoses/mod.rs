@@ -190,11 +190,7 @@ impl Evidence {
         producers: &'a Producers,
         consumers: &'a Consumers,
     ) -> Case<'a> {
-        let mut reads = consumers.reads(model);
-        for read in reads.iter_mut().filter(|read| read.group.is_none()) {
-            read.group = self.groups.of_reader(read.client, &model.logs[read.log].partition);
-        }
-        Case { model, evidence: self, producers, consumers, reads }
+        Case { model, evidence: self, producers, consumers, reads: consumers.reads(model) }
     }
 }
 

@@ -2,6 +2,7 @@
 //! accept.
 
 use klamm_common::ShareEvent;
+use klamm_common::state::RecordState;
 use klamm_common::trace::cause::ShareRecordCause;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
@@ -63,9 +64,9 @@ impl Shares {
                 (group, *first..last + 1, State::Acquired, *deliveries, None)
             }
             ShareEvent::ShareRecordsChanged { group, first, last, state, deliveries, cause, .. } => {
-                let state = match *state {
-                    "AVAILABLE" => State::Released,
-                    "ACKNOWLEDGED" => State::Accepted,
+                let state = match RecordState::from_name(state) {
+                    Some(RecordState::Available) => State::Released,
+                    Some(RecordState::Acknowledged) => State::Accepted,
                     _ => State::Archived,
                 };
                 (group, *first..last + 1, state, *deliveries, ShareRecordCause::from_text(cause))

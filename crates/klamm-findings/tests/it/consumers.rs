@@ -330,8 +330,11 @@ fn consumer_that_repeats_a_fetch_at_the_new_leader_stays_in_its_group() {
     cluster.crash_leader();
     let reader = cluster.connect("billing-1", 2);
     cluster.fetch(reader, 0);
-    let (_, positions) = klamm_findings::analyze_with_positions(&cluster.recording()).unwrap();
-    assert_eq!(Vec::from_iter(positions.iter().map(|position| position.group.as_deref())), [Some("billing")]);
+    let facts = cluster.analyze().facts.join("\n");
+    assert!(facts.contains("billing fetched 1 of the 1 record in orders"), "{facts}");
+    let readers = cluster.world.readers_of(&klamm_common::TopicPartition::new(TOPIC, 0));
+    let billing = vec![klamm_world::clients::Reader::Group("billing".into())];
+    assert_eq!(Vec::from_iter(readers.connections.iter().map(|reach| &reach.readers)), [&billing, &billing]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use klamm_common::state::GroupState;
 use klamm_common::trace::phrases::List;
 use klamm_scenario::ApplicationScenario;
 use klamm_server::{Server, WaitError, block_on};
@@ -114,8 +115,8 @@ fn check_group(server: &Server, group: &str, topic: Option<&str>) -> Result<(), 
             others => format!("no consumer has joined group {group}; the groups are {}", List(others)),
         });
     };
-    if details.view.state != "Stable" {
-        return Err(format!("group {group} is {}", details.view.state));
+    if details.state != GroupState::Stable {
+        return Err(format!("group {group} is {}", details.state));
     }
     // A step may create the others.
     let existing = server.inspect(World::topics);

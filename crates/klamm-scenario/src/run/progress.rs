@@ -2,7 +2,7 @@
 
 use klamm_common::trace::phrases::count;
 use klamm_world::World;
-use klamm_world::wait::{self, NotYet, RecordCounter};
+use klamm_world::wait::{self, LogEnds, NotYet, RecordCounter};
 
 use super::Runner;
 use crate::backend::Backend;
@@ -20,9 +20,15 @@ impl<T: Backend> Runner<T> {
 
     pub(super) fn check_caught_up(&self, group: &str, expected: bool) -> Option<Failure> {
         let actual = self.backend.with_world(|world| {
-            match wait::check_caught_up(world, &[], &group.to_owned().into(), &mut RecordCounter::default()) {
-                Ok(()) if expected => None,
-                Ok(()) => Some("it has committed every record".to_owned()),
+            match wait::check_caught_up(
+                world,
+                &[],
+                &group.to_owned().into(),
+                &LogEnds::default(),
+                &mut RecordCounter::default(),
+            ) {
+                Ok(_) if expected => None,
+                Ok(_) => Some("it has committed every record".to_owned()),
                 Err(NotYet::Blocked(_)) if !expected => None,
                 Err(reason) => Some(describe(world, reason)),
             }

@@ -6,13 +6,14 @@ use std::time::{Duration, Instant};
 
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{ClientAddress, ConnectionId, NodeId};
+use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 use klamm_wire::record::recompress::Codecs;
+use klamm_world::clients::ConsumerUse;
 use klamm_world::fault::{NetworkFault, OUTSIDE};
 use klamm_world::{ClientRequest, DriverInput, Fault, Input, Output};
 
 use super::State;
-use crate::net::lingering::{Consumer, ConsumerUse};
 use crate::net::outbox::{CloseReason, Outbox};
 use crate::net::stream::Ending;
 
@@ -42,7 +43,6 @@ impl State {
             return;
         }
         self.connections.insert(connection, (broker, outbox));
-        self.consumers.on_connect(connection, broker, &host);
         self.input(Input::Connect { connection, broker, host, login: sasl_listener });
     }
 
@@ -71,29 +71,28 @@ impl State {
 
     /// Reports that a connection's client has disconnected.
     pub(crate) fn disconnect(&mut self, connection: ConnectionId) {
-        if let Some((broker, _)) = self.connections.remove(&connection) {
+        if self.connections.remove(&connection).is_some() {
             self.input(Input::Disconnect { connection });
-            self.waits.on_close_by_client(&self.world, connection, broker);
+            self.waits.on_close_by_client(&self.world, connection);
         } else {
-            self.waits.on_close_by_broker(self.world.now(), connection);
+            self.waits.on_close_by_broker(&self.world, connection);
         }
-        self.consumers.on_close(&self.world, connection);
+        self.ended_connections.remove(&connection);
     }
 
     /// Reports that a client has closed a connection that stays open for its pending requests.
     pub(crate) fn end_input(&mut self, connection: ConnectionId) {
-        self.consumers.on_close(&self.world, connection);
+        self.ended_connections.insert(connection, self.world.client_table().now().sequence + 1);
     }
 
     /// Reports that the broker is about to close an idle or invalid connection, whose client may
     /// well be running.
     pub(crate) fn expect_reconnect(&mut self, connection: ConnectionId) {
-        self.waits.on_close_by_broker(self.world.now(), connection);
+        self.waits.on_close_by_broker(&self.world, connection);
     }
 
     /// Handles a request. The caller is the connection's task, which checks its outbox afterwards.
     pub(crate) fn request(&mut self, connection: ConnectionId, request: ClientRequest) {
-        self.consumers.on_request(&self.world, &request);
         self.lock_holder = Some(connection);
         self.input(Input::Request(request));
         self.lock_holder = None;
@@ -162,17 +161,19 @@ impl State {
     }
 
     /// Detaches the connections of the clients that use a group's coordinator from the world.
-    #[expect(clippy::iter_over_hash_type, reason = "the order of the connections does not matter")]
     pub(crate) fn detach_consumers(&mut self) {
-        let mut client_ids = Vec::new();
-        for (_, outbox) in self.connections.values() {
-            if let Some(Consumer { client_id, usage: ConsumerUse::Coordinator }) = outbox.consumer() {
-                client_ids.push(client_id);
+        let table = self.world.client_table();
+        let mut consumers = SortedSet::new();
+        for (id, connection) in table.connections() {
+            if connection.consumer_use == Some(ConsumerUse::Coordinator) && self.connections.contains_key(&id)
+            {
+                consumers.insert(&connection.identity);
             }
         }
-        self.connections.retain(|_, (_, outbox)| {
-            let is_detached =
-                outbox.consumer().is_some_and(|consumer| client_ids.contains(&consumer.client_id));
+        self.connections.retain(|id, (_, outbox)| {
+            let is_detached = table
+                .connection(*id)
+                .is_some_and(|open| open.consumer_use.is_some() && consumers.contains(&open.identity));
             if is_detached {
                 outbox.abort(CloseReason::Detached);
                 self.wakes.push(outbox.clone());

@@ -13,15 +13,14 @@ impl State {
     pub(super) fn route(&mut self, output: Output) {
         match output {
             Output::Response { connection, correlation_id, api_key, api_version, response } => {
-                self.waits.on_response(self.world.now(), connection, correlation_id, &response);
-                self.consumers.on_response(&self.world, connection, correlation_id, &response);
+                self.waits.on_response(&self.world, connection, correlation_id, &response);
                 self.send_reply(
                     connection,
                     Reply::Response { correlation_id, api_key, api_version, response },
                 );
             }
             Output::Damaged { connection, correlation_id, api_key, api_version, response, damage } => {
-                self.waits.on_corrupt_response(self.world.now(), connection);
+                self.waits.on_corrupt_response(&self.world, connection);
                 let reply = Reply::Damaged { correlation_id, api_key, api_version, response, damage };
                 self.send_reply(connection, reply);
             }

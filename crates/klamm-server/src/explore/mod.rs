@@ -21,6 +21,7 @@ use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Request;
+use klamm_world::clients::session_timeout;
 use klamm_world::{ClientRequest, Command, FaultError};
 
 pub(crate) use self::enlarge::Enlargement;
@@ -33,8 +34,6 @@ use crate::config::settings::StartError;
 use crate::driver::{Driver, State};
 use crate::topics;
 
-/// The default of `group.consumer.session.timeout.ms`, which the members of KIP-848 do not send.
-const CONSUMER_SESSION_TIMEOUT: Duration = Duration::from_secs(45);
 /// The time by which a suspension exceeds the session timeout.
 const PAST_SESSION: Duration = Duration::from_secs(3);
 /// The time after which the broker of a failover restarts without a further request. A client that
@@ -107,11 +106,7 @@ impl Progress {
 
     /// Notes the session timeout of a consumer that joins a group.
     fn note_session(&mut self, request: &Request) {
-        let timeout = match request {
-            Request::JoinGroup(join) => Duration::from_millis(join.session_timeout_ms.unsigned_abs().into()),
-            Request::ConsumerGroupHeartbeat(_) => CONSUMER_SESSION_TIMEOUT,
-            _ => return,
-        };
+        let Some(timeout) = session_timeout(request) else { return };
         if timeout > self.journal.session_timeout {
             self.log(Entry::Session(millis(timeout)));
         }
@@ -243,7 +238,7 @@ impl Explorer {
         if let Some(missing) = &mut self.missing_topic {
             missing.prevent_creation(state, request);
         }
-        let service = self.services.observe(request);
+        let service = self.services.name_of(request.connection);
         let mut targets = self.clients.targets(state, request, self.requests, service);
         targets.iter_mut().for_each(|target| target.sighting.traits.uses_sasl = self.uses_sasl);
         let topics = sightings::mentioned_topics(&request.request);

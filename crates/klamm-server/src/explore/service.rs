@@ -1,10 +1,11 @@
-//! The connections and group members of the services that `klamm explore` starts and kills.
+//! The connections of the services that `klamm explore` starts and kills. A recording lacks their
+//! processes.
 
 use klamm_common::ConnectionId;
+use klamm_common::state::GroupType;
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{Request, StrBytes};
 use klamm_world::fault::ClusterFault;
-use klamm_world::{ClientRequest, Fault, FaultId};
+use klamm_world::{Fault, FaultId, World};
 
 use crate::driver::State;
 
@@ -25,10 +26,24 @@ pub(super) struct Services(SortedMap<String, Service>);
 struct Service {
     starts: u32,
     connections: SortedSet<ConnectionId>,
-    /// The group id and member id of each of its consumers.
-    members: SortedSet<(StrBytes, StrBytes)>,
     /// The fault that ends when the next process connects.
     heal_at_restart: Option<FaultId>,
+}
+
+impl Service {
+    /// Returns a fault for each of its members of a classic or consumer group.
+    fn expire_members(&self, world: &World) -> Vec<Fault> {
+        let mut faults = Vec::new();
+        for (key, member) in world.client_table().members() {
+            let is_supported = matches!(member.protocol, Some(GroupType::Classic | GroupType::Consumer));
+            if is_supported && self.connections.contains(&member.last_connection) {
+                faults.push(
+                    ClusterFault::ExpireMember { group: key.group.clone(), member: key.id.clone() }.into(),
+                );
+            }
+        }
+        faults
+    }
 }
 
 impl Services {
@@ -43,8 +58,7 @@ impl Services {
                 // The test may have healed it.
                 let _ = state.heal(fault);
             }
-            for (group, member) in previous.members {
-                let fault = Fault::from(ClusterFault::ExpireMember { group, member });
+            for fault in previous.expire_members(&state.world) {
                 // The check fails for a member that has left its group.
                 if state.world.check_fault(&fault).is_ok() {
                     let _ = state.inject(fault);
@@ -59,19 +73,9 @@ impl Services {
         self.0.entry(name.to_owned()).or_default().heal_at_restart = fault;
     }
 
-    /// Returns the name of the service that has sent a request, and notes its member id.
-    pub(super) fn observe(&mut self, request: &ClientRequest) -> Option<&str> {
-        let (name, service) =
-            self.0.iter_mut().find(|(_, service)| service.connections.contains(&request.connection))?;
-        let (group, member) = match &request.request {
-            Request::JoinGroup(join) => (&join.group_id, &join.member_id),
-            Request::SyncGroup(sync) => (&sync.group_id, &sync.member_id),
-            Request::ConsumerGroupHeartbeat(heartbeat) => (&heartbeat.group_id, &heartbeat.member_id),
-            _ => return Some(name),
-        };
-        if !member.is_empty() {
-            service.members.insert((group.0.clone(), member.clone()));
-        }
+    /// Returns the name of the service that has opened a connection.
+    pub(super) fn name_of(&self, connection: ConnectionId) -> Option<&str> {
+        let (name, _) = self.0.iter().find(|(_, service)| service.connections.contains(&connection))?;
         Some(name)
     }
 }

@@ -7,15 +7,13 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, Timestamp};
-use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::request_groups::names_group;
-use klamm_wire::{Request, Response, StrBytes};
-use klamm_world::{ClientRequest, World};
+use klamm_common::{ConnectionId, Timestamp};
+use klamm_sorted::SortedMap;
+use klamm_wire::{Response, StrBytes};
+use klamm_world::World;
+use klamm_world::clients::{ClientTable, Close, ClosedBy, Connection, MemberKey, Moment};
 
-use super::clients::CoordinatorClose;
-use super::failures::{PendingRequests, has_coordinator_error};
-use crate::clock::Clock;
+use super::failures::{has_coordinator_error, may_have_timed_out, was_late};
 
 /// The time that a member has to reconnect. Some clients open a new connection for each rebalance.
 const RECONNECT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -28,179 +26,181 @@ const RECOVERY_TIME: Duration = Duration::from_secs(5);
 /// error.
 const IN_FLIGHT_TIME: Duration = Duration::from_millis(50);
 
+/// The longest time between the closes that are attributed to one exit.
+const EXIT_DURATION: Duration = Duration::from_millis(500);
+
 /// The number of disconnected members that are tracked. Older ones expire as in Kafka.
 const MAX_DISCONNECTED: usize = 1_000;
 
-/// A member of a group of any type.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Member {
-    pub(super) group: StrBytes,
-    pub(super) id: StrBytes,
-}
-
-impl Member {
-    /// Returns the member that sends a request over its connection to the coordinator.
-    pub(super) fn of(request: &Request) -> Option<Self> {
-        let (group, id) = match request {
-            Request::JoinGroup(request) => (&request.group_id, &request.member_id),
-            Request::SyncGroup(request) => (&request.group_id, &request.member_id),
-            Request::Heartbeat(request) => (&request.group_id, &request.member_id),
-            Request::OffsetCommit(request) if !request.member_id.is_empty() => {
-                (&request.group_id, &request.member_id)
-            }
-            Request::ConsumerGroupHeartbeat(request) => (&request.group_id, &request.member_id),
-            Request::ShareGroupHeartbeat(request) => (&request.group_id, &request.member_id),
-            Request::StreamsGroupHeartbeat(request) if request.instance_id.is_none() => {
-                (&request.group_id, &request.member_id)
-            }
-            _ => return None,
-        };
-        // Slices of the request would keep the connection's read buffer alive.
-        Some(Self { group: group.to_string().into(), id: id.to_string().into() })
-    }
-
-    /// Whether the member is still in its group. A static member does not count, because it must
-    /// keep its partitions across a restart.
-    fn can_expire(&self, world: &World) -> bool {
-        !self.id.is_empty() && world.has_dynamic_member(&self.group, &self.id)
-    }
-}
-
-/// A connection on which a member has sent a request.
-#[derive(Debug, Default)]
-struct Connection {
-    members: SortedSet<Member>,
-    pending: PendingRequests,
-    /// The time of the last response that makes a client close the connection.
-    failed_at: Option<Timestamp>,
-    /// Whether a client has looked up a member's coordinator since the last request of a member.
-    has_coordinator_lookup: bool,
-}
-
-impl Connection {
-    /// Returns whether a running client could have closed this connection to `broker`.
-    fn has_reason_to_close(&self, world: &World, broker: NodeId) -> bool {
-        let is_fenced = world.last_known_metadata().is_some_and(|image| !image.cluster.is_unfenced(broker));
-        let has_moved = |member: &Member| world.group_coordinator(&member.group) != Ok(broker);
-        let knows_of_move = self.has_coordinator_lookup && self.members.iter().any(has_moved);
-        is_fenced || knows_of_move || self.pending.may_have_timed_out(world.now())
-    }
+/// Returns whether a member is still in its group. A static member does not count, because it must
+/// keep its partitions across a restart.
+fn can_expire(world: &World, key: &MemberKey) -> bool {
+    let is_static = world.client_table().member(key).is_some_and(|member| member.is_static);
+    !is_static && world.has_dynamic_member(&key.group, &key.id)
 }
 
 /// A member that has closed its last connection to the coordinator.
 #[derive(Debug)]
 pub(super) struct Disconnected {
-    pub(super) member: Member,
-    pub(super) close: Option<CoordinatorClose>,
+    pub(super) member: MemberKey,
+    connection: ConnectionId,
+    at: Moment,
     /// The time by which it must reconnect.
     deadline: Timestamp,
 }
 
-/// The connections of all members.
+impl Disconnected {
+    fn has_reconnected(&self, table: &ClientTable) -> bool {
+        table.member(&self.member).is_some_and(|member| member.last_request > self.at)
+    }
+
+    /// Returns whether the client has closed only a connection that it used for its coordinator. A
+    /// process that exits closes all of its connections together. Other clients may share its
+    /// identity.
+    fn is_still_running(&self, table: &ClientTable) -> bool {
+        let Some(closed) = table.connection(self.connection).filter(|closed| !closed.has_fetched) else {
+            return false;
+        };
+        let mut has_other_connection = false;
+        for (_, other) in table.connections() {
+            if other.identity != closed.identity || other.has_member {
+                continue;
+            }
+            match other.closed {
+                Some(Close { by: ClosedBy::Client, at, .. })
+                    if at.time.since(self.at.time).max(self.at.time.since(at.time)) <= EXIT_DURATION =>
+                {
+                    return false;
+                }
+                Some(_) => {}
+                None => {
+                    has_other_connection |= other.first_request.is_some_and(|first| first <= self.at.time)
+                }
+            }
+        }
+        has_other_connection
+    }
+
+    /// Returns whether the member's client has exited.
+    pub(super) fn has_exited(&self, table: &ClientTable) -> bool {
+        !self.has_reconnected(table) && !self.is_still_running(table)
+    }
+}
+
+/// The failures and the disconnects of members.
 #[derive(Debug, Default)]
 pub(super) struct Members {
-    connected: SortedMap<ConnectionId, Connection>,
+    /// For each open connection, the time of the last response that makes a client close it.
+    failed_connections: SortedMap<ConnectionId, Timestamp>,
+    /// The last failure of each member that is connected, or has failed recently.
+    last_failure: SortedMap<MemberKey, Moment>,
     /// Ordered by deadline.
     disconnected: VecDeque<Disconnected>,
-    /// The time of each member's last failure, if it is recent.
-    last_failure: SortedMap<Member, Timestamp>,
 }
 
 impl Members {
-    /// Records a member's request. Returns `true` if it is the member's first on this connection.
-    pub(super) fn connect(&mut self, now: Timestamp, id: ConnectionId, member: &Member) -> bool {
-        let connection = self.connected.entry(id).or_default();
-        connection.has_coordinator_lookup = false;
-        let may_precede_error = connection.failed_at.is_some_and(|at| now < at + IN_FLIGHT_TIME);
-        let is_first = !may_precede_error && connection.members.insert(member.clone());
-        if is_first || may_precede_error {
-            self.disconnected.retain(|other| other.member != *member);
-        }
-        is_first
-    }
-
-    pub(super) fn on_request(&mut self, clock: &Clock, request: &ClientRequest) {
-        if let Some(connection) = self.connected.get_mut(&request.connection) {
-            connection.pending.push(clock.now(), request);
-        }
-        if let Request::FindCoordinator(_) = request.request {
-            for connection in self.connected.values_mut() {
-                let mut members = connection.members.iter();
-                connection.has_coordinator_lookup |=
-                    members.any(|member| names_group(&request.request, &member.group));
+    /// Returns the members that have used a connection since their last failure. After a failure, a
+    /// client may close its other connections too, as franz-go does with an idle one.
+    fn tracked<'a>(&self, id: ConnectionId, connection: &'a Connection) -> Vec<&'a MemberKey> {
+        let mut tracked = Vec::new();
+        for (member, request) in &connection.members {
+            let may_precede_error =
+                self.failed_connections.get(&id).is_some_and(|at| request.time < *at + IN_FLIGHT_TIME);
+            if !may_precede_error && self.last_failure.get(member).is_none_or(|failure| failure < request) {
+                tracked.push(member);
             }
         }
+        tracked
     }
 
     pub(super) fn on_response(
         &mut self,
-        now: Timestamp,
+        world: &World,
         id: ConnectionId,
         correlation_id: i32,
         response: &Response,
     ) {
-        let Some(connection) = self.connected.get_mut(&id) else { return };
-        let is_late = connection.pending.complete(now, correlation_id);
-        if is_late || has_coordinator_error(response) {
-            self.on_failure(now, id);
+        let Some(connection) = world.client_table().connection(id).filter(|open| open.has_member) else {
+            return;
+        };
+        if was_late(connection, correlation_id) || has_coordinator_error(response) {
+            self.on_failure(world, id);
         }
     }
 
     /// Records that a client gets a response after which it may close the connection.
-    pub(super) fn on_failure(&mut self, now: Timestamp, id: ConnectionId) {
-        let Some(connection) = self.connected.get_mut(&id) else { return };
-        connection.failed_at = Some(now);
-        let members = std::mem::take(&mut connection.members);
-        self.forget(now, &members);
+    pub(super) fn on_failure(&mut self, world: &World, id: ConnectionId) {
+        self.forget_members(world, id);
+        self.failed_connections.insert(id, world.now());
     }
 
-    pub(super) fn on_close_by_broker(&mut self, now: Timestamp, id: ConnectionId) {
-        if let Some(connection) = self.connected.remove(&id) {
-            self.forget(now, &connection.members);
-        }
+    pub(super) fn on_close_by_broker(&mut self, world: &World, id: ConnectionId) {
+        self.forget_members(world, id);
+        self.failed_connections.remove(&id);
     }
 
-    pub(super) fn on_close_by_client(
-        &mut self,
-        world: &World,
-        id: ConnectionId,
-        broker: NodeId,
-        close: Option<&CoordinatorClose>,
-    ) {
-        let Some(connection) = self.connected.remove(&id) else { return };
-        if connection.has_reason_to_close(world, broker) {
-            return self.forget(world.now(), &connection.members);
+    pub(super) fn on_close_by_client(&mut self, world: &World, id: ConnectionId) {
+        let table = world.client_table();
+        let Some(connection) = table.connection(id) else { return };
+        let members = self.tracked(id, connection);
+        if members.is_empty() || has_reason_to_close(world, connection, &members) {
+            return self.on_close_by_broker(world, id);
         }
-        for member in connection.members {
-            let is_connected = self.connected.values().any(|other| other.members.contains(&member));
-            if !is_connected && member.can_expire(world) {
-                if self.disconnected.len() == MAX_DISCONNECTED {
-                    self.disconnected.pop_front();
-                }
-                let failed_at = self.last_failure.get(&member);
-                let is_recovering = failed_at.is_some_and(|at| world.now().since(*at) < RECOVERY_TIME);
-                let deadline = world.now() + if is_recovering { RECOVERY_TIME } else { RECONNECT_TIMEOUT };
-                let index = self.disconnected.partition_point(|other| other.deadline <= deadline);
-                self.disconnected.insert(index, Disconnected { member, close: close.cloned(), deadline });
+        self.failed_connections.remove(&id);
+        for member in members {
+            if self.is_connected(table, member) || !can_expire(world, member) {
+                continue;
             }
+            if self.disconnected.len() == MAX_DISCONNECTED {
+                self.disconnected.pop_front();
+            }
+            let failure = self.last_failure.get(member);
+            let is_recovering =
+                failure.is_some_and(|failure| world.now().since(failure.time) < RECOVERY_TIME);
+            let deadline = world.now() + if is_recovering { RECOVERY_TIME } else { RECONNECT_TIMEOUT };
+            let index = self.disconnected.partition_point(|other| other.deadline <= deadline);
+            let disconnected =
+                Disconnected { member: member.clone(), connection: id, at: table.now(), deadline };
+            self.disconnected.insert(index, disconnected);
         }
     }
 
-    /// Stops tracking members that are expected to reconnect. Meanwhile, they may close their other
-    /// connections too, as franz-go does with an idle one.
-    fn forget(&mut self, now: Timestamp, members: &SortedSet<Member>) {
-        self.last_failure.retain(|_, at| now.since(*at) < RECOVERY_TIME);
-        self.last_failure.extend(members.iter().map(|member| (member.clone(), now)));
-        for connection in self.connected.values_mut() {
-            connection.members.retain(|member| !members.contains(member));
-        }
+    /// Returns whether a member is tracked on an open connection.
+    fn is_connected(&self, table: &ClientTable, key: &MemberKey) -> bool {
+        let mut open = table.member(key).into_iter().flat_map(|member| &member.connections);
+        open.any(|id| {
+            table.connection(*id).is_some_and(|connection| self.tracked(*id, connection).contains(&key))
+        })
     }
 
-    /// Returns whether a group still has a member that disconnected.
-    pub(super) fn has_disconnected(&mut self, world: &World, group: &StrBytes) -> bool {
-        self.disconnected
-            .retain(|Disconnected { member, .. }| member.group != *group || member.can_expire(world));
-        self.disconnected.iter().any(|disconnected| disconnected.member.group == *group)
+    /// Stops tracking the members of a connection, which are expected to reconnect.
+    fn forget_members(&mut self, world: &World, id: ConnectionId) {
+        let table = world.client_table();
+        let members = table.connection(id).map(|connection| self.tracked(id, connection)).unwrap_or_default();
+        if members.is_empty() {
+            return;
+        }
+        self.last_failure.retain(|member, failure| {
+            let is_connected = table.member(member).is_some_and(|member| member.disconnected.is_none());
+            is_connected || world.now().since(failure.time) < RECOVERY_TIME
+        });
+        let failure = Moment { time: world.now(), ..table.now() };
+        self.last_failure.extend(members.into_iter().map(|member| (member.clone(), failure)));
+    }
+
+    /// Returns whether a member that is not tracked yet finds another one in its group that has
+    /// disconnected.
+    pub(super) fn joins_disconnected(&mut self, world: &World, joining: &MemberKey) -> bool {
+        let table = world.client_table();
+        let is_other = |other: &Disconnected| is_in_group(other, &joining.group) && other.member != *joining;
+        if !self.disconnected.iter().any(is_other) || self.is_connected(table, joining) {
+            return false;
+        }
+        self.disconnected.retain(|other| {
+            !is_in_group(other, &joining.group)
+                || (!other.has_reconnected(table) && can_expire(world, &other.member))
+        });
+        self.disconnected.iter().any(is_other)
     }
 
     pub(super) fn next_expiry(&self) -> Option<Timestamp> {
@@ -210,4 +210,21 @@ impl Members {
     pub(super) fn pop_disconnected(&mut self) -> Option<Disconnected> {
         self.disconnected.pop_front()
     }
+}
+
+fn is_in_group(disconnected: &Disconnected, group: &StrBytes) -> bool {
+    disconnected.member.group == *group
+}
+
+/// Returns whether a running client could have closed the connection of these members.
+fn has_reason_to_close(world: &World, connection: &Connection, members: &[&MemberKey]) -> bool {
+    let broker = connection.broker;
+    let is_fenced = world.last_known_metadata().is_some_and(|image| !image.cluster.is_unfenced(broker));
+    let last_request = connection.members.values().map(|request| request.sequence).max().unwrap_or(0);
+    let has_lookup = |key: &&MemberKey| {
+        world.client_table().member(key).is_some_and(|member| member.last_coordinator_lookup > last_request)
+    };
+    let has_moved = |key: &&MemberKey| world.group_coordinator(&key.group) != Ok(broker);
+    let knows_of_move = members.iter().any(has_lookup) && members.iter().any(has_moved);
+    is_fenced || knows_of_move || may_have_timed_out(connection, world.now())
 }

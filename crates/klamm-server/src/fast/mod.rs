@@ -3,7 +3,6 @@
 //!
 //! It changes only the world's settings and inputs, so a recording replays without it.
 
-mod clients;
 mod failures;
 mod fetches;
 mod members;
@@ -11,13 +10,13 @@ mod mode;
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, Timestamp};
+use klamm_common::{ConnectionId, Timestamp};
 use klamm_wire::Response;
+use klamm_world::clients::MemberKey;
 use klamm_world::{ClientRequest, DriverInput, World};
 
-use self::clients::Clients;
 use self::fetches::Fetches;
-use self::members::{Disconnected, Member, Members};
+use self::members::Members;
 pub(crate) use self::mode::Mode;
 use crate::clock::Clock;
 
@@ -30,8 +29,6 @@ pub(crate) struct Waits {
     mode: Mode,
     fetches: Fetches,
     members: Members,
-    /// Tracked only in fast mode.
-    clients: Clients,
 }
 
 impl Waits {
@@ -47,33 +44,31 @@ impl Waits {
             Mode::Hint => self.fetches.track_close(clock, connection, &request.request),
             Mode::Fast => self.fetches.shorten(clock, connection, &mut request.request),
         }
-        let member = Member::of(&request.request);
-        if self.mode == Mode::Fast {
-            self.clients.on_request(clock.now(), request, member.is_some());
-        }
-        if let Some(member) = member
-            && self.members.connect(clock.now(), connection, &member)
-            && self.mode == Mode::Hint
-            && self.members.has_disconnected(world, &member.group)
+        if self.mode == Mode::Hint
+            && self.members.next_expiry().is_some()
+            && let Some(member) = MemberKey::of(&request.request)
+            && self.members.joins_disconnected(world, &member)
         {
             self.hint(&format!(
                 "group {:?} is waiting for a member that disconnected without leaving",
                 &*member.group
             ));
         }
-        self.members.on_request(clock, request);
     }
 
     pub(crate) fn on_response(
         &mut self,
-        now: Timestamp,
+        world: &World,
         connection: ConnectionId,
         correlation_id: i32,
         response: &Response,
     ) {
-        self.members.on_response(now, connection, correlation_id, response);
+        if self.mode == Mode::Off {
+            return;
+        }
+        self.members.on_response(world, connection, correlation_id, response);
         let Response::Fetch(fetch) = response else { return };
-        self.fetches.on_response(now, connection, fetch);
+        self.fetches.on_response(world.now(), connection, fetch);
         let waited = self.fetches.time_to_close();
         if waited >= HINT_THRESHOLD {
             self.hint(&format!(
@@ -84,22 +79,26 @@ impl Waits {
     }
 
     /// Tracks a response that a fault has truncated or corrupted.
-    pub(crate) fn on_corrupt_response(&mut self, now: Timestamp, connection: ConnectionId) {
-        self.members.on_failure(now, connection);
+    pub(crate) fn on_corrupt_response(&mut self, world: &World, connection: ConnectionId) {
+        if self.mode != Mode::Off {
+            self.members.on_failure(world, connection);
+        }
     }
 
     /// Forgets a connection that the broker closed. Its members are expected to reconnect.
-    pub(crate) fn on_close_by_broker(&mut self, now: Timestamp, connection: ConnectionId) {
-        self.fetches.remove(connection);
-        self.clients.on_close_by_broker(connection);
-        self.members.on_close_by_broker(now, connection);
+    pub(crate) fn on_close_by_broker(&mut self, world: &World, connection: ConnectionId) {
+        if self.mode != Mode::Off {
+            self.fetches.remove(connection);
+            self.members.on_close_by_broker(world, connection);
+        }
     }
 
-    /// Forgets a connection to `broker` that the client closed.
-    pub(crate) fn on_close_by_client(&mut self, world: &World, connection: ConnectionId, broker: NodeId) {
-        self.fetches.remove(connection);
-        let close = self.clients.on_close_by_client(world.now(), connection);
-        self.members.on_close_by_client(world, connection, broker, close.as_ref());
+    /// Forgets a connection that the client closed.
+    pub(crate) fn on_close_by_client(&mut self, world: &World, connection: ConnectionId) {
+        if self.mode != Mode::Off {
+            self.fetches.remove(connection);
+            self.members.on_close_by_client(world, connection);
+        }
     }
 
     /// Returns the time at which [`Self::pop_due`] has its next input.
@@ -108,11 +107,12 @@ impl Waits {
     }
 
     /// Returns the input that expires the next member that has not reconnected in time.
-    pub(crate) fn pop_due(&mut self, now: Timestamp) -> Option<DriverInput> {
+    pub(crate) fn pop_due(&mut self, world: &World, now: Timestamp) -> Option<DriverInput> {
         while self.next_deadline()? <= now {
-            let Disconnected { member, close, .. } = self.members.pop_disconnected()?;
-            if !close.is_some_and(|close| self.clients.is_still_running(&close)) {
-                return Some(DriverInput::MemberDisconnected { group: member.group, member: member.id });
+            let disconnected = self.members.pop_disconnected()?;
+            if disconnected.has_exited(world.client_table()) {
+                let MemberKey { group, id } = disconnected.member;
+                return Some(DriverInput::MemberDisconnected { group, member: id });
             }
         }
         None

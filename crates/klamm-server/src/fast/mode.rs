@@ -1,5 +1,6 @@
 //! Decides whether a cluster runs in fast mode, and sets that mode's server properties.
 
+use klamm_common::state::GroupType;
 use klamm_sorted::SortedMap;
 
 use crate::config::settings::{ServerSettings, StartError};
@@ -44,7 +45,7 @@ impl Mode {
         if self != Self::Fast {
             return;
         }
-        for group_type in ["consumer", "share", "streams"] {
+        for group_type in [GroupType::Consumer, GroupType::Share, GroupType::Streams] {
             for (interval, value) in [("heartbeat", HEARTBEAT_INTERVAL_MS), ("assignment", "0")] {
                 let key = |bound: &str| format!("group.{group_type}.{bound}{interval}.interval.ms");
                 if ["", "min.", "max."].iter().all(|bound| !properties.contains_key(&key(bound))) {

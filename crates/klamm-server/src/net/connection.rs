@@ -14,6 +14,7 @@ use klamm_common::{ClientAddress, ConnectionId, NodeId};
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, FrameError, KafkaVersion, StrBytes, frame};
+use klamm_world::clients::ConsumerUse;
 use klamm_world::recording::HandshakeFailure;
 use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;
@@ -22,7 +23,7 @@ use tokio::time::{Sleep, sleep, sleep_until};
 use crate::driver::Driver;
 use crate::net::advertised_addresses::AdvertisedAddresses;
 use crate::net::codec::{self, Received};
-use crate::net::lingering::{Consumer, ConsumerUse, LingeringConnection, copy_for_error};
+use crate::net::lingering::{LingeringConnection, copy_for_error};
 use crate::net::listener::{ListenerConfig, awaiting_unfence};
 use crate::net::outbox::{CloseReason, Outbox, Reply};
 use crate::net::stream::{Ending, Stream};
@@ -113,7 +114,7 @@ struct Connection {
     large: Option<Box<ClientRequest>>,
     /// The number of requests that the world has not responded to.
     in_flight: usize,
-    consumer_use: Option<ConsumerUse>,
+    is_of_consumer: bool,
     /// Copies of a consumer's requests that have no response yet, in case the cluster stops.
     consumer_requests: VecDeque<ClientRequest>,
     /// The number of in-flight Fetch requests.
@@ -206,7 +207,7 @@ pub(crate) async fn serve(
         deferred: None,
         large: None,
         in_flight: 0,
-        consumer_use: None,
+        is_of_consumer: false,
         consumer_requests: VecDeque::new(),
         fetches: 0,
         local_response: None,
@@ -488,13 +489,8 @@ impl Connection {
 
     /// Keeps what a consumer's connection needs to [linger](crate::net::lingering).
     fn track_consumer(&mut self, request: &ClientRequest) {
-        if let Some(usage) = ConsumerUse::of(request.api_key)
-            && Some(usage) > self.consumer_use
-        {
-            self.consumer_use = Some(usage);
-            self.outbox.set_consumer(Consumer { client_id: request.client_id.clone(), usage });
-        }
-        if self.consumer_use.is_some() {
+        self.is_of_consumer |= ConsumerUse::of(request.api_key).is_some();
+        if self.is_of_consumer {
             self.consumer_requests.extend(copy_for_error(request));
         }
     }

@@ -15,7 +15,7 @@ use klamm_common::ConnectionId;
 use klamm_wire::api::encode_response;
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{FetchRequest, MetadataResponse, ResponseKind};
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 use klamm_world::ClientRequest;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, timeout};
@@ -33,38 +33,6 @@ const READ_BUFFER_SIZE: usize = 4 << 10;
 const LAST_FETCH_WITH_PARTITION_ERRORS: i16 = 12;
 /// The pause before an error that clients retry, so that they do not retry in a busy loop.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-
-/// A client that has sent a consumer's requests on a connection.
-#[derive(Debug, Clone)]
-pub(crate) struct Consumer {
-    pub(crate) client_id: Option<StrBytes>,
-    pub(crate) usage: ConsumerUse,
-}
-
-/// The use that a consumer makes of a connection, from the least to the most specific.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum ConsumerUse {
-    /// Requests that clients without a group send too.
-    Broker,
-    Coordinator,
-}
-
-impl ConsumerUse {
-    /// Returns the use that a request shows, or `None` if producers send it too.
-    pub(crate) const fn of(api: ApiKey) -> Option<Self> {
-        match api {
-            ApiKey::Fetch | ApiKey::FindCoordinator => Some(Self::Broker),
-            ApiKey::JoinGroup
-            | ApiKey::SyncGroup
-            | ApiKey::Heartbeat
-            | ApiKey::ConsumerGroupHeartbeat
-            | ApiKey::LeaveGroup
-            | ApiKey::OffsetCommit
-            | ApiKey::OffsetFetch => Some(Self::Coordinator),
-            _ => None,
-        }
-    }
-}
 
 /// Returns a copy of a request with what its error response needs, or `None` if it gets none.
 pub(crate) fn copy_for_error(request: &ClientRequest) -> Option<ClientRequest> {

@@ -10,7 +10,6 @@ use klamm_wire::{ApiKey, Response};
 use klamm_world::ResponseCorruption;
 use parking_lot::Mutex;
 
-use crate::net::lingering::Consumer;
 use crate::net::stream::Ending;
 
 /// The outcome of one request. Replies are queued in request order.
@@ -56,7 +55,6 @@ struct Contents {
     held: VecDeque<(u64, Reply)>,
     closed: Option<CloseReason>,
     ending: Ending,
-    consumer: Option<Consumer>,
     /// Whether the task has been woken and has not polled since.
     woken: bool,
     /// The waker of the waiting task.
@@ -103,15 +101,6 @@ impl Outbox {
         let mut contents = self.contents.lock();
         contents.held.clear();
         contents.closed = Some(reason);
-    }
-
-    pub(crate) fn set_consumer(&self, consumer: Consumer) {
-        self.contents.lock().consumer = Some(consumer);
-    }
-
-    /// Returns the consumer that may be using the connection.
-    pub(crate) fn consumer(&self) -> Option<Consumer> {
-        self.contents.lock().consumer.clone()
     }
 
     /// Sets how the socket is closed. A more abrupt ending that was set earlier remains.

@@ -15,7 +15,7 @@ use crate::runtime::block_on;
 
 /// The maximum wait in real time. By default, a follower may need `replica.fetch.backoff.ms` (1 s)
 /// and `replica.fetch.wait.max.ms` (0.5 s) before it fetches from a new leader.
-const MAX_WAIT: Duration = Duration::from_secs(3);
+pub(crate) const MAX_REPLICATION_WAIT: Duration = Duration::from_secs(3);
 
 /// The state of a leader's high watermark.
 #[derive(PartialEq, Eq)]
@@ -43,10 +43,14 @@ impl Server {
                 Some(self.high_watermark(world, &partition))
                     .filter(|state| *state != HighWatermark::CatchingUp)
             };
-            let reason = match block_on(self.wait_for(MAX_WAIT.saturating_sub(started.elapsed()), outcome)) {
+            let reason = match block_on(
+                self.wait_for(MAX_REPLICATION_WAIT.saturating_sub(started.elapsed()), outcome),
+            ) {
                 Some(HighWatermark::Blocked(reason)) => reason,
                 Some(_) => continue,
-                None => format!("its followers have not caught up within {MAX_WAIT:?}; heal their faults"),
+                None => format!(
+                    "its followers have not caught up within {MAX_REPLICATION_WAIT:?}; heal their faults"
+                ),
             };
             warning = Some(format!(
                 "acknowledged records of {partition} may be missing from this read: the new leader's high \

@@ -57,12 +57,24 @@ impl Server {
     }
 
     /// Waits until a group's committed offsets have passed every record that a `read_committed`
-    /// consumer would read from the group's partitions.
+    /// consumer would read from the group's partitions. For up to three seconds, it also waits for
+    /// records above the high watermark, and then logs a warning.
     ///
     /// # Errors
     ///
     /// See [`Server::wait_until_consuming`].
     pub async fn wait_until_caught_up(&self, group: &str, timeout: Duration) -> Result<(), WaitError> {
-        wait::until_caught_up(&self.core.driver, group, timeout).await
+        self.wait_until_caught_up_with_warning(group, timeout).await.map(drop)
+    }
+
+    /// Like [`Server::wait_until_caught_up`], and also returns the warning.
+    #[doc(hidden)]
+    pub async fn wait_until_caught_up_with_warning(
+        &self,
+        group: &str,
+        timeout: Duration,
+    ) -> Result<Option<String>, WaitError> {
+        let warning = wait::until_caught_up(&self.core.driver, group, timeout).await?;
+        Ok(warning.inspect(|warning| tracing::warn!("{warning}")))
     }
 }

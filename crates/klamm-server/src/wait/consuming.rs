@@ -1,20 +1,23 @@
 //! The condition that a group will receive the next record of every partition of a topic.
 
+use klamm_common::state::GroupState;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
-use klamm_world::wait::{Attribution, Blocker, LeaderLog, NotYet, consumer_group, partitions_of};
+use klamm_world::clients::{Attribution, MemberKey, PartitionFacts};
+use klamm_world::wait::{Blocker, LeaderLog, NotYet, consumer_group, partitions_of};
 use klamm_world::{ClientId, World};
 
-use crate::consumers::{Consumers, MemberKey, PartitionFacts};
+use crate::driver::State;
 
-pub(super) fn check(world: &World, consumers: &Consumers, id: &StrBytes, topic: &str) -> Result<(), NotYet> {
+pub(super) fn check(state: &State, id: &StrBytes, topic: &str) -> Result<(), NotYet> {
+    let world = &state.world;
     let group = consumer_group(world, id)?;
     let partitions = partitions_of(world, topic).ok_or_else(|| Blocker::NoTopic(topic.to_owned()))?;
     if group.view.members.is_empty() {
         return Err(Blocker::NoMembers(id.clone()).into());
     }
     // A rebalance discards the positions of the partitions that it revokes.
-    if group.view.state != "Stable" {
+    if group.state != GroupState::Stable {
         return Err(Blocker::Rebalancing(id.clone()).into());
     }
     let mut owners = SortedMap::new();
@@ -52,7 +55,10 @@ pub(super) fn check(world: &World, consumers: &Consumers, id: &StrBytes, topic: 
         };
         let attribution = match world.client_of_member(member) {
             Some(client) => scripted_attribution(world, client, &facts),
-            None => consumers.attribute(&MemberKey { group: id.clone(), id: member.clone() }, &facts),
+            None => {
+                let key = MemberKey { group: id.clone(), id: member.clone() };
+                world.client_table().attribute(&key, &facts, &state.ended_connections)
+            }
         };
         if attribution != Attribution::Consuming {
             let client_id = group.view.members.get(member).cloned().unwrap_or_default();

@@ -3,6 +3,7 @@
 //! Each wait checks the current state whenever the cluster has changed. It reads neither the
 //! recording nor the trace, and while the cluster is idle, its only timer is its timeout.
 
+mod caught_up;
 mod consuming;
 mod summary;
 
@@ -11,9 +12,10 @@ use std::time::{Duration, Instant};
 use klamm_common::trace::phrases;
 use klamm_wire::StrBytes;
 use klamm_world::LogRecord;
-use klamm_world::wait::{Blocker, NotYet, RecordCounter, check_caught_up, check_records, describe_blockers};
+use klamm_world::wait::{Blocker, NotYet, RecordCounter, check_records, describe_blockers};
 use tokio::time::{sleep, timeout};
 
+pub(crate) use self::caught_up::until_caught_up;
 pub use self::summary::summarize_state;
 use crate::driver::{Driver, State};
 use crate::runtime::enter;
@@ -47,7 +49,10 @@ pub(crate) async fn for_records(
 ) -> Result<Vec<LogRecord>, WaitError> {
     let expected = format!("topic {topic} to have {}", phrases::count(count, "committed record"));
     let mut counter = RecordCounter::default();
-    run(driver, &expected, limit, |state| check_records(&state.world, topic, count, &mut counter)).await
+    run(driver, &expected, (Instant::now(), limit), |state| {
+        check_records(&state.world, topic, count, &mut counter)
+    })
+    .await
 }
 
 pub(crate) async fn until_consuming(
@@ -58,30 +63,18 @@ pub(crate) async fn until_consuming(
 ) -> Result<(), WaitError> {
     let expected = format!("group {group} to consume topic {topic}");
     let group = StrBytes::from(group.to_owned());
-    run(driver, &expected, limit, |state| consuming::check(&state.world, &state.consumers, &group, topic))
-        .await
+    run(driver, &expected, (Instant::now(), limit), |state| consuming::check(state, &group, topic)).await
 }
 
-pub(crate) async fn until_caught_up(driver: &Driver, group: &str, limit: Duration) -> Result<(), WaitError> {
-    let expected = format!("group {group} to catch up");
-    let group = StrBytes::from(group.to_owned());
-    let mut counter = RecordCounter::default();
-    run(driver, &expected, limit, |state| {
-        let assigned_topics = Vec::from_iter(state.consumers.assigned_topics(&group).cloned());
-        check_caught_up(&state.world, &assigned_topics, &group, &mut counter)
-    })
-    .await
-}
-
-/// Calls `check` immediately and after the cluster changes, until it succeeds.
+/// Calls `check` immediately and after the cluster changes, until it succeeds or `limit` has passed
+/// since `started`.
 async fn run<T>(
     driver: &Driver,
     expected: &str,
-    limit: Duration,
+    (started, limit): (Instant, Duration),
     mut check: impl FnMut(&State) -> Result<T, NotYet>,
 ) -> Result<T, WaitError> {
     driver.assert_unlocked();
-    let started = Instant::now();
     let mut changes = driver.changes();
     // The time since the start at which the checks so far have been paid for.
     let mut paid_at = Duration::ZERO;

@@ -7,28 +7,11 @@ use klamm_common::trace::phrases::{List, count, offsets};
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
+use crate::clients::Attribution;
 use crate::{Question, World, is_internal_topic};
 
 /// The maximum number of blockers or names in a message.
 const MAX_LISTED: usize = 10;
-
-/// What the evidence shows about a member and a partition that is assigned to it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Attribution {
-    /// The member has a position, and will receive the next record.
-    Consuming,
-    /// The member has no connection to its coordinator.
-    Disconnected,
-    /// The member has not fetched the partition since it was assigned.
-    NotFetching,
-    /// The last fetch has this invalid offset, so the consumer will reset its position.
-    OutOfRange(i64),
-    /// A client with the member's identity fetches the partition, but it may be another consumer.
-    Ambiguous {
-        /// Whether the group's committed offset has been requested since the assignment.
-        is_offset_fetched: bool,
-    },
-}
 
 /// A fact that keeps a wait from succeeding.
 pub enum Blocker {
@@ -72,6 +55,11 @@ pub enum Blocker {
         partition: TopicPartition,
         committed: i64,
         log_end: i64,
+    },
+    /// Records above the high watermark.
+    Unreplicated {
+        partition: TopicPartition,
+        records: usize,
     },
     Committing {
         partition: TopicPartition,
@@ -160,6 +148,9 @@ impl Blocker {
                     "the committed offset {committed} of {partition} is above the log end offset {log_end}"
                 )
             }
+            Self::Unreplicated { partition, records } => {
+                format!("{partition} has {} above its high watermark", count(*records, "record"))
+            }
             Self::Committing { partition, transactional_id } => {
                 format!(
                     "transaction {transactional_id} has committed, but its records in {partition} are not visible yet"
@@ -171,7 +162,9 @@ impl Blocker {
     fn question(&self) -> Option<Question> {
         match self {
             Self::NoLeader(partition) => Some(Question::Leader(partition.clone())),
-            Self::StaleHighWatermark(partition) => Some(Question::HighWatermark(partition.clone())),
+            Self::StaleHighWatermark(partition) | Self::Unreplicated { partition, .. } => {
+                Some(Question::HighWatermark(partition.clone()))
+            }
             Self::Uncommitted { partition, .. } | Self::Committing { partition, .. } => {
                 Some(Question::Consume { partition: partition.clone(), offset: None, read_committed: true })
             }

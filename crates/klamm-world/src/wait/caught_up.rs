@@ -5,33 +5,44 @@ use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
 use super::blocker::Blocker;
-use super::visible_log::{LeaderLog, RecordCounter, partitions_of};
+use super::progress::{LogEnds, PartitionProgress, RecordsLeft, group_progress};
+use super::visible_log::{RecordCounter, partitions_of};
 use super::{NotYet, consumer_group};
+use crate::clients::Reader;
 use crate::{GroupDetails, World};
 
-/// Checks a group. `assigned_topics` are those that its members have ever been assigned, if known.
+/// Checks a group's offsets against the records before `ends`. `assigned_topics` count once its
+/// members have left.
+///
+/// If the group has caught up, returns the records that it cannot fetch yet, because they are above
+/// the high watermark.
 pub fn check_caught_up(
     world: &World,
     assigned_topics: &[StrBytes],
     id: &StrBytes,
+    ends: &LogEnds,
     counter: &mut RecordCounter,
-) -> Result<(), NotYet> {
+) -> Result<Vec<Blocker>, NotYet> {
     let group = consumer_group(world, id)?;
     let partitions = partitions_to_consume(world, assigned_topics, &group);
-    let mut blockers = Vec::new();
-    for partition in &partitions {
-        let committed = group.view.offsets.get(partition).copied();
-        blockers.extend(check_partition(world, partition, committed, counter).err());
-    }
-    if partitions.is_empty() {
+    let progress = group_progress(world, &Reader::Group(id.clone()), partitions, ends, counter);
+    let (mut blockers, mut unreplicated) = (Vec::new(), Vec::new());
+    if progress.partitions.is_empty() {
         blockers.push(Blocker::NoPartitions { subscribed: group.subscribed_topics });
     }
+    for PartitionProgress { partition, committed, records } in progress.partitions {
+        match records.and_then(|left| check_partition(world, committed, left)) {
+            Ok(0) => {}
+            Ok(records) => unreplicated.push(Blocker::Unreplicated { partition, records }),
+            Err(blocker) => blockers.push(blocker),
+        }
+    }
     if blockers.is_empty() {
-        return Ok(());
+        return Ok(unreplicated);
     }
     if group.view.members.is_empty() {
         blockers.insert(0, Blocker::NoMembers(id.clone()));
-    } else if group.view.state != "Stable" {
+    } else if progress.is_rebalancing {
         blockers.insert(0, Blocker::Rebalancing(id.clone()));
     }
     Err(NotYet::Blocked(blockers))
@@ -64,26 +75,20 @@ fn partitions_to_consume(
     partitions
 }
 
-fn check_partition(
-    world: &World,
-    partition: &TopicPartition,
-    committed: Option<i64>,
-    counter: &mut RecordCounter,
-) -> Result<(), Blocker> {
-    let log = LeaderLog::complete(world, partition)?;
-    let log_end = log.status.log_end;
+/// Returns the number of unreplicated records, if the group has committed all others.
+fn check_partition(world: &World, committed: Option<i64>, left: RecordsLeft) -> Result<usize, Blocker> {
+    let (partition, log_end) = (left.log.partition, left.log.status.log_end);
     if let Some(committed) = committed.filter(|committed| *committed > log_end) {
-        return Err(Blocker::CommittedPastEnd { partition: partition.clone(), committed, log_end });
+        return Err(Blocker::CommittedPastEnd { partition, committed, log_end });
     }
-    let records = counter.count(world, &log, committed.unwrap_or(i64::MIN))?;
-    if records > 0 {
-        return Err(Blocker::Lag { partition: partition.clone(), committed, records });
+    if left.uncommitted > 0 {
+        return Err(Blocker::Lag { partition, committed, records: left.uncommitted });
     }
     // A producer's commit returns before the markers make its records visible.
-    if log.status.last_stable_offset < log_end
-        && let Some(transactional_id) = world.committing_transaction(partition)
+    if left.log.status.last_stable_offset < log_end
+        && let Some(transactional_id) = world.committing_transaction(&partition)
     {
-        return Err(Blocker::Committing { partition: partition.clone(), transactional_id });
+        return Err(Blocker::Committing { partition, transactional_id });
     }
-    Ok(())
+    Ok(left.unreplicated)
 }

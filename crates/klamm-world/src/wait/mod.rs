@@ -2,13 +2,16 @@
 
 mod blocker;
 mod caught_up;
+mod progress;
 mod records;
 mod visible_log;
 
+use klamm_common::state::GroupType;
 use klamm_wire::StrBytes;
 
-pub use self::blocker::{Attribution, Blocker, describe_blockers};
+pub use self::blocker::{Blocker, describe_blockers};
 pub use self::caught_up::check_caught_up;
+pub use self::progress::{Ambiguity, GroupProgress, LogEnds, PartitionProgress, RecordsLeft, group_progress};
 pub use self::records::check_records;
 pub use self::visible_log::{LeaderLog, RecordCounter, is_high_watermark_stale, partitions_of};
 use crate::{GroupDetails, GroupLookup, World};
@@ -33,8 +36,8 @@ pub fn consumer_group(world: &World, id: &StrBytes) -> Result<GroupDetails, NotY
         GroupLookup::NotFound => return Err(Blocker::NoGroup(id.clone()).into()),
         GroupLookup::NoCoordinator => return Err(Blocker::NoCoordinator(id.clone()).into()),
     };
-    let kind = group.view.kind;
-    if !matches!(kind, "classic" | "consumer") {
+    let kind = group.kind;
+    if !matches!(kind, GroupType::Classic | GroupType::Consumer) {
         return Err(NotYet::UnsupportedGroup(format!(
             "group {id} is a {kind} group, but this wait supports only classic and consumer groups; \
              wait for the application's output instead"

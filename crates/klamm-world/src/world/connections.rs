@@ -8,6 +8,9 @@
 //! 3. `start_request`: it is passed to the broker, as described in `messages.rs`.
 //! 4. `finish_request`: the broker has responded, and the connection's next request may start.
 //! 5. `send_to_client`: the response goes to the driver, or over the network to a simulated client.
+//!
+//! The table of clients records the request where its client sends it, and the response where it
+//! reaches the client.
 
 use std::time::Duration;
 
@@ -20,12 +23,14 @@ use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{Request, Response, StrBytes};
 
 use super::World;
+use crate::clients::ClosedBy;
 use crate::connection::MAX_QUEUED;
 use crate::event::Event;
 use crate::fault::MessageFilter;
 use crate::input::{ClientRequest, Output, ResponseCorruption};
 use crate::network::OUTSIDE;
 use crate::node::Node;
+use crate::nodes::Nodes;
 use crate::requests::ActiveRequest;
 
 impl World {
@@ -141,6 +146,7 @@ impl World {
 
     /// Handles an external client's disconnect, which reaches the broker over the network.
     pub(super) fn on_external_disconnect(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
+        self.client_table.on_close(self.now, id, ClosedBy::Client);
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(id).map(|connection| connection.broker)
         {
@@ -190,6 +196,7 @@ impl World {
 
     /// Handles a request from an external client.
     pub(super) fn on_external_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
+        self.client_table.on_request(Nodes(&self.slots), self.now, &request);
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(request.connection).map(|connection| connection.broker)
         {
@@ -334,13 +341,23 @@ impl World {
                 if let Some(capture) = &mut self.capture {
                     capture.capture_response(self.now, (broker, OUTSIDE), &output);
                 }
-                self.observe_output(broker, &output, None);
-                out.push(output);
-                return;
+                return self.deliver_to_external_client(broker, output, out);
             }
         };
         let Some(owner) = owner else { return };
         let Some(client) = self.client_node(owner) else { return };
         self.transmit(broker, client, MessageFilter::Responses, Event::ToClient(owner, event));
+    }
+
+    #[inline]
+    pub(super) fn deliver_to_external_client(
+        &mut self,
+        broker: NodeId,
+        output: Output,
+        out: &mut Vec<Output>,
+    ) {
+        self.client_table.on_output(Nodes(&self.slots), self.now, &output);
+        self.observe_output(broker, &output, None);
+        out.push(output);
     }
 }

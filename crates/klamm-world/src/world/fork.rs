@@ -49,6 +49,7 @@ impl World {
             network,
             schedule,
             connections,
+            client_table,
             clients,
             next_client,
             stopped_clients,
@@ -77,6 +78,8 @@ impl World {
         } = self;
         let mut trace = trace.clone();
         trace.listen(false);
+        let mut client_table = client_table.clone();
+        client_table.listen(false);
         Ok(Self {
             settings: settings.clone(),
             cluster_id: cluster_id.clone(),
@@ -85,6 +88,7 @@ impl World {
             network: network.clone(),
             schedule: schedule.clone(),
             connections: connections.clone(),
+            client_table,
             clients: clients.clone(),
             next_client: *next_client,
             stopped_clients: stopped_clients.clone(),

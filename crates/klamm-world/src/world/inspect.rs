@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use klamm_broker::{Broker, GROUP_METADATA_TOPIC, GroupLookup, partition_for_group};
+use klamm_broker::{Broker, GroupLookup};
 use klamm_common::state::TransactionState;
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
@@ -10,15 +10,24 @@ use klamm_log::{LogConfig, OffsetLookup, SegmentInfo};
 use klamm_wire::StrBytes;
 
 use super::World;
+use crate::clients::ClientTable;
 use crate::node::Node;
+use crate::nodes::Nodes;
 
 impl World {
+    pub(crate) fn all_nodes(&self) -> Nodes<'_> {
+        Nodes(&self.slots)
+    }
+
+    /// Returns what the clients have done.
+    #[doc(hidden)]
+    pub const fn client_table(&self) -> &ClientTable {
+        &self.client_table
+    }
+
     /// Iterates over the running brokers.
     pub(crate) fn brokers(&self) -> impl Iterator<Item = (NodeId, &Broker)> {
-        self.slots.iter().filter_map(|slot| match &slot.node {
-            Some(Node::Broker(broker)) => Some((slot.id, &**broker)),
-            _ => None,
-        })
+        self.all_nodes().brokers()
     }
 
     /// Returns a controller if it is running.
@@ -77,13 +86,7 @@ impl World {
     /// [`World::group`], this does not visit the other groups.
     #[doc(hidden)]
     pub fn look_up_group(&self, group: &StrBytes) -> GroupLookup {
-        let Some(metadata) = self.last_known_metadata() else { return GroupLookup::NoCoordinator };
-        let Some(offsets) = metadata.topics.by_name(GROUP_METADATA_TOPIC) else {
-            return GroupLookup::NotFound;
-        };
-        let index = partition_for_group(group, i32::try_from(offsets.iter().len()).unwrap_or(i32::MAX));
-        let coordinator = offsets.partition(index).and_then(|partition| self.broker(partition.leader));
-        coordinator.map_or(GroupLookup::NoCoordinator, |broker| broker.look_up_group(index, group))
+        self.all_nodes().look_up_group(group)
     }
 
     /// Returns the number of [`World::committed_records`] from offset `first` on, without decoding

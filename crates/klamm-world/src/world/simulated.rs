@@ -13,9 +13,11 @@ use klamm_sim_client::{
 };
 
 use super::World;
+use crate::clients::{ClosedBy, Host};
 use crate::event::Event;
 use crate::fault::MessageFilter;
 use crate::input::{ClientRequest, Input};
+use crate::nodes::Nodes;
 
 /// The number of stopped scripted clients whose state and results a world keeps. A long-lived
 /// cluster gets a new one for every consumer of a step.
@@ -60,6 +62,16 @@ impl World {
     /// released.
     pub(super) fn client_step(&mut self, index: usize, event: ClientEvent) {
         self.tap_received(&event);
+        match &event {
+            ClientEvent::Response { connection, correlation_id, response } => {
+                let request = (*connection, *correlation_id);
+                self.client_table.on_response(Nodes(&self.slots), self.now, request, Some(response));
+            }
+            ClientEvent::Disconnected(connection) => {
+                self.client_table.on_close(self.now, *connection, ClosedBy::Broker)
+            }
+            ClientEvent::Time | ClientEvent::Op(..) => {}
+        }
         let wall = WallTime(self.settings.wall_epoch.millis() + self.now.as_millis());
         let mut actions = std::mem::take(&mut self.client_actions);
         let client = &mut self.clients[index];
@@ -87,6 +99,7 @@ impl World {
                 inspected: None,
             });
             if opens {
+                self.client_table.on_connect(Nodes(&self.slots), connection, broker, Host::Simulated);
                 self.tap_sent(|| Input::Connect {
                     connection,
                     broker,
@@ -94,6 +107,7 @@ impl World {
                     login: None,
                 });
             }
+            self.client_table.on_request(Nodes(&self.slots), self.now, &request);
             self.tap_sent(|| Input::Request((*request).clone()));
             self.transmit(
                 from,
@@ -109,6 +123,7 @@ impl World {
     }
 
     fn close_from_client(&mut self, client: ClientId, connection: ConnectionId) {
+        self.client_table.on_close(self.now, connection, ClosedBy::Client);
         self.tap_sent(|| Input::Disconnect { connection });
         let broker = self.connections.get(connection).map(|open| open.broker);
         if let (Some(broker), Some(from)) = (broker, self.client_node(client)) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use klamm_common::state::{GroupState, GroupType};
 use klamm_common::{NodeId, TopicPartition};
 use klamm_explore::service::{Header, Output, PartitionState, Position, Record};
 use klamm_server::Server;
@@ -84,14 +85,17 @@ pub(super) fn partition_state(partition: &TopicPartition, end: i64, groups: &Gro
 }
 
 pub(super) fn is_rebalancing(groups: &Groups) -> bool {
-    groups.values().any(|status| status.group.state.contains("Rebalance"))
+    groups
+        .values()
+        .any(|status| GroupState::from_name(status.group.state).is_some_and(GroupState::is_rebalancing))
 }
 
 /// Returns whether a topic has the state of a Kafka Streams application, which reserves the names
 /// that start with its group id.
 pub(super) fn is_streams_state(topic: &str, groups: &Groups) -> bool {
     let is_owner = |(id, status): (&StrBytes, &GroupStatus)| {
-        let is_streams = status.group.kind == "streams" || status.group.protocol.as_deref() == Some("stream");
+        let is_streams = GroupType::from_name(status.group.kind) == Some(GroupType::Streams)
+            || status.group.protocol.as_deref() == Some("stream");
         is_streams && topic.starts_with(&format!("{id}-"))
     };
     STREAMS_SUFFIXES.iter().any(|suffix| topic.ends_with(suffix)) && groups.iter().any(is_owner)

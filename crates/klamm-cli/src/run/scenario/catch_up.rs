@@ -4,10 +4,11 @@ use std::time::{Duration, Instant};
 
 use klamm_common::trace::phrases::List;
 use klamm_explore::service::{ServiceState, Silence, Timing};
-use klamm_server::block_on;
+use klamm_world::clients::Host;
+use klamm_world::wait::{LogEnds, RecordCounter, check_caught_up};
 use klamm_world::{Command, World};
 
-use super::evidence::{Evidence, Targets, outage};
+use super::evidence::{Evidence, outage};
 use super::player::{Player, Steps};
 use crate::run::note;
 
@@ -20,8 +21,6 @@ const RECOVERY_TIME: Duration = Duration::from_secs(60);
 const LINGER: Duration = Duration::from_secs(1);
 /// The first time between two replays of the recording. It exceeds `auto.commit.interval.ms`.
 const FIRST_REPLAY_INTERVAL: Duration = Duration::from_secs(6);
-/// The default of `session.timeout.ms`.
-const SESSION_TIMEOUT: Duration = Duration::from_secs(45);
 /// The longest backoff that the duration of a scenario explains.
 const MAX_BACKOFF: Duration = Duration::from_mins(5);
 
@@ -29,9 +28,9 @@ const MAX_BACKOFF: Duration = Duration::from_mins(5);
 /// long.
 pub(super) fn run(player: &Player<'_>, steps: &mut Steps) -> anyhow::Result<Evidence> {
     end_outages(player);
-    steps.targets = Some(player.server.inspect(Targets::of));
+    steps.targets = Some(player.server.inspect(LogEnds::of));
     let mut state = ServiceState {
-        session_timeout: SESSION_TIMEOUT,
+        session_timeout: player.server.inspect(longest_session_timeout),
         last_outage: steps.played.duration.min(MAX_BACKOFF),
         has_changed_topic: player.scenario.creates_partitions(),
         ..ServiceState::default()
@@ -46,11 +45,7 @@ pub(super) fn run(player: &Player<'_>, steps: &mut Steps) -> anyhow::Result<Evid
         let has_exited = player.has_exited();
         let mut evidence = Evidence::collect(player, steps)?;
         state.elapsed = started.elapsed();
-        state.is_rebalancing = player
-            .server
-            .inspect(World::groups)
-            .values()
-            .any(|status| status.group.state.contains("Rebalance"));
+        state.is_rebalancing = evidence.lags.is_rebalancing;
         evidence.silence = silence.update(&state, evidence.work_left() < least_work);
         least_work = least_work.min(evidence.work_left());
         if evidence.work_left() == 0 || evidence.silence >= limit || has_exited {
@@ -83,10 +78,20 @@ fn end_outages(player: &Player<'_>) {
 /// Returns whether the groups with members have caught up. Unlike the evidence, this needs no
 /// replay.
 fn has_committed_everything(player: &Player<'_>) -> bool {
-    player.server.inspect(World::groups).iter().all(|(id, status)| {
-        status.group.members.is_empty()
-            || block_on(player.server.wait_until_caught_up(id, Duration::ZERO)).is_ok()
+    player.server.inspect(|world| {
+        world.groups().iter().all(|(id, status)| {
+            let check =
+                || check_caught_up(world, &[], id, &LogEnds::default(), &mut RecordCounter::default());
+            status.group.members.is_empty() || check().is_ok_and(|unreplicated| unreplicated.is_empty())
+        })
     })
+}
+
+/// Returns the longest session timeout of the application's consumers.
+fn longest_session_timeout(world: &World) -> Duration {
+    let members = world.client_table().members().map(|(_, member)| member);
+    let external = members.filter(|member| member.identity.host != Host::Simulated);
+    external.filter_map(|member| member.session_timeout).max().unwrap_or_default()
 }
 
 fn wait(player: &Player<'_>, limit: Duration, condition: impl Fn() -> bool) {

@@ -2,10 +2,13 @@
 //!
 //! The main thread supervises the command. A second thread waits until it is ready and plays the
 //! steps (`player.rs`), and lets it catch up (`catch_up.rs`). `evidence.rs` collects the facts
-//! about the application, and `verdict.rs` turns them into an exit code.
+//! about the application, with the records that it has left (`lags.rs`, `excuses.rs`), and
+//! `verdict.rs` turns them into an exit code.
 
 mod catch_up;
 mod evidence;
+mod excuses;
+mod lags;
 mod player;
 mod verdict;
 

@@ -11,8 +11,9 @@ use klamm_scenario::{ApplicationScenario, Played, Session};
 use klamm_scenario_live::application::{self, Readiness, STARTUP_TIMEOUT};
 use klamm_scenario_live::{AttachedBackend, OwnRequests};
 use klamm_server::Server;
+use klamm_world::wait::LogEnds;
 
-use super::evidence::{Evidence, Targets};
+use super::evidence::Evidence;
 use super::{Options, catch_up};
 use crate::output::sanitize;
 use crate::platform::{self, ProcessTree};
@@ -37,8 +38,9 @@ pub(super) struct Steps {
     pub(super) own_requests: OwnRequests,
     /// The time that the application needed to become ready.
     pub(super) startup: Duration,
-    /// The records that the application must consume. `None` unless all steps have passed.
-    pub(super) targets: Option<Targets>,
+    /// The end of the records that the application must consume. `None` unless all steps have
+    /// passed.
+    pub(super) targets: Option<LogEnds>,
 }
 
 /// How far a run has got.

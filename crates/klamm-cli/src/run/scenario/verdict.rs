@@ -6,9 +6,11 @@ use std::time::Duration;
 use klamm_common::trace::phrases::{List, count};
 use klamm_explore::{Class, judge_application};
 use klamm_findings::{Finding, Guarantee, Severity};
+use klamm_sorted::SortedSet;
 
 use super::SHUTDOWN_TIMEOUT;
-use super::evidence::{Evidence, Lag, Reader};
+use super::evidence::Evidence;
+use super::lags::{Lag, LagKind};
 use super::player::{Player, Progress, Steps};
 use crate::run::Exit;
 
@@ -101,8 +103,9 @@ impl Verdict {
 
 /// Counts the commits that the application has sent only when it closed its consumers.
 fn after_shutdown(player: &Player<'_>, steps: &Steps, mut evidence: Evidence) -> anyhow::Result<Evidence> {
-    let lacks_only_commit = |lag: &Lag| lag.records.is_some_and(|left| left.unfetched == 0);
-    if !evidence.lags.is_empty() && evidence.lags.iter().all(lacks_only_commit) {
+    let lacks_only_commit =
+        |lag: &Lag| matches!(lag.kind, LagKind::Uncommitted { .. } | LagKind::Ambiguous { .. });
+    if !evidence.lags.all.is_empty() && evidence.lags.all.iter().all(lacks_only_commit) {
         evidence.lags = Evidence::collect(player, steps)?.lags;
     }
     Ok(evidence)
@@ -142,7 +145,8 @@ impl Reasons {
         self.add_findings(evidence, guarantee);
         self.add_lags(evidence);
         let is_retrying = evidence.unwritten().any(|finding| finding.severity == Severity::Note);
-        let mut has_work_left = steps.targets.is_some() && (!evidence.lags.is_empty() || is_retrying);
+        let has_lag = evidence.lags.all.iter().any(|lag| !matches!(lag.kind, LagKind::Ambiguous { .. }));
+        let mut has_work_left = steps.targets.is_some() && (has_lag || is_retrying);
         if let Some(outage) = evidence.outage.as_ref().filter(|_| has_work_left) {
             self.gaps.push(format!(
                 "the application has not caught up, but {outage}; end the scenario with a recovery"
@@ -174,9 +178,9 @@ impl Reasons {
                 format!("the application lost, skipped and duplicated no {other}record")
             }
         });
-        if !evidence.readers.is_empty() {
+        if !evidence.lags.readers.is_empty() {
             let predicate = if player.options.no_commits { "fetched every record" } else { "caught up" };
-            self.checks.push(format!("{} {predicate}", List(&Vec::from_iter(&evidence.readers))));
+            self.checks.push(format!("{} {predicate}", List(&Vec::from_iter(&evidence.lags.readers))));
         }
     }
 
@@ -201,44 +205,52 @@ impl Reasons {
     }
 
     fn add_lags(&mut self, evidence: &Evidence) {
-        self.details.extend(evidence.lags.iter().take(MAX_LISTED).map(ToString::to_string));
-        if evidence.lags.is_empty() || evidence.silence.is_zero() {
+        let lags = &evidence.lags.all;
+        self.details.extend(lags.iter().take(MAX_LISTED).map(ToString::to_string));
+        let shared_ids = SortedSet::from_iter(lags.iter().filter_map(|lag| match &lag.kind {
+            LagKind::Ambiguous { client_id } => Some(client_id),
+            _ => None,
+        }));
+        for client_id in shared_ids {
+            self.gaps.push(format!(
+                "klamm cannot tell apart the consumers with the client.id {:?}, because a Fetch request names no \
+                 group; give each consumer its own client.id",
+                &**client_id
+            ));
+        }
+        if lags.iter().all(|lag| matches!(lag.kind, LagKind::Ambiguous { .. })) || evidence.silence.is_zero()
+        {
             return;
         }
         let seconds = evidence.silence.as_secs();
         self.details.push(format!(
             "the application made no progress for {seconds} s; --catch-up-timeout sets the limit"
         ));
-        if evidence
-            .lags
-            .iter()
-            .all(|lag| lag.records.is_some_and(|left| left.unfetched == 0 && !left.has_commit))
-        {
+        if lags.iter().all(|lag| matches!(lag.kind, LagKind::Uncommitted { has_commit: false, .. })) {
             self.details.push("if it stores its offsets outside Kafka, pass --no-commits".to_owned());
-        }
-    }
-}
-
-impl fmt::Display for Reader {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Group(id) => write!(f, "group {id}"),
-            Self::Client(id) => write!(f, "consumer {id}"),
         }
     }
 }
 
 impl fmt::Display for Lag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { reader, partition, records } = self;
-        match records {
-            None => write!(f, "{reader} cannot read {partition}"),
-            Some(left) if left.unfetched > 0 => {
-                write!(f, "{reader} has not fetched {} of {partition}", count(left.unfetched, "record"))
+        let Self { reader, partition, kind, .. } = self;
+        match kind {
+            LagKind::Unreadable => write!(f, "{reader} cannot read {partition}"),
+            LagKind::Unfetched(records) => {
+                write!(f, "{reader} has not fetched {} of {partition}", count(*records, "record"))
             }
-            Some(left) => {
-                write!(f, "{reader} has not committed {} of {partition}", count(left.uncommitted, "record"))
+            LagKind::Uncommitted { records, .. } => {
+                write!(f, "{reader} has not committed {} of {partition}", count(*records, "record"))
             }
+            LagKind::UnfetchedByOne { others, client_id } => write!(
+                f,
+                "at least one of {} has not fetched all records of {partition}; they share the client.id {:?}, so \
+                 give each its own to see which",
+                List(&Vec::from_iter([reader].into_iter().chain(others))),
+                &**client_id
+            ),
+            LagKind::Ambiguous { .. } => write!(f, "{reader} may have records of {partition} left"),
         }
     }
 }

@@ -73,6 +73,34 @@ fn deleted_and_compacted_records_do_not_count() -> Result<(), Error> {
     Ok(())
 }
 
+/// Returns a cluster whose group has committed `a`, and whose `b` is acknowledged but not
+/// replicated.
+fn cluster_with_unreplicated_record(replication_fault: &str) -> Result<Cluster, Error> {
+    let cluster = builder().start_blocking()?;
+    cluster.run(r#"create-topic t replicas="1,2"; producer p acks=1; produce p a"#)?;
+    cluster.run("consumer c group=g; commit c t-0 offset=1")?;
+    cluster.wait_until_caught_up("g")?;
+    cluster.run(&format!("{replication_fault}; produce p b"))?;
+    Ok(cluster)
+}
+
+#[test]
+fn group_is_not_caught_up_with_a_record_that_is_about_to_be_replicated() -> Result<(), Error> {
+    let cluster = cluster_with_unreplicated_record("delay-link 1 2 latency=300ms")?;
+    let result = cluster.wait_until_caught_up_for(Duration::from_secs(2), "g");
+    assert_timeout(result, "t-0 has 1 record at or after the committed offset 1");
+    Ok(())
+}
+
+#[test]
+fn record_that_stays_unreplicated_delays_the_wait_for_at_most_three_seconds() -> Result<(), Error> {
+    let cluster = cluster_with_unreplicated_record("cut 1 2")?;
+    cluster.run("expect { group g caught-up=#true; }")?;
+    cluster.wait_until_caught_up_for(NOW, "g")?;
+    // The follower leaves the ISR only after 30 s, and the record would then be lag.
+    cluster.wait_until_caught_up_for(Duration::from_secs(120), "g")
+}
+
 #[test]
 fn group_is_not_caught_up_without_a_commit_for_each_partition_with_records() -> Result<(), Error> {
     for protocol in ["classic", "consumer"] {

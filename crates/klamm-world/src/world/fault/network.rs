@@ -5,6 +5,7 @@ use std::time::Duration;
 use klamm_common::{ConnectionId, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_sim_client::{self as client, ClientEvent};
 
+use crate::clients::ClosedBy;
 use crate::event::Event;
 use crate::fault::armed::{HeldMessage, Passage};
 use crate::fault::{CutMode, Fault, FaultId, Link, MessageFilter, NetworkFault};
@@ -140,7 +141,9 @@ impl World {
             stays
         });
         closed.extend(self.faults.network.take(&joins).iter().filter_map(|held| held.event.closes()));
-        out.extend(closed.into_iter().map(|connection| Output::Close { connection }));
+        for connection in closed {
+            self.notify_client_closed(connection, out);
+        }
         let ids: Vec<_> = self.slots.iter().map(|slot| slot.id).collect();
         for caller in 0..self.slots.len() {
             let from = self.slots[caller].id;
@@ -167,7 +170,10 @@ impl World {
                 let event = Event::ToClient(owner, ClientEvent::Disconnected(connection));
                 self.schedule.push(self.now(), self.now(), event);
             }
-            None => out.push(Output::Close { connection }),
+            None => {
+                self.client_table.on_close(self.now(), connection, ClosedBy::Broker);
+                out.push(Output::Close { connection });
+            }
         }
     }
 }

@@ -12,78 +12,88 @@
 
 use std::ops::RangeInclusive;
 
-use klamm_common::{NodeId, TopicPartition};
-use klamm_sorted::SortedSet;
+use klamm_common::{ConnectionId, NodeId, TopicPartition};
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
-use klamm_world::wait::Attribution;
 
-use super::fetches::PartitionFetches;
+use super::matching::maximum_matching;
 use super::members::Ownership;
-use super::{Connection, Consumers, MemberKey, Sequence};
+use super::readers::{Claim, is_default_client_id};
+use super::{Activity, ClientTable, Connection, Fetch, Member, MemberKey, PartitionId, Sequence};
 
-/// The starts of the `client.id`s that libraries give to every client by default. Java generates a
-/// different one for each consumer.
-const DEFAULT_CLIENT_IDS: [&str; 6] = ["rdkafka", "kgo", "kafkajs", "sarama", "aiokafka-", "kafka-python-"];
+/// What the evidence shows about a member and a partition that is assigned to it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Attribution {
+    /// The member has a position, and will receive the next record.
+    Consuming,
+    /// The member has no connection to its coordinator.
+    Disconnected,
+    /// The member has not fetched the partition since it was assigned.
+    NotFetching,
+    /// The last fetch has this invalid offset, so the consumer will reset its position.
+    OutOfRange(i64),
+    /// A client with the member's identity fetches the partition, but it may be another consumer.
+    Ambiguous {
+        /// Whether the group's committed offset has been requested since the assignment.
+        is_offset_fetched: bool,
+    },
+}
 
 /// The state of the partition whose fetches are attributed.
 #[derive(Debug)]
-pub(crate) struct PartitionFacts<'a> {
-    pub(crate) name: &'a TopicPartition,
-    pub(crate) topic_id: Uuid,
-    pub(crate) leader: NodeId,
+pub struct PartitionFacts<'a> {
+    pub name: &'a TopicPartition,
+    pub topic_id: Uuid,
+    pub leader: NodeId,
     /// The offsets at which a fetch does not make the consumer reset its position.
-    pub(crate) valid_offsets: RangeInclusive<i64>,
+    pub valid_offsets: RangeInclusive<i64>,
     /// The group's committed offset.
-    pub(crate) committed: Option<i64>,
-}
-
-/// A connection that has fetched the partition.
-struct Fetcher {
-    broker: NodeId,
-    fetches: PartitionFetches,
-}
-
-/// The period in which a consumer may have fetched the partition.
-#[derive(Clone, Copy)]
-struct Claim {
-    start: Sequence,
-    end: Sequence,
+    pub committed: Option<i64>,
 }
 
 impl Claim {
-    const fn since(start: Sequence) -> Self {
-        Self { start, end: Sequence::MAX }
-    }
-
-    const fn covers(self, sequence: Sequence) -> bool {
-        self.start < sequence && sequence < self.end
-    }
-
     /// Returns whether the consumer can have sent all of a connection's fetches.
-    const fn explains(self, fetcher: &Fetcher) -> bool {
-        self.covers(fetcher.fetches.first) && self.covers(fetcher.fetches.last)
+    const fn explains(self, fetcher: &Fetch) -> bool {
+        self.covers(fetcher.first) && self.covers(fetcher.last)
     }
 }
 
-impl Consumers {
+/// The connections that their clients have closed while a request was pending, each with the time
+/// of the close. The world learns of such a close only after the response.
+type Ended = SortedMap<ConnectionId, Sequence>;
+
+/// The open connections of one identity.
+type Connections<'a> = SortedMap<ConnectionId, &'a Connection>;
+
+/// Returns the time at which a member closed its last connection, unless it has reconnected.
+fn disconnected(member: &Member, ended: &Ended) -> Option<Sequence> {
+    let mut latest = member.disconnected.map(|close| close.at.sequence);
+    for connection in &member.connections {
+        latest = latest.max(Some(*ended.get(connection)?));
+    }
+    latest
+}
+
+impl ClientTable {
     /// Returns whether a member is consuming a partition that its coordinator has assigned to it.
-    pub(crate) fn attribute(&self, key: &MemberKey, partition: &PartitionFacts<'_>) -> Attribution {
-        let Some(member) = self.members.get(key).filter(|member| member.disconnected.is_none()) else {
+    pub fn attribute(&self, key: &MemberKey, partition: &PartitionFacts<'_>, ended: &Ended) -> Attribution {
+        let is_connected =
+            |member: &&Member| member.assigned.is_some() && disconnected(member, ended).is_none();
+        let Some(member) = self.members.get(key).filter(is_connected) else {
             return Attribution::Disconnected;
         };
-        let Some(ownership) = member.partitions.get(partition.name).filter(|owned| owned.released.is_none())
-        else {
+        let ownership = member.partitions.get(partition.name).filter(|owned| owned.released.is_none());
+        let id = PartitionId::new(partition.topic_id, partition.name.partition);
+        let (Some(ownership), Some(activity)) = (ownership, self.partitions.get(id, &member.identity)) else {
             return Attribution::NotFetching;
         };
-        let connections =
-            Vec::from_iter(self.connections.values().filter(|open| open.identity == member.identity));
-        let mut fetchers = Vec::new();
-        for connection in &connections {
-            if let Some(fetches) = connection.fetches.get(partition.topic_id, partition.name.partition) {
-                fetchers.push(Fetcher { broker: connection.broker, fetches });
-            }
-        }
-        let latest = fetchers.iter().map(|fetcher| fetcher.fetches).max_by_key(|fetches| fetches.last);
+        let connections = Connections::from_iter(self.connections().filter(|(id, connection)| {
+            connection.identity == member.identity && connection.closed.is_none() && !ended.contains_key(id)
+        }));
+        let fetchers = Vec::from_iter(
+            activity.fetches.iter().filter(|fetch| connections.contains_key(&fetch.connection)),
+        );
+        let latest = fetchers.iter().max_by_key(|fetcher| fetcher.last);
         let Some(latest) = latest.filter(|latest| latest.last > ownership.assigned) else {
             return Attribution::NotFetching;
         };
@@ -92,16 +102,16 @@ impl Consumers {
             partition.committed.is_some_and(|offset| partition.valid_offsets.contains(&offset));
         let positioned = match has_valid_commit {
             true => ownership.offset_fetched,
-            false => {
-                ownership.offsets_listed.filter(|_| !is_listing_offsets(&connections, ownership, partition))
-            }
+            false => ownership
+                .offsets_listed
+                .filter(|_| !is_listing_offsets(&connections, activity, ownership, partition)),
         };
         let evidence = Evidence {
             partition,
             ownership,
             positioned,
             is_shared: may_share_identity(key, &member.identity.client_id, &connections, &fetchers),
-            others: self.other_claims(key, &connections, partition.name),
+            others: self.other_claims(key, member, (activity, &connections), partition.name, ended),
         };
         let brokers = SortedSet::from_iter(fetchers.iter().map(|fetcher| fetcher.broker));
         if brokers.iter().any(|broker| evidence.needs_member(&fetchers, *broker)) {
@@ -117,26 +127,32 @@ impl Consumers {
         Attribution::Ambiguous { is_offset_fetched: ownership.offset_fetched.is_some() }
     }
 
-    /// Returns the claims of the other consumers that have the identity of `connections`.
+    /// Returns the claims of the other consumers that have a member's identity.
     fn other_claims(
         &self,
         key: &MemberKey,
-        connections: &[&Connection],
+        member: &Member,
+        (activity, connections): (&Activity, &Connections<'_>),
         partition: &TopicPartition,
+        ended: &Ended,
     ) -> Vec<Claim> {
         let mut claims = Vec::new();
-        let identity = connections.first().map(|connection| &connection.identity);
         for (other_key, other) in &self.members {
             if other_key != key
-                && Some(&other.identity) == identity
+                && other.identity == member.identity
                 && let Some(ownership) = other.partitions.get(partition)
             {
-                let end = ownership.released.or(other.disconnected).unwrap_or(Sequence::MAX);
+                let end = ownership.released.or_else(|| disconnected(other, ended)).unwrap_or(Sequence::MAX);
                 claims.push(Claim { start: ownership.first_assigned, end });
             }
         }
-        for connection in connections.iter().filter(|connection| connection.members.is_empty()) {
-            claims.extend(connection.manual_lookups.get(partition).copied().map(Claim::since));
+        let is_assigned =
+            |key: &MemberKey| self.members.get(key).is_some_and(|member| member.assigned.is_some());
+        for (id, connection) in connections {
+            if !connection.members.keys().any(is_assigned) {
+                let own = activity.lookups.iter().filter(|lookup| lookup.connection == *id);
+                claims.extend(own.filter_map(|lookup| lookup.manual_since).min().map(Claim::since));
+            }
         }
         claims
     }
@@ -144,13 +160,15 @@ impl Consumers {
 
 /// Returns whether a ListOffsets request that may be the member's has not succeeded yet.
 fn is_listing_offsets(
-    connections: &[&Connection],
+    connections: &Connections<'_>,
+    activity: &Activity,
     ownership: &Ownership,
     partition: &PartitionFacts<'_>,
 ) -> bool {
-    let mut to_leader = connections.iter().filter(|connection| connection.broker == partition.leader);
-    to_leader.any(|connection| {
-        connection.pending_list_offsets.get(partition.name).copied() > ownership.offset_fetched
+    activity.listings.iter().any(|listing| {
+        let is_to_leader =
+            connections.get(&listing.connection).is_some_and(|open| open.broker == partition.leader);
+        is_to_leader && Some(listing.sent) > ownership.offset_fetched
     })
 }
 
@@ -158,15 +176,13 @@ fn is_listing_offsets(
 fn may_share_identity(
     key: &MemberKey,
     client_id: &str,
-    connections: &[&Connection],
-    fetchers: &[Fetcher],
+    connections: &Connections<'_>,
+    fetchers: &[&Fetch],
 ) -> bool {
-    let is_default =
-        client_id.is_empty() || DEFAULT_CLIENT_IDS.iter().any(|default| client_id.starts_with(default));
     let has_other_group =
-        connections.iter().flat_map(|connection| &connection.groups).any(|group| *group != key.group);
+        connections.values().flat_map(|connection| &connection.groups).any(|group| *group != key.group);
     let brokers = SortedSet::from_iter(fetchers.iter().map(|fetcher| fetcher.broker));
-    is_default || has_other_group || brokers.len() < fetchers.len()
+    is_default_client_id(client_id) || has_other_group || brokers.len() < fetchers.len()
 }
 
 /// What is known about a member and the consumers that share its identity.
@@ -180,14 +196,14 @@ struct Evidence<'a> {
 }
 
 impl Evidence<'_> {
-    fn is_valid_after(&self, fetcher: &Fetcher, start: Option<Sequence>) -> bool {
-        let PartitionFetches { last, offset, .. } = fetcher.fetches;
+    fn is_valid_after(&self, fetcher: &Fetch, start: Option<Sequence>) -> bool {
+        let Fetch { last, offset, .. } = *fetcher;
         start.is_some_and(|start| start < last) && self.partition.valid_offsets.contains(&offset)
     }
 
     /// Returns whether the connections to `broker` can only be explained if the member has fetched
     /// since its assignment.
-    fn needs_member(&self, fetchers: &[Fetcher], broker: NodeId) -> bool {
+    fn needs_member(&self, fetchers: &[&Fetch], broker: NodeId) -> bool {
         let member = self.others.len();
         let start = if self.is_shared { self.positioned } else { Some(self.ownership.assigned) };
         let mut candidates = Vec::new();
@@ -201,8 +217,7 @@ impl Evidence<'_> {
                 }
                 consumers.extend(self.is_valid_after(fetcher, start).then_some(member));
             } else if consumers.is_empty() && self.has_outlived_its_member(fetcher) {
-                consumers
-                    .extend((0..member).filter(|other| self.others[*other].covers(fetcher.fetches.last)));
+                consumers.extend((0..member).filter(|other| self.others[*other].covers(fetcher.last)));
                 consumers.extend(self.is_valid_after(fetcher, self.positioned).then_some(member));
             }
             candidates.push(consumers);
@@ -213,37 +228,7 @@ impl Evidence<'_> {
 
     /// Returns whether a connection started to fetch for a member that is gone. Its client has
     /// then rejoined under another member id, as it does after a long outage of its coordinator.
-    fn has_outlived_its_member(&self, fetcher: &Fetcher) -> bool {
-        self.others.iter().any(|claim| claim.covers(fetcher.fetches.first))
+    fn has_outlived_its_member(&self, fetcher: &Fetch) -> bool {
+        self.others.iter().any(|claim| claim.covers(fetcher.first))
     }
-}
-
-/// Returns the largest number of connections that can each be given a different one of their
-/// candidates, using only the consumers below `consumers`.
-fn maximum_matching(candidates: &[Vec<usize>], consumers: usize) -> usize {
-    let mut matched = vec![None; consumers];
-    let mut size = 0;
-    for connection in 0..candidates.len() {
-        size += usize::from(augment(candidates, connection, &mut matched, &mut vec![false; consumers]));
-    }
-    size
-}
-
-/// Gives a consumer to `connection`, and moves other connections if necessary (Kuhn's algorithm).
-fn augment(
-    candidates: &[Vec<usize>],
-    connection: usize,
-    matched: &mut [Option<usize>],
-    visited: &mut [bool],
-) -> bool {
-    for &consumer in &candidates[connection] {
-        if consumer >= matched.len() || std::mem::replace(&mut visited[consumer], true) {
-            continue;
-        }
-        if matched[consumer].is_none_or(|other| augment(candidates, other, matched, visited)) {
-            matched[consumer] = Some(connection);
-            return true;
-        }
-    }
-    false
 }

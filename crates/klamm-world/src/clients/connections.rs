@@ -1,0 +1,227 @@
+//! A client's connection, and its latest requests.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use klamm_common::{NodeId, Timestamp};
+use klamm_sorted::{SortedMap, SortedSet};
+use klamm_wire::{ApiKey, Request, StrBytes};
+
+use super::writes::Writes;
+use super::{Host, Identity, MemberKey, Moment, PartitionId, Sequence, copy};
+use crate::connection::MAX_QUEUED;
+use crate::input::ClientRequest;
+
+/// The number of finished requests that a connection keeps. A closed one keeps as many pending
+/// ones.
+const REQUESTS_KEPT: usize = 16;
+
+/// The side that closed a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ClosedBy {
+    Client,
+    Broker,
+}
+
+/// The end of a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Close {
+    pub by: ClosedBy,
+    pub at: Moment,
+    /// Whether a request had no response, so that the client may have given up on it.
+    pub had_pending_request: bool,
+}
+
+/// The use that a consumer makes of a connection, from the least to the most specific.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ConsumerUse {
+    /// Requests that clients without a group send too.
+    Broker,
+    /// The requests of a classic or consumer group.
+    Coordinator,
+}
+
+impl ConsumerUse {
+    /// Returns the use that a request shows, or `None` if producers send it too.
+    pub const fn of(api: ApiKey) -> Option<Self> {
+        match api {
+            ApiKey::Fetch | ApiKey::FindCoordinator => Some(Self::Broker),
+            ApiKey::JoinGroup
+            | ApiKey::SyncGroup
+            | ApiKey::Heartbeat
+            | ApiKey::ConsumerGroupHeartbeat
+            | ApiKey::LeaveGroup
+            | ApiKey::OffsetCommit
+            | ApiKey::OffsetFetch => Some(Self::Coordinator),
+            _ => None,
+        }
+    }
+}
+
+/// A request that expects a response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SentRequest {
+    pub correlation_id: i32,
+    pub api: ApiKey,
+    pub sent: Moment,
+    /// The time for which its client expects the broker to delay it. It is [`Duration::MAX`] for a
+    /// request that waits for the other members of a group.
+    pub max_wait: Duration,
+    /// Whether it was sent while a request with a `max_wait` was pending.
+    pub is_behind_wait: bool,
+    /// The time at which its response reached the client.
+    pub responded: Option<Timestamp>,
+}
+
+/// A client's connection to a broker.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Connection {
+    pub broker: NodeId,
+    /// The `client.id` is that of the latest request.
+    pub identity: Identity,
+    pub closed: Option<Close>,
+    /// The time of its first request.
+    pub first_request: Option<Timestamp>,
+    pub consumer_use: Option<ConsumerUse>,
+    /// Whether it has had a Fetch or ShareFetch request.
+    pub has_fetched: bool,
+    /// Whether it has had a member's request, even one that still lacked its member id.
+    pub has_member: bool,
+    /// The latest request of each member that has used it.
+    pub members: SortedMap<MemberKey, Moment>,
+    /// The latest requests, oldest first.
+    latest: VecDeque<SentRequest>,
+    /// The number of them that are no longer pending.
+    finished: usize,
+    pub(super) writes: Writes,
+    pub(super) requests: u64,
+    /// The latest request with a `max_wait`.
+    last_wait: Sequence,
+    /// Whether its client keeps the positions of the partitions that an eager rebalance returns to
+    /// it. kafka-python does, and so sends no OffsetFetch for them.
+    pub(super) keeps_positions: bool,
+    /// The session timeout of its latest JoinGroup request, which can precede the member id.
+    pub(super) session_timeout: Option<Duration>,
+    /// The groups that its requests have named. More than two would add no evidence.
+    pub(super) groups: SortedSet<StrBytes>,
+    /// The senders of the pending requests whose responses may have an assignment.
+    pub(super) awaited_assignments: SortedMap<Sequence, MemberKey>,
+    /// The partitions of its fetch session (KIP-227).
+    pub(super) session: SortedSet<PartitionId>,
+}
+
+impl Connection {
+    pub(super) fn new(broker: NodeId, host: Host) -> Self {
+        Self {
+            broker,
+            identity: Identity { client_id: StrBytes::default(), host },
+            closed: None,
+            first_request: None,
+            consumer_use: None,
+            has_fetched: false,
+            has_member: false,
+            members: SortedMap::new(),
+            latest: VecDeque::new(),
+            finished: 0,
+            writes: Writes::default(),
+            requests: 0,
+            last_wait: 0,
+            keeps_positions: false,
+            session_timeout: None,
+            groups: SortedSet::new(),
+            awaited_assignments: SortedMap::new(),
+            session: SortedSet::new(),
+        }
+    }
+
+    #[inline]
+    pub(super) fn on_request(&mut self, request: &ClientRequest, now: Moment) {
+        let client_id = request.client_id.as_ref().map_or(&[][..], |id| id.as_bytes());
+        if self.identity.client_id.as_bytes() != client_id {
+            self.identity.client_id = copy(request.client_id.as_deref().unwrap_or_default());
+        }
+        self.first_request.get_or_insert(now.time);
+        self.requests += 1;
+        self.consumer_use = self.consumer_use.max(ConsumerUse::of(request.api_key));
+
+        let millis = |wait_ms: i32| Duration::from_millis(u64::try_from(wait_ms).unwrap_or(0));
+        let mut max_wait = Duration::ZERO;
+        match &request.request {
+            Request::Produce(produce) if produce.acks == 0 => return,
+            Request::JoinGroup(_) | Request::SyncGroup(_) => max_wait = Duration::MAX,
+            Request::Fetch(fetch) => (self.has_fetched, max_wait) = (true, millis(fetch.max_wait_ms)),
+            Request::ShareFetch(fetch) => (self.has_fetched, max_wait) = (true, millis(fetch.max_wait_ms)),
+            Request::ApiVersions(versions) => {
+                self.keeps_positions = &*versions.client_software_name == "kafka-python";
+            }
+            _ => {}
+        }
+        let is_behind_wait =
+            self.latest.get(self.finished).is_some_and(|oldest| oldest.sent.sequence <= self.last_wait);
+        if !max_wait.is_zero() {
+            self.last_wait = now.sequence;
+        }
+        // A fault may have dropped every response.
+        if self.latest.len() == MAX_QUEUED + REQUESTS_KEPT {
+            self.drop_oldest_request();
+        }
+        self.latest.push_back(SentRequest {
+            correlation_id: request.correlation_id,
+            api: request.api_key,
+            sent: now,
+            max_wait,
+            is_behind_wait,
+            responded: None,
+        });
+    }
+
+    /// Iterates over the requests that may still get a response, oldest first.
+    pub fn pending(&self) -> impl Iterator<Item = &SentRequest> {
+        self.latest.range(self.finished..)
+    }
+
+    /// Iterates over the latest requests that are no longer pending, oldest first.
+    pub fn finished(&self) -> impl DoubleEndedIterator<Item = &SentRequest> {
+        self.latest.range(..self.finished)
+    }
+
+    /// Finishes a request, and the earlier ones, whose responses a fault has dropped. Returns the
+    /// time at which the request was sent.
+    #[inline]
+    pub(super) fn finish(&mut self, correlation_id: i32, at: Timestamp) -> Option<Moment> {
+        let mut index = self.finished;
+        while self.latest.get(index)?.correlation_id != correlation_id {
+            index += 1;
+        }
+        let request = &mut self.latest[index];
+        request.responded = Some(at);
+        let sent = request.sent;
+        self.finished = index + 1;
+        while self.finished > REQUESTS_KEPT {
+            self.drop_oldest_request();
+        }
+        Some(sent)
+    }
+
+    #[inline]
+    fn drop_oldest_request(&mut self) {
+        self.finished = self.finished.saturating_sub(1);
+        if let Some(SentRequest { responded: None, sent, .. }) = self.latest.pop_front() {
+            self.awaited_assignments.remove(&sent.sequence);
+        }
+    }
+
+    pub(super) fn close(&mut self, close: Close) {
+        self.closed = Some(close);
+        self.latest.truncate(self.finished + REQUESTS_KEPT);
+        self.latest.shrink_to_fit();
+        self.awaited_assignments.clear();
+        self.session.clear();
+    }
+
+    pub(super) fn add_group(&mut self, group: &StrBytes) {
+        if !group.is_empty() && self.groups.len() < 2 && !self.groups.contains(group) {
+            self.groups.insert(copy(group));
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! The progress of a group: the records that it has yet to fetch and to commit.
+//!
+//! It states facts, and excuses nothing. The waits and the verdicts decide what they require.
+
+use klamm_common::TopicPartition;
+use klamm_sorted::SortedMap;
+use klamm_wire::{BatchIter, StrBytes};
+
+use super::blocker::Blocker;
+use super::visible_log::{LeaderLog, RecordCounter, partitions_of};
+use crate::clients::Reader;
+use crate::{GroupLookup, World};
+
+/// How far a group, or a consumer without one, has got.
+pub struct GroupProgress {
+    pub is_rebalancing: bool,
+    pub partitions: Vec<PartitionProgress>,
+}
+
+/// How far a group has got in one partition.
+pub struct PartitionProgress {
+    pub partition: TopicPartition,
+    /// The offset that the coordinator has accepted. That of a transaction counts once the
+    /// transaction has committed.
+    pub committed: Option<i64>,
+    /// It is an error if the log or the committed offset cannot be read.
+    pub records: Result<RecordsLeft, Blocker>,
+}
+
+/// The records that a group has left in a partition. The first two counts are of the records that a
+/// `read_committed` consumer can read.
+pub struct RecordsLeft {
+    pub log: LeaderLog,
+    /// The records that it has neither fetched nor committed. With an `ambiguity`, there may be
+    /// more.
+    pub unfetched: usize,
+    pub uncommitted: usize,
+    /// The records above the high watermark, which no consumer can fetch yet.
+    pub unreplicated: usize,
+    pub ambiguity: Option<Ambiguity>,
+}
+
+/// A fetch that counts for a group, although it may be from another consumer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Ambiguity {
+    /// The `client.id` that the consumers share.
+    pub client_id: StrBytes,
+    /// The offset that the group must have reached for the count to be exact.
+    pub offset: i64,
+}
+
+/// The offsets at which the counts end. An application that keeps writing to a topic that it reads
+/// would never reach the current ends. The default has no limit.
+#[derive(Debug, Default)]
+pub struct LogEnds(SortedMap<TopicPartition, i64>);
+
+impl LogEnds {
+    /// Returns the current log end offsets of all partitions.
+    pub fn of(world: &World) -> Self {
+        let mut ends = SortedMap::new();
+        for topic in world.topics().keys() {
+            for partition in partitions_of(world, topic).unwrap_or_default() {
+                if let Ok(log) = LeaderLog::of(world, &partition) {
+                    ends.insert(partition, log.status.log_end);
+                }
+            }
+        }
+        Self(ends)
+    }
+
+    fn end(&self, log: &LeaderLog) -> i64 {
+        self.0.get(&log.partition).copied().unwrap_or(i64::MAX)
+    }
+
+    /// Returns the number of committed records from `offset` to the end.
+    pub fn records_from(&self, world: &World, log: &LeaderLog, offset: i64) -> Result<usize, Blocker> {
+        Ok(committed_from(world, log, offset)?.saturating_sub(committed_from(world, log, self.end(log))?))
+    }
+
+    /// Returns the number of records between the high watermark and the end, without markers.
+    fn unreplicated(&self, world: &World, log: &LeaderLog) -> Result<usize, Blocker> {
+        let (start, end) = (log.status.high_watermark, log.status.log_end.min(self.end(log)));
+        let mut records = 0;
+        let mut next = start;
+        // A read ends at the end of its segment.
+        while next < end {
+            let partition = (&*log.partition.topic, log.partition.partition);
+            let slices = world.batches(log.leader, partition, next, READ_SIZE).and_then(Result::ok);
+            let first = next;
+            for batch in slices.into_iter().flatten().flat_map(BatchIter::new).map_while(Result::ok) {
+                next = batch.header.next_offset();
+                if batch.header.base_offset < end && !batch.header.is_control() {
+                    records += usize::try_from(batch.header.records_count).unwrap_or(0);
+                }
+            }
+            if next <= first {
+                return Err(Blocker::Unreadable(log.partition.clone()));
+            }
+        }
+        Ok(records)
+    }
+}
+
+/// The number of bytes of unreplicated batches that are read at a time.
+const READ_SIZE: usize = 16 << 20;
+
+fn committed_from(world: &World, log: &LeaderLog, offset: i64) -> Result<usize, Blocker> {
+    let count = world.count_committed_records(log.leader, &log.partition, offset);
+    count.ok_or_else(|| Blocker::Unreadable(log.partition.clone()))
+}
+
+/// Returns the progress of a group of any protocol that commits offsets, or of a consumer without a
+/// group, in some partitions.
+pub fn group_progress(
+    world: &World,
+    reader: &Reader,
+    partitions: impl IntoIterator<Item = TopicPartition>,
+    ends: &LogEnds,
+    counter: &mut RecordCounter,
+) -> GroupProgress {
+    let lookup = match reader {
+        Reader::Group(id) => world.look_up_group(id),
+        Reader::Client(_) => GroupLookup::NotFound,
+    };
+    let group = if let GroupLookup::Found(group) = &lookup { Some(group) } else { None };
+    let mut progress = GroupProgress {
+        is_rebalancing: group.is_some_and(|group| group.state.is_rebalancing()),
+        partitions: Vec::new(),
+    };
+    for partition in partitions {
+        let committed = group.and_then(|group| group.view.offsets.get(&partition).copied());
+        let records = match (reader, &lookup) {
+            (Reader::Group(id), GroupLookup::NoCoordinator) => Err(Blocker::NoCoordinator(id.clone())),
+            _ => records_left(world, reader, (&partition, committed), ends, counter),
+        };
+        progress.partitions.push(PartitionProgress { partition, committed, records });
+    }
+    progress
+}
+
+fn records_left(
+    world: &World,
+    reader: &Reader,
+    (partition, committed): (&TopicPartition, Option<i64>),
+    ends: &LogEnds,
+    counter: &mut RecordCounter,
+) -> Result<RecordsLeft, Blocker> {
+    let log = LeaderLog::complete(world, partition)?;
+    let after_end = committed_from(world, &log, ends.end(&log))?;
+    let uncommitted = counter.count(world, &log, committed.unwrap_or(i64::MIN))?.saturating_sub(after_end);
+    let unreplicated = ends.unreplicated(world, &log)?;
+    let mut left = RecordsLeft { log, unfetched: uncommitted, uncommitted, unreplicated, ambiguity: None };
+    if uncommitted == 0 {
+        return Ok(left);
+    }
+
+    // The connections that may be the group's, from the one that has got furthest.
+    let readers = world.readers_of(partition);
+    let reaches =
+        SortedMap::from_iter(readers.possibly_of(reader).map(|reach| (reach.position, reach.identity)));
+    for (offset, identity) in reaches.into_iter().rev() {
+        let unfetched = ends.records_from(world, &left.log, offset)?;
+        if unfetched >= uncommitted || unfetched > left.unfetched {
+            break;
+        }
+        left.unfetched = unfetched;
+        left.ambiguity = Some(Ambiguity { client_id: identity.client_id.clone(), offset });
+    }
+    left.ambiguity.take_if(|ambiguity| readers.has_reached(reader, ambiguity.offset));
+    Ok(left)
+}

@@ -28,12 +28,13 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds of real time.
+    /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds. They are virtual
+    /// in a test with `virtual_time`, and real otherwise.
     pub async fn wait_for_records(&self, topic: &str, count: usize) -> Result<Vec<LogRecord>, Error> {
         self.wait_for_records_for(DEFAULT_TIMEOUT, topic, count).await
     }
 
-    /// Like [`Cluster::wait_for_records`], with a custom timeout in real time.
+    /// Like [`Cluster::wait_for_records`], with a custom timeout.
     ///
     /// # Errors
     ///
@@ -59,13 +60,14 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds of real time.
+    /// Returns [`Error::Timeout`], with what blocks the wait, after 30 seconds. They are virtual
+    /// in a test with `virtual_time`, and real otherwise.
     /// Returns [`Error::Fault`] for a share or streams group.
     pub async fn wait_until_consuming(&self, group: &str, topic: &str) -> Result<(), Error> {
         self.wait_until_consuming_for(DEFAULT_TIMEOUT, group, topic).await
     }
 
-    /// Like [`Cluster::wait_until_consuming`], with a custom timeout in real time.
+    /// Like [`Cluster::wait_until_consuming`], with a custom timeout.
     ///
     /// # Errors
     ///
@@ -99,7 +101,7 @@ impl Cluster {
         self.wait_until_caught_up_for(DEFAULT_TIMEOUT, group).await
     }
 
-    /// Like [`Cluster::wait_until_caught_up`], with a custom timeout in real time.
+    /// Like [`Cluster::wait_until_caught_up`], with a custom timeout.
     ///
     /// # Errors
     ///
@@ -123,7 +125,7 @@ impl blocking::Cluster {
         self.wait_for_records_for(DEFAULT_TIMEOUT, topic, count)
     }
 
-    /// Like [`Self::wait_for_records`], with a custom timeout in real time.
+    /// Like [`Self::wait_for_records`], with a custom timeout.
     ///
     /// # Errors
     ///
@@ -146,7 +148,7 @@ impl blocking::Cluster {
         self.wait_until_consuming_for(DEFAULT_TIMEOUT, group, topic)
     }
 
-    /// Like [`Self::wait_until_consuming`], with a custom timeout in real time.
+    /// Like [`Self::wait_until_consuming`], with a custom timeout.
     ///
     /// # Errors
     ///
@@ -164,7 +166,7 @@ impl blocking::Cluster {
         self.wait_until_caught_up_for(DEFAULT_TIMEOUT, group)
     }
 
-    /// Like [`Self::wait_until_caught_up`], with a custom timeout in real time.
+    /// Like [`Self::wait_until_caught_up`], with a custom timeout.
     ///
     /// # Errors
     ///

@@ -251,7 +251,7 @@ pub struct Finding {
     pub message: String,
     /// A description of why it happened.
     pub cause: Option<String>,
-    /// The same as data. A diagnosis has none, because its kind is the possible cause.
+    /// The same as data. Most diagnoses have none, because their kind is the possible cause.
     #[cfg_attr(feature = "json", serde(default))]
     pub cause_detail: Option<Cause>,
     /// The fault that caused it, if one is known.

@@ -234,7 +234,10 @@ impl Observer {
                     ..
                 }),
                 ..,
-            ) => model.logs.on_marker(partition, *producer_id, *committed),
+            ) => {
+                model.logs.on_marker(partition, *producer_id, *committed);
+                self.consumers.on_marker(world, partition, *producer_id, *committed);
+            }
             (TraceKind::Transaction(event), ..) => self.transactions.on_event(model, event, fault),
             (TraceKind::Group(event), ..) => self.consumers.on_event(model, event, fault),
             _ => {}

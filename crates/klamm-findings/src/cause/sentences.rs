@@ -18,7 +18,7 @@ fn election(leader: i32) -> String {
     format!("broker {leader} became the leader without the data")
 }
 
-fn commit_outcome(error: Option<&str>) -> String {
+fn request_outcome(error: Option<&str>) -> String {
     error.map_or_else(|| "got no response".to_owned(), |error| format!("failed with {error}"))
 }
 
@@ -45,7 +45,7 @@ impl Cause {
                 format!("a record was written, but {failure}, and it was sent again {how}")
             }
             Self::CommitFailed { offset, error, .. } => {
-                format!("the commit of offset {offset} by the consumer {}", commit_outcome(error.as_deref()))
+                format!("the commit of offset {offset} by the consumer {}", request_outcome(error.as_deref()))
             }
             Self::CommitMovedBack { .. } => "a client moved the committed offset back".to_owned(),
             Self::LeaderWithoutRecord { leader_was_in_isr: false, .. } => {
@@ -105,7 +105,7 @@ impl Cause {
             }
 
             Self::CommitFailed { client, offset, error, .. } => {
-                format!("the commit of offset {offset} by {client} {}", commit_outcome(error.as_deref()))
+                format!("the commit of offset {offset} by {client} {}", request_outcome(error.as_deref()))
             }
             Self::EvictedBeforeCommit { client, .. } => {
                 format!("{client} was evicted between its fetch and its commit")
@@ -177,6 +177,29 @@ impl Cause {
                     "or the consumer has stopped polling"
                 };
                 format!("the partition is assigned to it, but possibly it is paused, {alternatives}")
+            }
+            Self::Rejoining { error, awaits_previous_member } => {
+                let mut sentence = "it is rejoining its group".to_owned();
+                if *awaits_previous_member {
+                    sentence += ", which waits for the session of its previous member to end";
+                }
+                if let Some(error) = error {
+                    sentence += &format!("; its last request to join failed with {error}");
+                }
+                sentence
+            }
+            Self::CoordinatorNotReached => {
+                "it keeps looking up its group's coordinator, and has not reached it".to_owned()
+            }
+            Self::RequestFailed { api, error } => {
+                format!("its last {api} request {}", request_outcome(error.as_deref()))
+            }
+            Self::FetchRedirected { broker } => {
+                format!("its last Fetch request was redirected to broker {broker}")
+            }
+            Self::FetchThrottled => "its last Fetch request was throttled".to_owned(),
+            Self::FetchEmpty => {
+                "it fetches the partition, but its last Fetch request returned no records".to_owned()
             }
             Self::ReadUncommitted => "the consumer uses isolation.level=read_uncommitted".to_owned(),
 

@@ -4,14 +4,18 @@ use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, StrBytes};
-use klamm_world::World;
 use klamm_world::clients::is_membership_error;
+use klamm_world::{GroupLookup, World, coordinator_partition};
 
+use super::progress::Progress;
 use super::{Consumers, Owner};
-use crate::connections::Sent;
+use crate::cause::{Cause, Departure};
+use crate::connections::{KLAMM_CLIENT, Sent};
 use crate::faults::FaultRef;
 use crate::logs::LogId;
 use crate::observer::{Model, Moment, error_of, partition_of};
+
+const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 /// The commit of one partition's offset.
 #[derive(Debug, Clone)]
@@ -25,6 +29,64 @@ pub(super) struct Commit {
     pub(super) ended: Moment,
     pub(super) error: Option<ErrorCode>,
     pub(super) fault: Option<FaultRef>,
+    /// The producer whose transaction has the commit.
+    pub(super) producer_id: Option<i64>,
+}
+
+impl Commit {
+    /// Returns the cause for a commit that was not accepted.
+    pub(super) fn failure(&self, after: Option<Departure>) -> Cause {
+        let error = self.error.map(|error| error.name().to_owned());
+        Cause::CommitFailed { client: self.client.to_string(), offset: self.offset, error, after }
+    }
+}
+
+/// A commit that has lowered the committed offset.
+#[derive(Debug, Clone)]
+pub(crate) struct Rewind {
+    client: StrBytes,
+    pub(crate) at: Moment,
+    /// The committed offsets before and after it.
+    pub(crate) from: i64,
+    pub(super) to: i64,
+    /// Whether the application sent it, instead of an admin client.
+    pub(super) by_application: bool,
+    /// The fault that had made an earlier attempt of the commit fail.
+    pub(crate) fault: Option<FaultRef>,
+}
+
+impl Rewind {
+    pub(super) fn new(progress: &Progress, commit: &Commit, from: i64) -> Self {
+        let is_standalone = progress.member.is_none() && progress.is_by_consumer(commit);
+        let attempt = progress.rejected.iter().rfind(|rejected| rejected.offset == commit.offset);
+        Self {
+            client: commit.client.clone(),
+            at: commit.at,
+            from,
+            to: commit.offset,
+            by_application: commit.by_member || commit.producer_id.is_some() || is_standalone,
+            fault: commit.fault.or_else(|| attempt?.fault),
+        }
+    }
+
+    pub(super) fn is_by_klamm(&self) -> bool {
+        &*self.client == KLAMM_CLIENT
+    }
+
+    pub(crate) fn cause(&self) -> Cause {
+        Cause::CommitMovedBack { client: self.client.to_string(), offset: self.to }
+    }
+}
+
+/// A TxnOffsetCommit of one partition, until its response and its transaction's marker are known.
+#[derive(Debug)]
+pub(super) struct PendingCommit {
+    group: StrBytes,
+    log: LogId,
+    commit: Commit,
+    is_accepted: bool,
+    /// Whether the transaction has committed, if its marker has preceded the response.
+    has_committed: Option<bool>,
 }
 
 /// Returns the group of a commit request, and the commits in it.
@@ -35,7 +97,7 @@ fn commits_of<'a>(
 ) -> Option<(&'a StrBytes, Vec<(LogId, Commit)>)> {
     // The two requests have the same fields in different types.
     macro_rules! read {
-        ($request:ident) => {{
+        ($request:ident, $producer_id:expr) => {{
             let mut commits = Vec::new();
             for topic in &$request.topics {
                 for data in &topic.partitions {
@@ -48,6 +110,7 @@ fn commits_of<'a>(
                         ended: model.now,
                         error: None,
                         fault: sent.fault,
+                        producer_id: $producer_id,
                     };
                     commits.extend(model.logs.find(&partition).map(|log| (log, commit)));
                 }
@@ -56,8 +119,8 @@ fn commits_of<'a>(
         }};
     }
     match &sent.request {
-        Request::OffsetCommit(request) => read!(request),
-        Request::TxnOffsetCommit(request) => read!(request),
+        Request::OffsetCommit(request) => read!(request, None),
+        Request::TxnOffsetCommit(request) => read!(request, Some(request.producer_id.0)),
         _ => None,
     }
 }
@@ -86,6 +149,12 @@ fn results_of(
     results
 }
 
+/// Returns `true` if the coordinator has this committed offset.
+fn is_stored(world: &World, group: &StrBytes, partition: &TopicPartition, offset: i64) -> bool {
+    let GroupLookup::Found(group) = world.look_up_group(group) else { return false };
+    group.view.offsets.get(partition) == Some(&offset)
+}
+
 impl Consumers {
     pub(super) fn on_commit_request(&mut self, model: &Model, world: &World, sent: &Sent) {
         let Some((group, commits)) = commits_of(model, world, sent) else { return };
@@ -93,6 +162,15 @@ impl Consumers {
             self.transactional.insert(group.clone());
         }
         for (log, commit) in commits {
+            if commit.producer_id.is_some() {
+                self.pending_commits.push(PendingCommit {
+                    group: group.clone(),
+                    log,
+                    commit: commit.clone(),
+                    is_accepted: false,
+                    has_committed: None,
+                });
+            }
             self.progress.entry((Owner::Group(group.clone()), log)).or_default().on_commit_sent(commit);
         }
     }
@@ -113,8 +191,27 @@ impl Consumers {
             let is_accepted = result == Some(&None);
             #[cfg(feature = "activity")]
             progress.journal.on_commit(model, &commit, progress.is_by_consumer(&commit), is_accepted);
+            let is_same = |pending: &PendingCommit| pending.log == log && pending.commit.at == commit.at;
+            let pending = self.pending_commits.iter().rposition(is_same);
+            let pending = pending.map(|index| self.pending_commits.remove(index));
             if is_accepted {
-                progress.on_commit_accepted(commit);
+                progress.on_commit_accepted(&commit);
+                match pending {
+                    None | Some(PendingCommit { has_committed: Some(true), .. }) => {
+                        progress.on_committed(commit)
+                    }
+                    Some(PendingCommit { has_committed: Some(false), .. }) => {}
+                    Some(open) => self.pending_commits.push(PendingCommit { commit, is_accepted, ..open }),
+                }
+                continue;
+            }
+            // The coordinator may have stored the offset before the response was lost.
+            if result.is_none()
+                && progress.committed_offset() != Some(commit.offset)
+                && is_stored(world, group, &model.logs[log].partition, commit.offset)
+            {
+                progress.on_commit_accepted(&commit);
+                progress.on_committed(commit);
                 continue;
             }
             commit.error = result.copied().flatten();
@@ -122,6 +219,33 @@ impl Consumers {
                 commit.fault = commit.fault.or(rebalance_fault);
             }
             progress.on_commit_failed(commit);
+        }
+    }
+
+    /// Observes a transaction marker. It decides the offsets of the groups in its partition.
+    pub(crate) fn on_marker(
+        &mut self,
+        world: &World,
+        partition: &TopicPartition,
+        producer_id: i64,
+        committed: bool,
+    ) {
+        if &*partition.topic != OFFSETS_TOPIC {
+            return;
+        }
+        let Some(&partitions) = world.topics().get(&partition.topic) else { return };
+        for mut pending in std::mem::take(&mut self.pending_commits) {
+            let is_decided = pending.commit.producer_id == Some(producer_id)
+                && coordinator_partition(&pending.group, partitions) == partition.partition;
+            if !is_decided {
+                self.pending_commits.push(pending);
+            } else if !pending.is_accepted {
+                pending.has_committed.get_or_insert(committed);
+                self.pending_commits.push(pending);
+            } else if committed {
+                let progress = self.progress.entry((Owner::Group(pending.group), pending.log)).or_default();
+                progress.on_committed(pending.commit);
+            }
         }
     }
 }

@@ -9,7 +9,6 @@ use super::members::Removal;
 use super::progress::{Gap, GapCause, Progress, Redelivery, RedeliveryCause};
 use super::{Consumers, Owner, failing_record};
 use crate::cause::{Cause, Departure};
-use crate::connections::KLAMM_CLIENT;
 use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
@@ -62,15 +61,9 @@ const fn severity_if(is_conclusive: bool, severity: Severity) -> Severity {
     if is_conclusive { severity } else { Severity::Note }
 }
 
-/// Returns the cause for a commit that was not accepted.
-fn failed_commit(commit: &Commit, after: Option<Departure>) -> Cause {
-    let error = commit.error.map(|error| error.name().to_owned());
-    Cause::CommitFailed { client: commit.client.to_string(), offset: commit.offset, error, after }
-}
-
 impl<'a> Subject<'a> {
     fn committed(&self) -> Option<i64> {
-        self.progress.committed.as_ref().map(|commit| commit.offset)
+        self.progress.committed_offset()
     }
 
     /// Formats records as `2 records of orders-0 at offsets 1 and 2`.
@@ -119,9 +112,13 @@ impl<'a> Subject<'a> {
 
     fn rejected_commits(&self, group: &StrBytes) -> Vec<Finding> {
         let mut merged: SortedMap<(&StrBytes, ErrorCode, bool), Vec<&Commit>> = SortedMap::new();
+        let before_rewind = self.progress.rewind.as_ref().map(|rewind| rewind.from);
+        let in_transaction = self.progress.uncommitted_transaction.as_ref().map(|commit| commit.offset);
+        // A rejection has no effect if the coordinator has accepted the offset in another request.
+        let accepted = self.committed().max(before_rewind).max(in_transaction).unwrap_or(0);
         for commit in &self.progress.rejected {
             let Some(error) = commit.error else { continue };
-            let is_covered = self.committed().unwrap_or(0) >= commit.offset;
+            let is_covered = accepted >= commit.offset;
             // Clients find the coordinator by trial and error.
             if !(is_covered && error.is_retriable() && commit.fault.is_none()) {
                 merged.entry((&commit.client, error, is_covered)).or_default().push(commit);
@@ -167,12 +164,14 @@ impl<'a> Subject<'a> {
         let is_transactional = self.consumers.transactional.contains(group);
         let mut records = Vec::new();
         for redelivery in &self.progress.redeliveries {
-            let cause = self.redelivery_cause(redelivery, is_transactional);
+            let cause = self.redelivery_cause(redelivery);
             // `end` excludes the records that the previous consumer may only have prefetched.
             let (is_conclusive, fault, end) = match &redelivery.cause {
                 RedeliveryCause::CommitFailed(commit) => (true, commit.fault, commit.offset),
-                RedeliveryCause::CommitLost(commit) => (false, None, commit.offset),
-                RedeliveryCause::Rewound(commit) => (&*commit.client == KLAMM_CLIENT, None, i64::MAX),
+                RedeliveryCause::CommitLost(commit) | RedeliveryCause::TransactionNotCommitted(commit) => {
+                    (false, None, commit.offset)
+                }
+                RedeliveryCause::Rewound(rewind) => (rewind.is_by_klamm(), rewind.fault, i64::MAX),
                 RedeliveryCause::Injected(fault) => (true, Some(*fault), i64::MAX),
                 RedeliveryCause::Evicted(_, fault) => (true, *fault, i64::MAX),
                 RedeliveryCause::Uncommitted(fault) => (false, *fault, i64::MAX),
@@ -196,22 +195,20 @@ impl<'a> Subject<'a> {
         self.merge(FindingKind::RecordsRedelivered, records, message)
     }
 
-    fn redelivery_cause(&self, redelivery: &Redelivery, is_transactional: bool) -> Cause {
+    fn redelivery_cause(&self, redelivery: &Redelivery) -> Cause {
         let departure =
             redelivery.handover.map_or(Departure::Unknown, |handover| handover.departure(self.model));
         match &redelivery.cause {
             RedeliveryCause::CommitFailed(commit) => {
                 let is_too_late = commit.error.is_some_and(is_membership_error)
                     && redelivery.handover.is_some_and(|handover| handover.at < commit.ended);
-                failed_commit(commit, is_too_late.then_some(departure))
+                commit.failure(is_too_late.then_some(departure))
             }
-            RedeliveryCause::CommitLost(commit) if is_transactional => {
+            RedeliveryCause::TransactionNotCommitted(commit) => {
                 Cause::TransactionNotCommitted { offset: commit.offset }
             }
             RedeliveryCause::CommitLost(commit) => Cause::CommitLost { offset: commit.offset },
-            RedeliveryCause::Rewound(commit) => {
-                Cause::CommitMovedBack { client: commit.client.to_string(), offset: commit.offset }
-            }
+            RedeliveryCause::Rewound(rewind) => rewind.cause(),
             RedeliveryCause::Injected(_) => Cause::RewoundByFault,
             RedeliveryCause::Evicted(client, _) => {
                 Cause::EvictedBeforeCommit { client: client.to_string(), departure }
@@ -337,7 +334,10 @@ impl<'a> Subject<'a> {
                 owner == self.owner && it.committed.as_ref().is_some_and(|commit| commit.by_member)
             })
         };
-        let first = self.progress.delivered.keys().next().filter(|_| failed.is_some() || commits());
+        let transaction = self.progress.uncommitted_transaction.as_ref();
+        let transaction = transaction.filter(|commit| Some(commit.offset) > self.committed());
+        let is_committing = failed.is_some() || transaction.is_some() || commits();
+        let first = self.progress.delivered.keys().next().filter(|_| is_committing);
         let start = self.committed().or_else(|| Some(logs[*first?].offset))?;
         // A fetch can still get a response after its consumer has left.
         let emptied = members.and_then(|members| members.emptied).unwrap_or(self.model.now);
@@ -345,8 +345,9 @@ impl<'a> Subject<'a> {
             logs[*id].appended <= emptied
                 && (logs[*id].appended < *stopped || self.progress.delivered.contains_key(id))
         }));
-        let was_reset =
-            self.progress.is_rewound && self.progress.committed.as_ref().is_some_and(|it| !it.by_member);
+        let rewind = self.progress.rewind.as_ref();
+        let was_reset = rewind.is_some_and(|rewind| !rewind.by_application)
+            && self.progress.committed.as_ref().is_some_and(|commit| !commit.by_member);
         if !self.has_stopped(group) || records.is_empty() || (was_reset && failed.is_none()) {
             return None;
         }
@@ -361,9 +362,12 @@ impl<'a> Subject<'a> {
                     _ if is_last => Some(Fix::RetryCommit),
                     _ => Some(Fix::KeepPolling),
                 };
-                (Severity::Warning, failed_commit(commit, None), commit.fault, fix)
+                (Severity::Warning, commit.failure(None), commit.fault, fix)
             }
-            (None, _) if self.committed().is_none() => {
+            (None, None) if let Some(commit) = transaction => {
+                (Severity::Note, Cause::TransactionNotCommitted { offset: commit.offset }, None, None)
+            }
+            (None, _) if self.committed().is_none() && transaction.is_none() => {
                 (Severity::Note, Cause::PartitionNeverCommitted, None, None)
             }
             (None, Some(eviction)) => (
@@ -374,8 +378,20 @@ impl<'a> Subject<'a> {
             ),
             (None, None) => (Severity::Note, Cause::StoppedAfterCommit { offset: start }, None, None),
         };
-        let message = format!("group {group} stopped without committing {}", self.describe(&records));
-        let explanation = Explanation { client, severity, cause, fault, fix };
+        let described = self.describe(&records);
+        let (message, explanation) = match rewind.filter(|rewind| rewind.by_application) {
+            Some(rewind) => (
+                format!(
+                    "group {group} stopped with {described} left, although it had committed offset {}",
+                    rewind.from
+                ),
+                Explanation { client, severity, cause: rewind.cause(), fault: rewind.fault, fix: None },
+            ),
+            None => (
+                format!("group {group} stopped without committing {described}"),
+                Explanation { client, severity, cause, fault, fix },
+            ),
+        };
         Some(
             self.finding(FindingKind::LagLeft, *stopped, &message, &explanation)
                 .with_records(&records, &self.model.schemas),

@@ -18,11 +18,12 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::{Compression, Request, Response, StrBytes};
 use klamm_world::World;
 
+use self::commits::{PendingCommit, Rewind};
 use self::members::Members;
 pub(crate) use self::progress::{AcceptedCommit, Received};
 use self::progress::{GapCause, Progress};
 use self::readers::Readers;
-use crate::cause::codec_clause;
+use crate::cause::{Cause, codec_clause};
 use crate::connections::Sent;
 use crate::faults::FaultRef;
 use crate::fix::Fix;
@@ -68,12 +69,16 @@ pub(crate) struct Read<'a> {
     pub(crate) doubtful_codec: Option<Compression>,
     /// The connections on which the records were fetched.
     pub(crate) connections: Vec<ConnectionId>,
-    /// The accepted commits of the consumers, in order.
+    /// The commits of the consumers that have taken effect, in order.
     pub(crate) commits: &'a [AcceptedCommit],
     pub(crate) first_delivery: Option<Moment>,
     pub(crate) last_delivery: Option<Moment>,
-    /// The offset and the time of the latest accepted commit.
+    /// The offset and the time of the latest commit that has taken effect.
     pub(crate) committed: Option<(i64, Moment)>,
+    /// The commit with which the latest consumer has lowered the committed offset.
+    pub(crate) rewind: Option<&'a Rewind>,
+    /// The reason that the latest commit has not taken effect, and the fault behind it.
+    pub(crate) ineffective_commit: Option<(Cause, Option<FaultRef>)>,
 }
 
 impl Read<'_> {
@@ -96,6 +101,7 @@ pub(crate) struct Consumers {
     progress: SortedMap<(Owner, LogId), Progress>,
     /// The groups that commit offsets in transactions.
     transactional: SortedSet<StrBytes>,
+    pending_commits: Vec<PendingCommit>,
 }
 
 impl Consumers {
@@ -128,6 +134,11 @@ impl Consumers {
                 first_delivery: progress.deliveries.map(|(first, _)| first),
                 last_delivery: progress.deliveries.map(|(_, last)| last),
                 committed: committed.map(|commit| (commit.offset, commit.at)),
+                rewind: progress
+                    .rewind
+                    .as_ref()
+                    .filter(|rewind| rewind.by_application && rewind.at > progress.resumed),
+                ineffective_commit: progress.ineffective_commit(),
             });
         }
         reads

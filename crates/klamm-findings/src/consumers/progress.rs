@@ -7,9 +7,10 @@ use klamm_wire::{Compression, StrBytes};
 
 #[cfg(feature = "activity")]
 use super::activity::Journal;
-use super::commits::Commit;
+use super::commits::{Commit, Rewind};
 use super::handover::Handover;
 use super::members::{Group, Removal};
+use crate::cause::Cause;
 use crate::connections::Sent;
 use crate::faults::FaultRef;
 use crate::logs::EntryId;
@@ -94,8 +95,9 @@ pub(super) struct Redelivery {
 #[derive(Debug)]
 pub(super) enum RedeliveryCause {
     CommitFailed(Commit),
-    /// This commit lowered the committed offset.
-    Rewound(Commit),
+    /// This commit was accepted, but its transaction is open or was aborted.
+    TransactionNotCommitted(Commit),
+    Rewound(Rewind),
     /// This fault rewound the group.
     Injected(FaultRef),
     /// This commit was accepted, but the coordinator no longer has it.
@@ -115,7 +117,7 @@ pub(crate) struct Received {
     pub(crate) last: Moment,
 }
 
-/// A commit of a consumer that the coordinator has accepted.
+/// A commit of a consumer that has taken effect.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AcceptedCommit {
     pub(crate) offset: i64,
@@ -156,11 +158,15 @@ pub(super) struct Progress {
     pub(super) deliveries: Option<(Moment, Moment)>,
     /// The records that were returned with `read_uncommitted`, with the time of the first delivery.
     pub(super) read_uncommitted: SortedMap<EntryId, Moment>,
-    /// The latest accepted commit.
+    /// The latest commit that has taken effect. That of a transaction does so at its commit marker.
     pub(super) committed: Option<Commit>,
     pub(super) commits: Vec<AcceptedCommit>,
-    /// Whether `committed` is lower than the commit before it.
-    pub(super) is_rewound: bool,
+    /// Whether a consumer has since found a lower committed offset, or none.
+    is_commit_lost: bool,
+    /// The latest accepted commit, if its transaction is open or was aborted.
+    pub(super) uncommitted_transaction: Option<Commit>,
+    /// The commit that has lowered the committed offset, until the group has recovered from it.
+    pub(super) rewind: Option<Rewind>,
     /// The fault that has rewound the group since a consumer last started on the partition.
     pub(super) rewound_by: Option<FaultRef>,
     /// The latest commit, unless it was accepted.
@@ -196,13 +202,50 @@ impl Progress {
         }
     }
 
-    pub(super) fn on_commit_accepted(&mut self, commit: Commit) {
+    pub(super) fn committed_offset(&self) -> Option<i64> {
+        self.committed.as_ref().map(|commit| commit.offset)
+    }
+
+    /// Observes that the coordinator has accepted a commit, which may not have taken effect yet.
+    pub(super) fn on_commit_accepted(&mut self, commit: &Commit) {
+        self.unconfirmed.take_if(|unconfirmed| unconfirmed.at <= commit.at);
+        if commit.producer_id.is_some() {
+            self.uncommitted_transaction = Some(commit.clone());
+        }
+    }
+
+    /// Observes that a commit takes effect.
+    pub(super) fn on_committed(&mut self, commit: Commit) {
+        self.uncommitted_transaction.take_if(|uncommitted| uncommitted.at <= commit.at);
+        // A transaction does not overwrite a later commit
+        // (`OffsetMetadataManager.replayEndTransactionMarker`).
+        if commit.producer_id.is_some() && self.committed.as_ref().is_some_and(|later| later.at > commit.at) {
+            return;
+        }
         if self.is_by_consumer(&commit) {
             self.commits.push(AcceptedCommit { offset: commit.offset, at: commit.at });
         }
-        self.unconfirmed.take_if(|unconfirmed| unconfirmed.at <= commit.at);
-        self.is_rewound = self.committed.as_ref().is_some_and(|previous| commit.offset < previous.offset);
+        let is_lost = std::mem::take(&mut self.is_commit_lost);
+        let previous = self.committed_offset().filter(|_| !is_lost);
+        // A consumer that has started at the lower offset commits its new progress.
+        self.rewind.take_if(|rewind| {
+            commit.offset >= rewind.from || (self.resumed > rewind.at && Some(commit.offset) != previous)
+        });
+        if let Some(previous) = previous.filter(|previous| commit.offset < *previous) {
+            let from = self.rewind.as_ref().map_or(previous, |earlier| earlier.from);
+            self.rewind = Some(Rewind::new(self, &commit, from));
+        }
         self.committed = Some(commit);
+    }
+
+    /// Returns the reason that the latest commit has not taken effect, and the fault behind it.
+    pub(super) fn ineffective_commit(&self) -> Option<(Cause, Option<FaultRef>)> {
+        let is_ahead = |commit: &&Commit| Some(commit.offset) > self.committed_offset();
+        if let Some(commit) = self.unconfirmed.as_ref().filter(is_ahead) {
+            return Some((commit.failure(None), commit.fault));
+        }
+        let commit = self.uncommitted_transaction.as_ref().filter(is_ahead)?;
+        Some((Cause::TransactionNotCommitted { offset: commit.offset }, None))
     }
 
     /// Observes a commit that was rejected, or that got no response if it has no error.
@@ -247,6 +290,7 @@ impl Progress {
                     self.redeliveries.push(Redelivery { client, at: sent.at, cause, handover, entries });
                 }
                 self.resumed = sent.at;
+                self.is_commit_lost = self.committed_offset() > has_commit.then_some(offset);
             }
             Move::Seek | Move::Retry => {
                 self.may_repeat = true;
@@ -302,16 +346,19 @@ impl Progress {
     }
 
     fn redelivery_cause(&self, offset: i64, group: Option<&Group>) -> RedeliveryCause {
-        match (&self.unconfirmed, &self.committed) {
-            (Some(commit), _) if commit.offset > offset => RedeliveryCause::CommitFailed(commit.clone()),
-            (_, Some(commit)) if commit.offset > offset => RedeliveryCause::CommitLost(commit.clone()),
-            (_, Some(commit)) if self.is_rewound && commit.at > self.resumed => {
-                RedeliveryCause::Rewound(commit.clone())
-            }
-            _ => match self.eviction(group) {
-                Some(eviction) => RedeliveryCause::Evicted(eviction.client.clone(), eviction.fault),
-                None => RedeliveryCause::Uncommitted(group.and_then(|group| group.rebalance_fault)),
-            },
+        let if_ahead = |commit: &Option<Commit>| commit.clone().filter(|commit| commit.offset > offset);
+        if let Some(commit) = if_ahead(&self.unconfirmed) {
+            RedeliveryCause::CommitFailed(commit)
+        } else if let Some(commit) = if_ahead(&self.uncommitted_transaction) {
+            RedeliveryCause::TransactionNotCommitted(commit)
+        } else if let Some(commit) = if_ahead(&self.committed) {
+            RedeliveryCause::CommitLost(commit)
+        } else if let Some(rewind) = self.rewind.as_ref().filter(|rewind| rewind.at > self.resumed) {
+            RedeliveryCause::Rewound(rewind.clone())
+        } else if let Some(eviction) = self.eviction(group) {
+            RedeliveryCause::Evicted(eviction.client.clone(), eviction.fault)
+        } else {
+            RedeliveryCause::Uncommitted(group.and_then(|group| group.rebalance_fault))
         }
     }
 

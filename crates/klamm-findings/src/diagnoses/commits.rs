@@ -18,10 +18,12 @@ const COMMIT_TIME: Duration = Duration::from_secs(6);
 const CLOSE_TIME: Duration = Duration::from_secs(1);
 
 impl<'a> Case<'a> {
-    /// Returns the records that a consumer has received, and its group has not committed.
+    /// Returns the records that a consumer has received, and its group has not committed. A
+    /// commit counts even if the consumer has moved the offset back afterwards.
     pub(super) fn uncommitted(&self, read: &Read<'_>) -> Vec<&'a Entry> {
         let committed =
             self.reads_of(Reader::of(read), read.log).map(Read::committed_offset).max().unwrap_or(0);
+        let committed = read.rewind.map_or(committed, |rewind| rewind.from);
         let logs = &self.model.logs;
         logs.sorted(
             read.delivered.keys().copied().filter(|id| logs[*id].offset >= committed && logs[*id].survives()),
@@ -32,6 +34,40 @@ impl<'a> Case<'a> {
     fn last_received_before(&self, read: &Read<'_>, commit: &AcceptedCommit) -> Option<i64> {
         let mut received = read.delivered.iter().rev().filter(|(_, received)| received.first < commit.at);
         received.next().map(|(id, _)| self.model.logs[*id].offset)
+    }
+
+    /// Finds a consumer that has moved its committed offset back, as a retried commit can.
+    pub(super) fn commit_moved_back(&self, read: &Read<'_>) -> Option<Diagnosis> {
+        let (logs, rewind) = (&self.model.logs, read.rewind.filter(|rewind| self.is_in_test(rewind.at))?);
+        let left = Vec::from_iter(logs.surviving(read.log, read.committed_offset()..rewind.from));
+        // A consumer that has sought back receives the records again, and may intend this.
+        let is_repeated =
+            read.delivered.get(left.first()?).is_some_and(|received| received.first < received.last);
+        let is_one_too_low =
+            |commit| self.last_received_before(read, commit) == Some(read.committed_offset());
+        let kind = if read.commits.last().is_some_and(is_one_too_low) {
+            FindingKind::CommitTooLow
+        } else if self.end_of(read) == self.model.now {
+            FindingKind::NotCommitted
+        } else {
+            FindingKind::LagLeft
+        };
+        let records = logs.sorted(left);
+        let statement = Statement {
+            kind,
+            at: rewind.at,
+            predicate: format!(
+                "has {} left, although it had committed offset {}",
+                self.describe(read.log, &records),
+                rewind.from
+            ),
+            cause: String::new(),
+            fix: None,
+        };
+        let finding = self
+            .about(read, &records, statement)
+            .with_cause(rewind.cause(), self.model.faults.get(rewind.fault));
+        Some((if is_repeated { Rank::Possible } else { Rank::Likely }, finding))
     }
 
     /// Finds a group whose last commit is the offset of the last record that it had received.
@@ -64,6 +100,9 @@ impl<'a> Case<'a> {
                 "a commit is the offset of the next record to read, so the group receives its last record again",
                 Some(Fix::CommitNextOffset),
             )
+        } else if read.ineffective_commit.is_some() {
+            // The consumer has sent a higher offset since.
+            return None;
         } else {
             (
                 Rank::Possible,
@@ -90,7 +129,7 @@ impl<'a> Case<'a> {
         let (logs, commit) = (&self.model.logs, read.commits.last()?);
         let members = self.evidence.groups.0.get(read.group?)?;
         let left = members.last()?.left.filter(|left| between(commit.at, *left) <= CLOSE_TIME)?;
-        if members.iter().any(|member| member.end(self.model) > left) {
+        if read.ineffective_commit.is_some() || members.iter().any(|member| member.end(self.model) > left) {
             return None;
         }
         let is_available = |id: &EntryId| logs[*id].readable.is_some_and(|readable| readable < commit.at);
@@ -127,7 +166,14 @@ impl<'a> Case<'a> {
             cause: "possibly its handler is blocked or keeps retrying, or it does not commit".to_owned(),
             fix: None,
         };
+        let finding = self.about(read, &records, statement);
+        if let Some((cause, fault)) = &read.ineffective_commit {
+            return Some((Rank::Possible, finding.with_cause(cause.clone(), self.model.faults.get(*fault))));
+        }
+        if let Some(obstacle) = self.group_obstacle(read.client, read.group?, received) {
+            return Some((Rank::Possible, obstacle.explain(self.model, finding)));
+        }
         let commits = self.reads.iter().any(|other| other.group == read.group && other.committed.is_some());
-        Some((if commits { Rank::Possible } else { Rank::Weak }, self.about(read, &records, statement)))
+        Some((if commits { Rank::Possible } else { Rank::Weak }, finding))
     }
 }

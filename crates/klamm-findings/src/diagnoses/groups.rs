@@ -8,6 +8,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::api::api_of;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
+use klamm_world::clients::MemberKey;
 use klamm_world::{GroupLookup, World};
 
 use crate::connections::Sent;
@@ -20,7 +21,7 @@ pub(super) struct Member {
     pub(super) client: StrBytes,
     id: StrBytes,
     /// The latest connection to the coordinator.
-    connection: ConnectionId,
+    pub(super) connection: ConnectionId,
     pub(super) topics: SortedSet<StrBytes>,
     /// The rebalance timeout, which is `max.poll.interval.ms`.
     pub(super) poll_interval: Duration,
@@ -28,6 +29,8 @@ pub(super) struct Member {
     /// Each assignment, with the time at which the member received it.
     pub(super) assignments: Vec<(Moment, Vec<TopicPartition>)>,
     pub(super) left: Option<Moment>,
+    /// Whether it sent a reason when it left (KIP-800).
+    pub(super) has_leave_reason: bool,
     pub(super) removed: Option<Moment>,
     /// The failed requests to join since the last one that succeeded.
     pub(super) failed_joins: Option<FailedJoins>,
@@ -132,6 +135,7 @@ impl Groups {
                 joined: sent.at,
                 assignments: Vec::new(),
                 left: None,
+                has_leave_reason: false,
                 removed: None,
                 failed_joins: None,
             });
@@ -169,6 +173,9 @@ impl Groups {
                 for id in request.members.iter().map(|member| &member.member_id).chain([&request.member_id]) {
                     if let Some(member) = self.find(&request.group_id, id, None) {
                         member.left = Some(sent.at);
+                        let mut reasons =
+                            request.members.iter().filter_map(|leaving| leaving.reason.as_ref());
+                        member.has_leave_reason = reasons.any(|reason| !reason.is_empty());
                     }
                 }
                 None
@@ -182,13 +189,12 @@ impl Groups {
 
     /// Returns the member that sent a request to join, or to receive its assignment.
     fn joining(&mut self, sent: &Sent) -> Option<&mut Member> {
-        let (group, id) = match &sent.request {
-            Request::JoinGroup(request) => (&request.group_id, &request.member_id),
-            Request::SyncGroup(request) => (&request.group_id, &request.member_id),
-            Request::ConsumerGroupHeartbeat(request) => (&request.group_id, &request.member_id),
-            _ => return None,
-        };
-        self.find(group, id, Some(sent.connection))
+        let may_assign = matches!(
+            sent.request,
+            Request::JoinGroup(_) | Request::SyncGroup(_) | Request::ConsumerGroupHeartbeat(_)
+        );
+        let key = MemberKey::of(&sent.request).filter(|_| may_assign)?;
+        self.find(&key.group, &key.id, Some(sent.connection))
     }
 
     pub(super) fn on_no_response(&mut self, sent: &Sent) {
@@ -243,6 +249,11 @@ impl Groups {
         {
             member.removed = Some(model.now);
         }
+    }
+
+    /// Returns the member of a group that has last joined with a `client.id`.
+    pub(super) fn latest(&self, group: &StrBytes, client: &StrBytes) -> Option<&Member> {
+        self.0.get(group)?.iter().rfind(|member| member.client == *client)
     }
 
     /// Iterates over all members, with their groups.

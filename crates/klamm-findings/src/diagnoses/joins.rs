@@ -154,6 +154,9 @@ impl Case<'_> {
                 ),
                 Some(Fix::PollInLoop),
             ),
+            _ if self.awaits_previous_member(group, member) => {
+                (format!("it had waited {waited} for the session of its previous member to end"), None)
+            }
             _ if model.has_faults() => (format!("it had waited {waited} for its assignment"), None),
             Some(other) => (
                 format!(
@@ -236,7 +239,8 @@ impl Case<'_> {
     /// A consumer that exceeds its poll interval leaves, and only Java's sends the reason. Unlike
     /// one that is closed, it stays connected.
     fn poll_timeout(&self, group: &StrBytes, member: &Member) -> Option<Diagnosis> {
-        let (left, Member { client, poll_interval, .. }) = (member.left?, member);
+        let left = member.left.filter(|_| !member.has_leave_reason)?;
+        let Member { client, poll_interval, .. } = member;
         let has_waited = self.reads.iter().any(|read| {
             read.group == Some(group)
                 && read

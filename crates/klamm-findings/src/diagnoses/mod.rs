@@ -3,12 +3,14 @@
 //! Healthy runs have much of the same evidence, so a diagnosis is only a note, and is shown only
 //! with a failure. The broker cannot know what a test expected, and therefore ranks them.
 
+mod attempts;
 mod clients;
 mod commits;
 mod facts;
 mod groups;
 mod joins;
 mod leftovers;
+mod obstacles;
 mod partitions;
 mod reads;
 mod rejections;
@@ -24,6 +26,7 @@ use klamm_sorted::DynSort as _;
 use klamm_wire::{Response, StrBytes};
 use klamm_world::World;
 
+use self::attempts::Attempts;
 use self::clients::Clients;
 use self::groups::Groups;
 use self::partitions::MissingPartitions;
@@ -124,6 +127,7 @@ fn between(from: Moment, to: Moment) -> Duration {
 /// What only the diagnoses need to know about a run.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
+    attempts: Attempts,
     clients: Clients,
     rejections: Rejections,
     groups: Groups,
@@ -144,6 +148,7 @@ impl Evidence {
     }
 
     pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
+        self.attempts.on_request(model, world, sent);
         self.clients.on_request(model, sent);
         self.groups.on_request(sent);
         self.static_members.on_request(sent);
@@ -161,6 +166,7 @@ impl Evidence {
         response: Option<&Response>,
     ) {
         self.senders.observe(sent, model.now);
+        self.attempts.on_outcome(model, world, sent, response);
         self.static_members.on_outcome(model, sent, response);
         let Some(response) = response else { return self.groups.on_no_response(sent) };
         self.clients.on_response(sent, response);

@@ -113,6 +113,7 @@ impl<'a> Case<'a> {
                 .or_else(|| self.started_at_end(read))
                 .or_else(|| self.consumer_stopped(read))
                 .or_else(|| self.stopped_at_record(read))
+                .or_else(|| self.commit_moved_back(read))
                 .or_else(|| self.commit_too_low(read).filter(|(rank, _)| *rank == Rank::Likely))
                 .or_else(|| self.leftover_records(read))
                 .or_else(|| self.leftover_offset(read))
@@ -149,6 +150,7 @@ impl<'a> Case<'a> {
                     continue;
                 }
                 let may_be_unreachable = model.has_faults();
+                let obstacle = self.obstacle(&member.client, Some(group), log, at);
                 let fix = (!may_be_unreachable).then_some(Fix::ResumeOrKeepPolling);
                 let message = format!(
                     "{} has not fetched {}",
@@ -156,8 +158,11 @@ impl<'a> Case<'a> {
                     self.describe(log, &records)
                 );
                 let finding =
-                    Finding::new(FindingKind::PartitionNotFetched, Severity::Note, at, &message, fix)
-                        .with_cause(Cause::NotFetched { may_be_unreachable }, None);
+                    Finding::new(FindingKind::PartitionNotFetched, Severity::Note, at, &message, fix);
+                let finding = match obstacle {
+                    Some(obstacle) => obstacle.explain(model, finding),
+                    None => finding.with_cause(Cause::NotFetched { may_be_unreachable }, None),
+                };
                 let finding =
                     finding.with_client(&member.client).with_group(Some(group)).with_partition(partition);
                 findings.insert((group, log), finding.with_records(&records, &model.schemas));
@@ -292,11 +297,14 @@ impl<'a> Case<'a> {
         let records = self.uncommitted(read);
         records.first()?;
         let (codec, fix) = failing_record(read.doubtful_codec);
+        let has_sent_commit =
+            read.ineffective_commit.is_some() || read.committed.is_some_and(|(_, at)| at > received);
+        let omission = if has_sent_commit { "did not fetch" } else { "neither fetched nor committed" };
         let statement = Statement {
             kind: FindingKind::ConsumerStuck,
             at: received,
             predicate: format!(
-                "received {}, and then neither fetched nor committed for {}",
+                "received {}, and then {omission} for {}",
                 self.describe(read.log, &records),
                 seconds(wait)
             ),
@@ -306,11 +314,15 @@ impl<'a> Case<'a> {
             // Without a codec, the causes are too different for one fix.
             fix: read.doubtful_codec.map(|_| fix),
         };
+        let finding = self.about(read, &records, statement);
+        if let Some(obstacle) = self.obstacle(read.client, read.group, read.log, received) {
+            return Some((Rank::Likely, obstacle.explain(self.model, finding)));
+        }
         // The Python clients fetch only when the application wants more records, and it may have
         // all.
         let may_be_done = self.model.connections.library(read.client) == Library::Python
             && read.doubtful_codec.is_none()
             && self.unreceived(Reader::of(read), read.log, self.end_of(read)).is_empty();
-        Some((if may_be_done { Rank::Weak } else { Rank::Likely }, self.about(read, &records, statement)))
+        Some((if may_be_done { Rank::Weak } else { Rank::Likely }, finding))
     }
 }

@@ -97,9 +97,16 @@ impl Case<'_> {
         });
         // A write after the last fetch shows that the partition has had a leader since.
         let has_recovered = records.last()?.appended > stop;
-        let member = read.group.and_then(|group| self.evidence.groups.0.get(group)?.last());
-        let has_left = member.is_some_and(|member| member.left.is_some());
-        let has_closed = read.disconnected.is_some_and(|at| between(at, model.now) >= FETCH_TIME);
+        let due = records.first()?.readable?.max(stop);
+        let member = read.group.and_then(|group| self.evidence.groups.latest(group, read.client));
+        // A consumer that is closed long after the records were due had stopped for another reason.
+        let has_left =
+            member.and_then(|member| member.left).is_some_and(|left| between(due, left) < FETCH_TIME);
+        let is_member = member.is_some_and(|member| {
+            member.end(model) == model.now && model.connections.closed_by(member.connection).is_none()
+        });
+        let has_closed =
+            !is_member && read.disconnected.is_some_and(|at| between(at, model.now) >= FETCH_TIME);
         let (rank, cause) = match (has_left, has_closed) {
             (_, true) => (Rank::Possible, "it disconnected, possibly because of an error"),
             (true, false) => (Rank::Likely, "it left its group, possibly because of an error"),
@@ -122,7 +129,12 @@ impl Case<'_> {
             cause: format!("it has sent no Fetch request for {}; {cause}", seconds(between(stop, model.now))),
             fix: has_recovered.then_some(Fix::KeepPolling),
         };
-        Some((rank, Finding { fault: Some(fault), ..self.about(read, &records, statement) }))
+        let finding = self.about(read, &records, statement);
+        let (rank, finding) = match self.obstacle(read.client, read.group, read.log, due) {
+            Some(obstacle) => (Rank::Likely, obstacle.explain(model, finding)),
+            None => (rank, finding),
+        };
+        Some((rank, Finding { fault: Some(fault), ..finding }))
     }
 
     pub(super) fn stopped_producers(&self) -> Vec<Diagnosis> {

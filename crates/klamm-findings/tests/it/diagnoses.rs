@@ -25,7 +25,7 @@ fn encode(topic: &str, partitions: Option<&[i32]>) -> Vec<u8> {
     [bytes, vec![0xff; 4]].concat()
 }
 
-fn join_request(group: &'static str, topic: &str) -> Request {
+pub(crate) fn join_request(group: &'static str, topic: &str) -> Request {
     let protocol = JoinGroupRequestProtocol::default()
         .with_name("range".into())
         .with_metadata(encode(topic, None).into());
@@ -38,7 +38,12 @@ fn join_request(group: &'static str, topic: &str) -> Request {
 }
 
 /// Joins a group as its only member, and assigns it these partitions of a topic.
-fn subscribe(cluster: &mut Harness, group: &'static str, topic: &str, partitions: &[i32]) -> Member {
+pub(crate) fn subscribe(
+    cluster: &mut Harness,
+    group: &'static str,
+    topic: &str,
+    partitions: &[i32],
+) -> Member {
     let client = cluster.connect("checker", 3);
     let joined = body!(JoinGroup, cluster.call(client, 3, join_request(group, topic)));
     let assignment = SyncGroupRequestAssignment::default()
@@ -65,7 +70,7 @@ fn delete_topic(cluster: &mut Harness, client: Client) {
 }
 
 /// Returns a cluster with one record, and a member of `billing` that is assigned its partition.
-fn assigned() -> (Harness, Member) {
+pub(crate) fn assigned() -> (Harness, Member) {
     let mut cluster = Harness::new();
     cluster.fill(&["tea"]);
     let member = subscribe(&mut cluster, "billing", TOPIC, &[0]);
@@ -73,7 +78,7 @@ fn assigned() -> (Harness, Member) {
 }
 
 /// Like `assigned`, after the member has received and committed the record.
-fn consumed() -> (Harness, Member, Client) {
+pub(crate) fn consumed() -> (Harness, Member, Client) {
     let (mut cluster, member) = assigned();
     let reader = cluster.resume(&member, 0);
     cluster.fetch(reader, 1);

@@ -63,7 +63,7 @@ pub(crate) fn topic() -> TopicName {
     TopicName(TOPIC.into())
 }
 
-fn fetch_request(name: &'static str, offset: i64) -> FetchRequest {
+pub(crate) fn fetch_request(name: &'static str, offset: i64) -> FetchRequest {
     let partition = FetchPartition::default().with_fetch_offset(offset).with_partition_max_bytes(1 << 20);
     let topic = FetchTopic::default().with_topic(TopicName(name.into())).with_partitions(vec![partition]);
     FetchRequest::default().with_topics(vec![topic])
@@ -302,6 +302,10 @@ impl Harness {
 
     /// Commits an offset, and returns the error code.
     pub(crate) fn commit(&mut self, member: &Member, offset: i64) -> i16 {
+        body!(OffsetCommit, self.send_commit(member, offset)).topics[0].partitions[0].error_code
+    }
+
+    pub(crate) fn send_commit(&mut self, member: &Member, offset: i64) -> Option<Response> {
         let partition = OffsetCommitRequestPartition::default().with_committed_offset(offset);
         let request = OffsetCommitRequest::default()
             .with_group_id(GroupId(member.group.into()))
@@ -312,9 +316,7 @@ impl Harness {
                     .with_name(TopicName(self.topic.into()))
                     .with_partitions(vec![partition]),
             ]);
-        body!(OffsetCommit, self.call(member.client, 7, Request::OffsetCommit(request))).topics[0].partitions
-            [0]
-        .error_code
+        self.call(member.client, 7, Request::OffsetCommit(request))
     }
 
     pub(crate) fn leave(&mut self, member: &Member) {

@@ -1,11 +1,13 @@
 //! Tests each kind of finding with clients that send exact requests to a cluster in simulated time.
 
 mod analysis;
+mod commits;
 mod consumers;
 mod departures;
 mod diagnoses;
 mod excerpts;
 mod harness;
+mod obstacles;
 mod producers;
 mod recipes;
 mod transactions;

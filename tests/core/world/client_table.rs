@@ -77,8 +77,8 @@ struct Run<'a> {
     shared_id: Option<&'static str>,
     consumers: Vec<Consumer>,
     producers: Vec<ClientId>,
-    /// The latest send of each producer to each partition.
-    last_sends: SortedMap<(ClientId, i32), OpId>,
+    /// The sends of each producer to each partition.
+    sends: SortedMap<(ClientId, i32), Vec<OpId>>,
     /// A transactional client that copies the topic, unless one writes to it.
     copier: Option<ClientId>,
     knowledge: SortedMap<(ClientId, TopicPartition), Knowledge>,
@@ -119,7 +119,7 @@ impl<'a> Run<'a> {
             hasty: false,
         }));
         let copier = is_copying.then_some(transactional);
-        let (consumers, producers, last_sends, knowledge) = Default::default();
+        let (consumers, producers, sends, knowledge) = Default::default();
         let mut run = Self {
             harness,
             rng,
@@ -127,7 +127,7 @@ impl<'a> Run<'a> {
             shared_id,
             consumers,
             producers,
-            last_sends,
+            sends,
             copier,
             knowledge,
             history_read: 0,
@@ -265,7 +265,7 @@ impl<'a> Run<'a> {
     fn produce(&mut self, partition: i32) {
         let producer = self.pick(&self.producers.clone());
         let op = self.harness.start_op(producer, ClientOp::Send(SendOp::new(TOPIC, partition, ["a", "b"])));
-        self.last_sends.insert((producer, partition), op);
+        self.sends.entry((producer, partition)).or_default().push(op);
     }
 
     /// Runs the world and checks the table. The consumers that are not `paused` keep polling.
@@ -413,14 +413,11 @@ impl<'a> Run<'a> {
                 }
                 let acknowledged = known(write.connection).map_or(&[][..], |known| &known.acknowledged);
                 let is_acknowledged = acknowledged.last() == Some(&write.base_offset);
-                let is_idle =
-                    self.last_sends.get(&(owner(write.connection), partition.partition)).is_some_and(|op| {
-                        world
-                            .client_op(owner(write.connection), *op)
-                            .unwrap()
-                            .result()
-                            .is_some_and(Result::is_ok)
-                    });
+                // The latest write can be the retry of any batch.
+                let producer = owner(write.connection);
+                let has_succeeded =
+                    |op: &OpId| world.client_op(producer, *op).unwrap().result().is_some_and(Result::is_ok);
+                let is_idle = self.sends[&(producer, partition.partition)].iter().all(has_succeeded);
                 let context = format!("KLAMM_TEST_SEEDS={seed}: {write:?}");
                 assert!(
                     if write.outcome == Outcome::Succeeded { is_acknowledged } else { !is_idle },

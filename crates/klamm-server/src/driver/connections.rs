@@ -108,7 +108,9 @@ impl State {
         connection: ConnectionId,
         requests: &mut VecDeque<ClientRequest>,
     ) -> Option<Codecs> {
-        let (started_at, mut handled) = (Instant::now(), 0);
+        // A few requests cannot be interrupted, so they need no clock.
+        let started_at = (requests.len() > REQUESTS_PER_TIME_CHECK).then(Instant::now);
+        let mut handled = 0;
         loop {
             if let Some(codecs) = self.world.codecs(requests.front()?) {
                 return Some(codecs);
@@ -117,7 +119,9 @@ impl State {
             self.waits.on_request(&self.world, &self.clock, &mut request);
             self.explored_request(connection, request);
             handled += 1;
-            if handled % REQUESTS_PER_TIME_CHECK == 0 && started_at.elapsed() > TIME_SLICE {
+            if handled % REQUESTS_PER_TIME_CHECK == 0
+                && started_at.is_some_and(|at| at.elapsed() > TIME_SLICE)
+            {
                 return None;
             }
         }

@@ -4,8 +4,8 @@ use klamm_common::{ConnectionId, Timestamp};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, StrBytes};
 
-use super::partitions::Topics;
-use super::{ClientTable, Moment, Outcome, PartitionId, Sequence, copy};
+use super::partitions::{Partitions, Topics};
+use super::{ClientTable, Identity, Moment, Outcome, PartitionId, Sequence, copy};
 use crate::input::ClientRequest;
 use crate::nodes::Nodes;
 
@@ -100,49 +100,6 @@ impl ClientTable {
         }
     }
 
-    pub(super) fn on_committed(
-        &mut self,
-        topics: Topics<'_>,
-        id: ConnectionId,
-        sent: Sequence,
-        response: &ResponseKind,
-    ) {
-        let Some(connection) = self.connections.get(&id) else { return };
-        macro_rules! record {
-            ($response:ident) => {
-                for responded in &$response.topics {
-                    let Some(topic) = topics.find(&responded.name, responded.topic_id) else { continue };
-                    for data in &responded.partitions {
-                        let partition = PartitionId::new(topic.id, data.partition_index);
-                        let Some(activity) = self.partitions.get_mut(partition, &connection.identity) else {
-                            continue;
-                        };
-                        if let Some(commit) =
-                            activity.commits.iter_mut().find(|commit| commit.sent.sequence == sent)
-                        {
-                            commit.outcome = Outcome::of(data.error_code);
-                            (commit.ended, commit.last_fault) = (Some(self.now.time), self.last_fault);
-                            if commit.outcome == Outcome::Succeeded {
-                                // A consumer does not start at an offset that is no longer
-                                // committed.
-                                for lookup in
-                                    activity.lookups.iter_mut().filter(|lookup| lookup.group == commit.group)
-                                {
-                                    lookup.unused_result = None;
-                                }
-                            }
-                        }
-                    }
-                }
-            };
-        }
-        match response {
-            ResponseKind::OffsetCommit(response) => record!(response),
-            ResponseKind::TxnOffsetCommit(response) => record!(response),
-            _ => {}
-        }
-    }
-
     pub(super) fn on_commit_fault(&mut self, id: ConnectionId, ordinal: u64) {
         let Some(connection) = self.connections.get(&id) else { return };
         for clients in self.partitions.by_id.values_mut() {
@@ -151,6 +108,50 @@ impl ClientTable {
                 commit.is_faulted |= commit.connection == id && commit.ordinal == ordinal;
             }
         }
+    }
+}
+
+/// Records the results of a commit request. `last_fault` is the table's.
+pub(super) fn on_response(
+    partitions: &mut Partitions,
+    topics: Topics<'_>,
+    client: &Identity,
+    (now, last_fault): (Timestamp, Option<Timestamp>),
+    sent: Sequence,
+    response: &ResponseKind,
+) {
+    macro_rules! record {
+        ($response:ident) => {
+            for responded in &$response.topics {
+                let Some(topic) = topics.find(&responded.name, responded.topic_id) else { continue };
+                for data in &responded.partitions {
+                    let partition = PartitionId::new(topic.id, data.partition_index);
+                    let Some(activity) = partitions.get_mut(partition, client) else {
+                        continue;
+                    };
+                    if let Some(commit) =
+                        activity.commits.iter_mut().find(|commit| commit.sent.sequence == sent)
+                    {
+                        commit.outcome = Outcome::of(data.error_code);
+                        (commit.ended, commit.last_fault) = (Some(now), last_fault);
+                        if commit.outcome == Outcome::Succeeded {
+                            // A consumer does not start at an offset that is no longer
+                            // committed.
+                            for lookup in
+                                activity.lookups.iter_mut().filter(|lookup| lookup.group == commit.group)
+                            {
+                                lookup.unused_result = None;
+                            }
+                        }
+                    }
+                }
+            }
+        };
+    }
+    match response {
+        ResponseKind::OffsetCommit(response) => record!(response),
+        ResponseKind::TxnOffsetCommit(response) => record!(response),
+        _ => {}
     }
 }
 

@@ -202,7 +202,7 @@ impl ClientTable {
     }
 
     /// Records an output that reaches an external client.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn on_output(&mut self, nodes: Nodes<'_>, time: Timestamp, output: &Output) {
         match output {
             Output::Response { connection, correlation_id, response, .. } => {
@@ -251,7 +251,15 @@ impl ClientTable {
                 self.on_offsets_fetched(Topics::of(nodes), id, sent, response)
             }
             ResponseKind::OffsetCommit(_) | ResponseKind::TxnOffsetCommit(_) => {
-                self.on_committed(Topics::of(nodes), id, sent, response)
+                let (topics, times) = (Topics::of(nodes), (time, self.last_fault));
+                commits::on_response(
+                    &mut self.partitions,
+                    topics,
+                    &connection.identity,
+                    times,
+                    sent,
+                    response,
+                )
             }
             ResponseKind::SyncGroup(response) => self.on_synced(id, sent, response),
             ResponseKind::ConsumerGroupHeartbeat(response) => {

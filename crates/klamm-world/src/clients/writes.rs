@@ -43,8 +43,17 @@ impl TopicWrites {
 pub(super) struct Writes(Vec<TopicWrites>);
 
 impl Writes {
-    #[inline]
+    #[inline(always)]
     fn find(&self, name: &StrBytes, id: Uuid) -> Result<usize, usize> {
+        let is_requested = |topic: &TopicWrites| {
+            topic.id == id.as_u128() && (topic.id != 0 || topic.name.as_bytes() == name.as_bytes())
+        };
+        // Most producers write to one topic.
+        if self.0.first().is_some_and(is_requested) { Ok(0) } else { self.search(name, id) }
+    }
+
+    #[inline(never)]
+    fn search(&self, name: &StrBytes, id: Uuid) -> Result<usize, usize> {
         match id.as_u128() {
             0 => self.0.binary_search_by(|topic| {
                 topic.id.cmp(&0).then_with(|| topic.name.as_bytes().cmp(name.as_bytes()))

@@ -349,7 +349,7 @@ impl World {
         self.transmit(broker, client, MessageFilter::Responses, Event::ToClient(owner, event));
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn deliver_to_external_client(
         &mut self,
         broker: NodeId,

@@ -16,6 +16,8 @@ pub enum Fact {
     Permanent,
     /// The block would remain too if a transaction log has lost records, which cannot be known yet.
     MayBePermanent,
+    /// Apart from the block, a reassignment can never complete.
+    StuckReassignment,
     /// An armed fault contributes to the block, or to a delay.
     Fault { fault: u32 },
     /// A node that is needed is not running, or is shutting down.
@@ -94,6 +96,7 @@ impl From<Source> for Fact {
             Source::Blocked => Self::Blocked,
             Source::Permanent => Self::Permanent,
             Source::MayBePermanent => Self::MayBePermanent,
+            Source::StuckReassignment => Self::StuckReassignment,
             Source::Fault(id) => Self::Fault { fault: id.0 },
             Source::NodeDown(node) => Self::NodeDown { node: node.0 },
             Source::UncleanShutdown(broker) => Self::UncleanShutdown { broker: broker.0 },

@@ -46,10 +46,12 @@ impl<'a> Nodes<'a> {
 
     /// See [`World::last_known_metadata`](crate::World::last_known_metadata).
     pub(crate) fn last_known_metadata(self) -> Option<&'a MetadataImage> {
-        self.metadata().or_else(|| {
-            let images = self.brokers().map(|(_, broker)| broker.image());
-            images.max_by_key(|image| image.provenance.last_contained_offset)
-        })
+        if self.controllers().any(|(_, controller)| controller.is_active()) {
+            return self.metadata();
+        }
+        // A controller that has restarted without a quorum has not replayed its log yet.
+        let images = self.brokers().map(|(_, broker)| broker.image()).chain(self.metadata());
+        images.max_by_key(|image| image.provenance.last_contained_offset)
     }
 
     /// See [`World::look_up_group`](crate::World::look_up_group).

@@ -17,6 +17,8 @@ pub enum Fact {
     Permanent,
     /// The block would remain too if a transaction log has lost records, which cannot be known yet.
     MayBePermanent,
+    /// Apart from the block, a reassignment can never complete.
+    StuckReassignment,
     /// An armed fault contributes to the block, or to a delay.
     Fault(FaultId),
     /// A node that is needed is not running, or is shutting down.

@@ -60,12 +60,7 @@ impl Explainer<'_> {
         }
         if self.sends_heartbeats(broker) {
             match self.impact(heartbeats(active)) {
-                // Without responses, a broker may look for the active controller at one that is
-                // down.
-                Some(Impact::LosesResponses) if !controllers.iter().all(|id| self.is_alive(*id)) => {
-                    return Session::Uncertain;
-                }
-                // A broker repeats a heartbeat that gets no response before its session expires.
+                // Without responses, a broker is fenced for a moment at most.
                 None | Some(Impact::Slight | Impact::LosesResponses) => return Session::Unchanged,
                 Some(Impact::Disturbs) => return Session::Uncertain,
                 Some(Impact::Stops) => {}
@@ -75,8 +70,7 @@ impl Explainer<'_> {
         expiry.map_or(Session::Uncertain, |expiry| Session::ExpiresIn(self.until(active, expiry)))
     }
 
-    /// Returns the time for which a broker is certain not to be fenced. Without responses, its
-    /// heartbeats can wait behind its other requests.
+    /// Returns the time for which a broker is certain not to be fenced, even for a moment.
     pub(super) fn unfenced_for(&self, broker: NodeId) -> Duration {
         let heartbeats =
             |to: NodeId| Route { api: ApiKey::BrokerHeartbeat, from: broker, to, partition: None };

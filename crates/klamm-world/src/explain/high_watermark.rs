@@ -8,7 +8,9 @@ use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use super::fencing::Session;
+use super::obstacles::{Impact, Obstacle};
 use super::recovery::{Needs, Replicas};
+use super::routes::Route;
 use super::{Explainer, Fact, ago, replicas_are};
 
 /// The lag from which a follower counts as blocking the high watermark.
@@ -177,8 +179,9 @@ impl Explainer<'_> {
         let may_catch_up =
             !self.cannot_fetch(at, id, leader) && follower.behind_for < Some(facts.max_lag / 3);
         if !self.can_change_isr(at, leader, facts, left) {
-            if may_catch_up || matches!(self.session(id), Session::ExpiresIn(fenced_in) if fenced_in <= left)
-            {
+            let is_fenced_first =
+                matches!(self.session(id), Session::ExpiresIn(fenced_in) if fenced_in <= left);
+            if may_catch_up || is_fenced_first || self.learns_isr_from_metadata(at, leader) {
                 return;
             }
             self.add(format!(
@@ -187,7 +190,7 @@ impl Explainer<'_> {
             self.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
             self.explain_controller_route(leader, ApiKey::Fetch, None);
         } else if self.leads_for(at, leader) <= left {
-            self.add(format!("Broker {leader} can lose the leadership before replica {id} has lagged for replica.lag.time.max.ms."));
+            self.add(format!("Broker {leader} can lose the leadership, or fall behind with its checks, before replica {id} has lagged for replica.lag.time.max.ms."));
         } else if self.unfenced_for(id) > left && !self.is_stopping(id) && !self.is_being_removed(at, id) {
             self.add_fact(
                 Fact::LeavesIsr { replica: id, after: left },
@@ -200,6 +203,20 @@ impl Explainer<'_> {
             );
         }
         self.explain_fencing(leader);
+    }
+
+    /// Returns `true` if a leader's next proposal loses only its response, and still takes effect.
+    fn learns_isr_from_metadata(&self, at: &TopicPartition, leader: NodeId) -> bool {
+        let Some(to) = self.working_controller() else { return false };
+        let obstacles =
+            self.obstacles(Route { api: ApiKey::AlterPartition, from: leader, to, partition: Some(at) });
+        // An earlier proposal without a response would still be in flight.
+        let is_harmless = |obstacle: &Obstacle| {
+            obstacle.impact == Impact::LosesResponses && !self.has_fired(obstacle.fault)
+        };
+        !obstacles.is_empty()
+            && obstacles.iter().all(is_harmless)
+            && self.reaches_controller(leader, ApiKey::Fetch, None)
     }
 
     /// Returns `true` if a reassignment removes a replica once it completes.

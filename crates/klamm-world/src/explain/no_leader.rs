@@ -33,7 +33,7 @@ impl<'a> Explainer<'a> {
         if let [electable, ..] =
             ids(&candidates, |one| one.is_acceptable_leader && eligible.contains(&one.id))[..]
         {
-            return self.explain_missed_election(electable);
+            return self.explain_missed_election(at, electable);
         }
         if trusted.is_empty() {
             self.add("No replica is known to have all committed records.");
@@ -121,20 +121,28 @@ impl<'a> Explainer<'a> {
     }
 
     /// Explains why a partition has no leader although a broker qualifies.
-    fn explain_missed_election(&mut self, broker: NodeId) {
+    fn explain_missed_election(&mut self, at: &TopicPartition, broker: NodeId) {
         self.add(format!(
             "Broker {broker} qualifies as the leader now, but the controller has not run an election since. It runs \
              one when it unfences a broker or rebalances leaders, and on request."
         ));
         let absent =
             self.world.settings().brokers.iter().map(|spec| spec.node).find(|id| !self.is_stable(*id));
-        match absent {
-            Some(absent) => {
+        let is_preferred = self
+            .world
+            .last_known_partition(at)
+            .is_some_and(|status| status.replicas.first() == Some(&broker));
+        match (absent, self.earliest_rebalance().filter(|_| is_preferred)) {
+            (Some(absent), _) => {
                 self.add(format!("Its next election can follow the return of broker {absent}."));
                 self.explain_broker(absent);
                 self.explain_fencing(absent);
             }
-            None => self.state_fact(Fact::Permanent),
+            (None, Some(after)) => self.add_fact(
+                Fact::PreferredElection { partitions: vec![at.clone()], after },
+                format!("The controller will next rebalance leaders in {}.", seconds(after)),
+            ),
+            (None, None) => self.state_fact(Fact::Permanent),
         }
         if self.has_new_disk(broker) {
             self.add(format!(

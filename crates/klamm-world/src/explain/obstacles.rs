@@ -183,7 +183,13 @@ impl Explainer<'_> {
             let may_lead =
                 |id: NodeId| status.leader == Some(id) || self.next_leaders(&at, &status).contains(&id);
             let is_shared = if route.api == ApiKey::Fetch {
-                status.replicas.contains(&route.from) && may_lead(route.to)
+                // An incremental fetch does not name an idle partition.
+                let keeps_session = status.leader == Some(route.to)
+                    && status.isr.contains(&route.from)
+                    && status.high_watermark() == status.log_end()
+                    && [route.from, route.to].iter().all(|id| self.is_serving(*id));
+                let is_unaffected = keeps_session && !self.has_fired(rule.id) && !self.is_about_recovery;
+                status.replicas.contains(&route.from) && may_lead(route.to) && !is_unaffected
             } else {
                 // A leader sends one AlterPartition request at a time.
                 let will_rejoin = |id: &NodeId| {

@@ -130,7 +130,9 @@ impl Explainer<'_> {
         let started = self.last_of(EventKind::ReplicasChanged, at);
         let contradictory = without(&required, &target);
         if !contradictory.is_empty() {
-            self.add_fact(Fact::Permanent, format!(
+            // It is no reason for a block that has been stated.
+            let fact = if self.states(&Fact::Blocked) { Fact::StuckReassignment } else { Fact::Permanent };
+            self.add_fact(fact, format!(
                 "{subject} cannot complete, because it removes {}, which the reassignment that it replaced \
                  still adds.",
                 replicas(&contradictory)

@@ -92,16 +92,22 @@ impl Explainer<'_> {
             }
             hidden.extend(self.needed_followers(at, &status, leader, needs.replicas));
         }
+        if needs.replicas == Replicas::MinIsr && needs.clients.is_some() {
+            hidden.push(self.draft(|draft| draft.explain_unreachable_min_isr(at, &status)));
+        }
+        (self.threshold, self.is_about_recovery) = (threshold, was_about_recovery);
+        hidden
+    }
+
+    /// Explains that a partition rejects writes once its reassignment, if any, has completed.
+    pub(super) fn explain_unreachable_min_isr(&mut self, at: &TopicPartition, status: &PartitionStatus) {
         let configured = self.world.log_config(at).map_or(0, |config| config.min_insync_replicas);
         // Later releases limit the setting to the number of replicas.
         let is_capped = self.world.settings().eras.on(LegacyBehavior::StrictMinIsr);
         let target = status.replicas.len() - status.removing_replicas.len();
-        let lacks_replicas = !is_capped && usize::try_from(configured).is_ok_and(|min_isr| min_isr > target);
-        if lacks_replicas && needs.replicas == Replicas::MinIsr && needs.clients.is_some() {
-            hidden.push(self.draft(|draft| draft.explain_too_few_replicas(at, target)));
+        if !is_capped && usize::try_from(configured).is_ok_and(|min_isr| min_isr > target) {
+            self.explain_too_few_replicas(at, target);
         }
-        (self.threshold, self.is_about_recovery) = (threshold, was_about_recovery);
-        hidden
     }
 
     /// Returns `true` if a broker serves clients, and will go on doing so.
@@ -230,6 +236,10 @@ impl Explainer<'_> {
                 facts.isr == status.isr && facts.followers.iter().all(|follower| follower.is_eligible)
             })
             && status.logs.get(&leader).is_some_and(|log| log.leader_epoch == status.leader_epoch);
+        let min_isr = self.min_isr(at, status);
+        let is_safe = |id: &NodeId| stays_in_isr(id) && self.session(*id) == Session::Unchanged;
+        let has_spare_members =
+            !is_listed && is_safe(&leader) && 1 + followers.clone().filter(is_safe).count() >= min_isr;
         let obstacles = |id: NodeId| {
             self.draft(|draft| {
                 draft.explain_fetch_obstacles(at, id, leader);
@@ -242,9 +252,12 @@ impl Explainer<'_> {
                 {
                     draft.explain_controller_route(id, ApiKey::Fetch, None);
                 }
-                if !stays_in_isr(&id) || draft.session(id) != Session::Unchanged {
+                if !is_safe(&id) {
                     draft.explain_controller_route(id, ApiKey::BrokerHeartbeat, None);
-                    draft.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
+                    // A member that is fenced need not rejoin if enough others remain.
+                    if !(has_spare_members && stays_in_isr(&id)) {
+                        draft.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
+                    }
                     if !is_leader_informed {
                         draft.explain_controller_route(leader, ApiKey::Fetch, None);
                     }
@@ -267,7 +280,6 @@ impl Explainer<'_> {
         let is_awaited =
             |id: &NodeId| stays_in_isr(id) || (proposed.contains(id) && !status.isr.contains(id));
         let (members, mut others): (Vec<_>, Vec<_>) = followers.partition(is_awaited);
-        let min_isr = self.min_isr(at, status);
         let missing = min_isr.saturating_sub(1 + members.len());
         // Prefer the followers that need nothing more than has been named.
         others.sort_by_key(|id| self.adds_cause(&obstacles(*id)));

@@ -326,6 +326,7 @@ impl Explainer<'_> {
         }
         self.explain_hidden_causes(at, Needs { replicas: Replicas::MinIsr, clients: None });
         let Some(status) = self.world.last_known_partition(at) else { return };
+        self.explain_unreachable_min_isr(at, &status);
         for leader in self.leaders_during_recovery(at, &status) {
             for from in self.next_coordinators(coordinator) {
                 let route = Route { api: ApiKey::WriteTxnMarkers, from, to: leader, partition: Some(at) };

@@ -1,6 +1,6 @@
 //! Checks that an explanation names no fault that has no effect on its question. A fault has none
-//! if the run without it is the same: now, later, and after the effective fault has been removed,
-//! either now or a little later.
+//! if the run without it is the same: now, later, and after the effective fault has been removed.
+//! A fault that decides a race has an effect only with some timings, so several are compared.
 
 use std::time::Duration;
 
@@ -79,6 +79,24 @@ fn outcome(
     Some((play, text))
 }
 
+/// Returns `true` if two runs differ after a later repair, or while a record is being written.
+fn differs_with_other_timing(one: &Play, other: &Play, effective: &[Fact], symptom: Symptom) -> bool {
+    for seconds in [0, 4, 8, 23, 30, 45, 70] {
+        let mut behaviors = Vec::new();
+        for play in [one, other] {
+            let mut play = play.fork();
+            play.advance(Duration::from_secs(seconds));
+            play.remove(effective);
+            let _ = play.try_run("send safe concurrent to=t-0");
+            behaviors.push(behavior(&play, symptom));
+        }
+        if behaviors[0] != behaviors[1] {
+            return true;
+        }
+    }
+    false
+}
+
 pub(super) fn check(rng: &mut Rng, verdicts: &mut Verdicts) {
     let healthy = generate::cluster(rng);
     let later = format!("advance 600ms\nsend safe late to=t-0\nadvance {}s", pick(rng, &[2, 5, 20, 60]));
@@ -105,7 +123,7 @@ fn add_bystanders(
     rng: &mut Rng,
     verdicts: &mut Verdicts,
 ) {
-    let Some((_, expected)) = outcome(start, "", later, effective, symptom) else { return };
+    let Some((alone, expected)) = outcome(start, "", later, effective, symptom) else { return };
     let mut bystanders = String::new();
     for _ in 0..4 {
         let fault = generate::fault(start, rng);
@@ -125,10 +143,13 @@ fn add_bystanders(
         if crowded.partition(&t0()).is_some_and(is_race) {
             return;
         }
-        bystanders = faults;
         let explanation = crowded.why(&symptom.question());
         let mut named = explanation.facts().filter(|fact| matches!(fact, Fact::Fault(_) | Fact::NodeDown(_)));
         let names_only_effective = named.all(|cause| effective.contains(cause));
+        if !names_only_effective && differs_with_other_timing(&alone, &crowded, effective, symptom) {
+            continue;
+        }
+        bystanders = faults;
         verdicts.check("bystanders", names_only_effective, || {
             format!("{symptom:?}\n{}\n{explanation}", crowded.script)
         });

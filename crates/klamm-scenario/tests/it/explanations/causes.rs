@@ -37,6 +37,13 @@ pub(super) fn check(play: &Play, verdicts: &mut Verdicts) {
                 );
             }
         }
+        if facts.contains(&Fact::StuckReassignment) {
+            let mut healed = play.fork();
+            healed.remove(&play.everything());
+            healed.advance(Duration::from_secs(CLIENT_TIMEOUT));
+            let remains = healed.partition(&t0()).is_some_and(|status| !status.removing_replicas.is_empty());
+            verdicts.check("stuck reassignment", remains, context);
+        }
         if facts.contains(&Fact::Permanent) {
             let mut healed = play.fork();
             healed.remove(&play.everything());
@@ -115,7 +122,13 @@ fn check_client(play: &Play, symptom: Symptom, verdicts: &mut Verdicts) {
     }
     let explanation = stuck.why(&symptom.question());
     let is_named = |fact: &Fact| {
-        fact.is_cause() || matches!(fact, Fact::UncleanElection { .. } | Fact::RebalanceProceeds { .. })
+        fact.is_cause()
+            || matches!(
+                fact,
+                Fact::UncleanElection { .. }
+                    | Fact::PreferredElection { .. }
+                    | Fact::RebalanceProceeds { .. }
+            )
     };
     // The block may have ended just now.
     if !explanation.facts().any(is_named) && symptom.attempt(&mut stuck.fork(), 30) {

@@ -43,6 +43,7 @@ pub(super) const fn horizon(fact: &Fact) -> Option<Duration> {
         Fact::Blocked
         | Fact::Permanent
         | Fact::MayBePermanent
+        | Fact::StuckReassignment
         | Fact::Fault(_)
         | Fact::NodeDown(_)
         | Fact::UncleanShutdown(_)

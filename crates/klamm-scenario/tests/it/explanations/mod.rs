@@ -87,7 +87,8 @@ fn run(default: Range<u64>, saved: &[u64], required: &[&str], check: fn(&mut Rng
 /// The seeds on which a prediction or a remedy has failed.
 const SAVED: &[u64] = &[
     22, 47, 114, 165, 340, 492, 742, 814, 887, 1004, 1011, 1217, 1234, 1347, 2184, 2857, 3459, 700_116,
-    700_167, 700_209, 700_450, 700_644, 700_678, 710_125, 710_978, 730_033, 730_225, 730_632,
+    700_167, 700_209, 700_450, 700_644, 700_678, 710_125, 710_978, 730_033, 730_225, 730_632, 750_677,
+    750_890, 760_098, 770_094, 770_832,
 ];
 
 #[test]
@@ -110,7 +111,7 @@ fn predictions_come_true_and_named_causes_end_the_block() {
 fn faults_without_effect_are_not_named() {
     run(
         0..12,
-        &[937, 700_779, 700_789, 700_437, 720_056, 720_100, 720_736],
+        &[937, 700_779, 700_789, 700_437, 720_056, 720_100, 720_736, 730_216, 730_227, 730_271, 730_419],
         &["bystanders"],
         bystanders::check,
     );
@@ -124,7 +125,7 @@ fn records_are_removed_as_predicted() {
 #[test]
 fn stalled_groups_have_reasons_that_have_an_effect() {
     let required = ["a stalled group has a reason", "a silent member is gone", "raising a named quota helps"];
-    run(0..60, &[630, 845, 923], &required, stalls::check);
+    run(0..60, &[630, 845, 923, 750_392, 770_235], &required, stalls::check);
 }
 
 #[test]

@@ -124,7 +124,12 @@ pub(super) fn check(rng: &mut Rng, verdicts: &mut Verdicts) {
     if facts.iter().any(|fact| matches!(fact, Fact::QuotaExceeded { .. }))
         && !facts.iter().any(Fact::is_cause)
     {
-        let (mut kept, mut raised) = (play.fork(), play.fork());
+        let mut kept = play.fork();
+        // An open transaction that is also named would hide the quota's effect.
+        if facts.iter().any(|fact| matches!(fact, Fact::TransactionTimesOut { .. })) {
+            kept.run("transaction tx commit");
+        }
+        let mut raised = kept.fork();
         raised.run(HIGH_QUOTA);
         let mut is_ahead = false;
         // A connection stays muted for its throttle time.

@@ -11,9 +11,9 @@ use klamm_common::{
     CallId, ConnectionId, Ctx, Effect, EventId, Incoming, Principal, ReplyTo, SendError, Timestamp,
     TopicPartition, WaitReason, WallTime,
 };
-use klamm_coordinator::group::GroupCoordinator;
-use klamm_coordinator::share_coordinator::ShareCoordinator;
-use klamm_coordinator::transaction::TransactionCoordinator;
+use klamm_coordinator::group::{GroupCoordinator, GroupTimer};
+use klamm_coordinator::share_coordinator::{ShareCoordinator, ShareCoordinatorTimer};
+use klamm_coordinator::transaction::{TransactionCoordinator, TransactionTimer};
 use klamm_coordinator::{CoordinatorEvent, CoordinatorTimer};
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{Disk, LogConfig, LogError};
@@ -30,7 +30,7 @@ use crate::coordinators::{Coordinators, PendingCoordinatorWork};
 use crate::handlers;
 use crate::handlers::add_partitions_to_txn_manager::Waiter;
 use crate::handlers::pending_requests::{self, PendingRequests};
-use crate::log_maintenance::LogMaintenance;
+use crate::log_maintenance::{LogMaintenance, Timer as LogTimer};
 use crate::quota::Quotas;
 use crate::replication::ReplicaManager;
 use crate::sasl::{Authentication, SaslState};
@@ -128,6 +128,9 @@ impl Broker {
             requests: PendingRequests::default(),
             authentication,
         };
+        if broker.components.services.config.settings.holds_expiry {
+            broker.hold_expiry();
+        }
         broker.start(ctx);
         broker.drain_actions(ctx);
         Ok(broker)
@@ -316,6 +319,32 @@ impl Broker {
             CoordinatorTimer::Share(timer) => coordinators.share_coordinator.on_timer(host, ctx, timer),
             CoordinatorTimer::Transaction(timer) => coordinators.transactions.on_timer(host, ctx, timer),
         }
+    }
+
+    /// Holds the tasks that remove old records, commits, producers and transactions. A member that
+    /// a coordinator loads does not expire until it has sent a heartbeat.
+    pub fn hold_expiry(&mut self) {
+        self.log_maintenance.timers.start_holding(|timer| {
+            matches!(timer, LogTimer::Retention | LogTimer::InitialRetention | LogTimer::Clean)
+        });
+        self.components.coordinator_work.timers.start_holding(|timer| {
+            matches!(
+                timer,
+                CoordinatorTimer::Group(GroupTimer::ExpireOffsets { .. })
+                    | CoordinatorTimer::Share(
+                        ShareCoordinatorTimer::Prune | ShareCoordinatorTimer::ColdSnapshots
+                    )
+                    | CoordinatorTimer::Transaction(
+                        TransactionTimer::AbortTimedOut | TransactionTimer::RemoveExpired
+                    )
+            )
+        });
+    }
+
+    /// Ends [`Broker::hold_expiry`].
+    pub fn release_expiry(&mut self, ctx: &Ctx<'_>) {
+        self.log_maintenance.timers.release(ctx.now);
+        self.components.coordinator_work.timers.release(ctx.now);
     }
 
     /// Records `cause` as the trace cause of all timers set during the current step.
@@ -585,8 +614,13 @@ fn open_logs(
     let paths = log_dir_paths(&config.get(broker::LOG_DIRS).unwrap_or_default())
         .map_err(|error| LogError::Invalid(error.to_string()))?;
     let defaults = config.log_config(&klamm_metadata::ConfigsImage::default(), "");
+    let mut limits = config.log_limits();
+    if config.settings.holds_expiry {
+        // Loading a log also removes its expired producers.
+        limits.producer_id_expiration_ms = i64::MAX;
+    }
     let (mut dirs, mut found, futures) =
-        LogDirs::open(paths, config.log_limits(), &config.settings, &defaults, disk, ctx)?;
+        LogDirs::open(paths, limits, &config.settings, &defaults, disk, ctx)?;
     let name = TopicPartition::new(METADATA_TOPIC, 0);
     let metadata = match (found.remove(&name), dirs.manager_mut(Dir::METADATA)) {
         (Some((_, loaded)), _) => loaded.log,

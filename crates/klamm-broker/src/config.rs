@@ -39,6 +39,10 @@ pub struct BrokerSettings {
     pub kafka_version: KafkaVersion,
     /// The legacy behaviors of older Kafka releases that are enabled.
     pub legacy: LegacyBehaviors,
+    /// Whether a controller runs in the broker's process.
+    pub is_combined: bool,
+    /// Whether the broker starts with [its expiry held](crate::Broker::hold_expiry).
+    pub holds_expiry: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -166,7 +170,10 @@ fn properties(settings: &BrokerSettings) -> SortedMap<String, String> {
     for (key, value) in [
         (broker::NODE_ID.name(), settings.node.to_string()),
         (broker::BROKER_ID.name(), settings.node.to_string()),
-        (broker::PROCESS_ROLES.name(), "broker".to_owned()),
+        (
+            broker::PROCESS_ROLES.name(),
+            if settings.is_combined { "broker,controller" } else { "broker" }.to_owned(),
+        ),
         (broker::LISTENERS.name(), listener.clone()),
         (broker::ADVERTISED_LISTENERS.name(), listener),
     ] {

@@ -186,6 +186,12 @@ impl Host for BrokerHost<'_> {
         self.coordinator_work.timers.cancel(timer);
     }
 
+    fn on_groups_loaded(&mut self, partition: i32) {
+        self.coordinator_work.timers.hold_until_set(
+            &|timer| matches!(timer, CoordinatorTimer::Group(timer) if timer.expires_member_in(partition)),
+        );
+    }
+
     fn take_producer_id(&mut self) -> Option<i64> {
         self.services.controller_link.take_producer_id()
     }

@@ -22,6 +22,10 @@ pub struct TimerTable<K> {
     set_in_step: Vec<K>,
     /// The timer that is currently firing, and its cause.
     firing: Option<(K, Option<EventId>)>,
+    /// The timers that do not fire until [`TimerTable::release`].
+    held: SortedMap<K, Timestamp>,
+    /// Selects the timers that are held as soon as they are set.
+    holds: Option<fn(&K) -> bool>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -38,6 +42,8 @@ impl<K: Ord + Clone> Default for TimerTable<K> {
             next: Timestamp::MAX,
             set_in_step: Vec::new(),
             firing: None,
+            held: SortedMap::new(),
+            holds: None,
         }
     }
 }
@@ -45,6 +51,13 @@ impl<K: Ord + Clone> Default for TimerTable<K> {
 impl<K: Ord + Clone> TimerTable<K> {
     /// Sets or moves the deadline of `key`.
     pub fn set(&mut self, key: K, at: Timestamp) {
+        if let Some(holds) = self.holds {
+            if holds(&key) {
+                self.held.insert(key, at);
+                return;
+            }
+            self.held.remove(&key);
+        }
         let firing_cause = self.firing.as_ref().filter(|(firing, _)| *firing == key).map(|(_, cause)| *cause);
         if firing_cause.is_none() {
             self.set_in_step.push(key.clone());
@@ -85,7 +98,7 @@ impl<K: Ord + Clone> TimerTable<K> {
 
     /// Cancels the timer `key`. Returns `false` if it was not set.
     pub fn cancel(&mut self, key: &K) -> bool {
-        let Some(deadline) = self.deadlines.remove(key) else { return false };
+        let Some(deadline) = self.deadlines.remove(key) else { return self.held.remove(key).is_some() };
         let removed = self.order.remove(&(deadline.at, key.clone()));
         self.update_next();
         removed
@@ -135,8 +148,34 @@ impl<K: Ord + Clone> TimerTable<K> {
         }
     }
 
+    /// Holds the selected timers, now and whenever they are set. A held timer has no deadline.
+    pub fn start_holding(&mut self, select: fn(&K) -> bool) {
+        self.holds = Some(select);
+        self.hold_until_set(&select);
+    }
+
+    /// Also holds these timers until they are set again. Does nothing unless the table is holding.
+    pub fn hold_until_set(&mut self, select: &dyn Fn(&K) -> bool) {
+        if self.holds.is_none() {
+            return;
+        }
+        for (at, key) in Vec::from_iter(self.order.iter().filter(|(_, key)| select(key)).cloned()) {
+            self.cancel(&key);
+            self.held.insert(key, at);
+        }
+    }
+
+    /// Stops holding timers. Those that are overdue become due at `now`.
+    pub fn release(&mut self, now: Timestamp) {
+        self.holds = None;
+        for (key, at) in std::mem::take(&mut self.held) {
+            self.set(key, at.max(now));
+        }
+    }
+
     /// Cancels all timers.
     pub fn clear(&mut self) {
+        self.held.clear();
         self.deadlines.clear();
         self.order.clear();
         self.next = Timestamp::MAX;

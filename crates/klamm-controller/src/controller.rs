@@ -236,6 +236,16 @@ impl Controller {
         }
     }
 
+    /// Holds the periodic elections and the expiry of delegation tokens.
+    pub fn hold_periodic_changes(&mut self) {
+        self.timers.start_holding(|timer| *timer != Timer::FenceStaleBroker);
+    }
+
+    /// Ends [`Controller::hold_periodic_changes`].
+    pub fn release_periodic_changes(&mut self, ctx: &Ctx<'_>) {
+        self.timers.release(ctx.now);
+    }
+
     /// Returns the period of a task that has no work left.
     pub(crate) fn interval(&self, timer: Timer) -> Duration {
         match timer {

@@ -139,6 +139,10 @@ pub trait Host {
     /// Cancels a timer.
     fn cancel_timer(&mut self, timer: &CoordinatorTimer);
 
+    /// Called after a partition of `__consumer_offsets` has been loaded, and the timers of its
+    /// members have been set.
+    fn on_groups_loaded(&mut self, _partition: i32) {}
+
     /// Takes an unused producer id, or returns `None` if none is available.
     fn take_producer_id(&mut self) -> Option<i64>;
 

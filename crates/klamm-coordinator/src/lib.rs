@@ -10,6 +10,7 @@
 pub mod group;
 pub mod host;
 pub mod marker;
+pub mod offline;
 mod owned;
 mod partitioner;
 mod pattern;

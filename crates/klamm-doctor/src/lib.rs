@@ -12,7 +12,7 @@ pub mod score;
 mod shell;
 pub mod thresholds;
 
-pub use collect::{CollectOptions, collect, collect_groups};
+pub use collect::{CollectOptions, collect, collect_availability, collect_groups};
 pub use findings::{Finding, Severity, findings};
 #[doc(hidden)]
 pub use klamm_net_client::client;

@@ -9,7 +9,7 @@ pub mod logs;
 use std::fmt::Display;
 
 use klamm_common::config::{BrokerConfig, validate_topic_configs};
-use klamm_sorted::SortedMap;
+use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 
 /// Returns the oldest release that supports a level of `metadata.version`.
@@ -26,7 +26,10 @@ fn check_topic_config(release: KafkaVersion, key: &str, value: &str) -> anyhow::
 
 /// Remarks for the user. Each is stated once, with the things that it applies to.
 #[derive(Debug, Clone, Default)]
-pub struct Notes(Vec<Note>);
+pub struct Notes {
+    notes: Vec<Note>,
+    omissions: SortedSet<&'static str>,
+}
 
 #[derive(Debug, Clone)]
 struct Note {
@@ -37,22 +40,33 @@ struct Note {
 impl Notes {
     /// Adds a remark that stands alone.
     pub fn add(&mut self, text: impl Into<String>) {
-        self.0.push(Note { text: text.into(), subjects: Vec::new() });
+        self.notes.push(Note { text: text.into(), subjects: Vec::new() });
     }
 
     /// Adds a subject to a remark.
     pub fn list(&mut self, text: &str, subject: impl Display) {
-        match self.0.iter_mut().find(|note| note.text == text) {
+        match self.notes.iter_mut().find(|note| note.text == text) {
             Some(note) => note.subjects.push(subject.to_string()),
-            None => self.0.push(Note { text: text.to_owned(), subjects: vec![subject.to_string()] }),
+            None => self.notes.push(Note { text: text.to_owned(), subjects: vec![subject.to_string()] }),
         }
+    }
+
+    /// Names a part of the cluster that the result lacks. A remark has the details.
+    pub fn omit(&mut self, part: &'static str) -> &mut Self {
+        self.omissions.insert(part);
+        self
+    }
+
+    /// Adds the remarks of `other` after these.
+    fn extend(&mut self, other: Self) {
+        self.notes.extend(other.notes);
     }
 
     /// Returns one line for each remark.
     pub fn lines(&self) -> Vec<String> {
         const MAX_LISTED: usize = 12;
         let mut lines = Vec::new();
-        for Note { text, subjects } in &self.0 {
+        for Note { text, subjects } in &self.notes {
             let line = match subjects.len() {
                 0 => text.clone(),
                 1..=MAX_LISTED => format!("{text}: {}", subjects.join(", ")),

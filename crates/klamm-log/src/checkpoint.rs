@@ -13,11 +13,11 @@ use crate::names;
 /// High watermarks, one line per partition.
 pub const REPLICATION_OFFSETS: &str = "replication-offset-checkpoint";
 /// Recovery points.
-pub(crate) const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
+pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
 /// Log start offsets that differ from the first segment's base offset.
 pub const LOG_START_OFFSETS: &str = "log-start-offset-checkpoint";
 /// The offset up to which each log has been compacted.
-pub(crate) const CLEANER_OFFSETS: &str = "cleaner-offset-checkpoint";
+pub const CLEANER_OFFSETS: &str = "cleaner-offset-checkpoint";
 /// The leader epochs of one log.
 pub const LEADER_EPOCHS: &str = "leader-epoch-checkpoint";
 /// The topic id of one log.

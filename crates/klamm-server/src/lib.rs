@@ -34,6 +34,7 @@ mod wait;
 
 #[cfg(feature = "authority")]
 pub use config::certificates::GeneratedCa;
+pub use config::initial_state::InitialState;
 pub use config::properties::Properties;
 pub use config::sasl_config::User;
 pub use config::schema_registry::{SchemaRegistryAccess, SchemaRegistrySettings};
@@ -65,6 +66,6 @@ pub use server::restore::RestoreError;
 pub use server::setup::{Setup, SetupConnection};
 pub use server::waits::Changes;
 pub use server::{NodeError, Server};
-pub use storage::data_dir::{CLUSTER_ID_FILE, NODE_DIR_PREFIX};
+pub use storage::data_dir::{CLUSTER_ID_FILE, IMPORT_STAGING_DIR, NODE_DIR_PREFIX, lock_data_dir};
 pub use storage::initial_disks::InitialDisks;
 pub use wait::{WaitError, summarize_state};

@@ -36,7 +36,8 @@ pub(super) fn message(message: &Message) -> Result<String> {
         out.push_str("use crate::StrBytes;\n");
     }
     let mut names = vec!["Field", "Form", "Schema", "SchemaError"];
-    names.extend(["TagWriter", "read_tags"].iter().filter(|name| body.contains(**name)));
+    names
+        .extend(["TagWriter", "read_tagged_struct", "read_tags"].iter().filter(|name| body.contains(**name)));
     names.extend(message.is_request_or_response().then_some(message.kind.as_str()));
     writeln!(out, "use crate::internal::codec::{{{}}};\n", names.join(", "))?;
     let (min, max) = (message.versions.min, message.versions.max);
@@ -259,7 +260,9 @@ fn tags(tagged: &[&Field], message: &Message) -> Result<String> {
             guarded.push(tag.to_string());
         }
         let guard = condition.map_or_else(String::new, |condition| format!(" if {condition}"));
-        writeln!(arms, "{tag}{guard} => value.{} = Field::read(field, form)?,", snake(&field.name))?;
+        let is_nullable_struct = is_nullable(field) && matches!(field.kind, Type::Struct(_));
+        let read = if is_nullable_struct { "read_tagged_struct" } else { "Field::read" };
+        writeln!(arms, "{tag}{guard} => value.{} = {read}(field, form)?,", snake(&field.name))?;
     }
     // Kafka rejects a known tag in the wrong version, and ignores unknown tags.
     if !guarded.is_empty() {

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use klamm_net_client::client::error_code;
 use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
@@ -49,8 +50,12 @@ pub(super) fn print(
 ) -> anyhow::Result<()> {
     let (id, partitions) = cluster.retry(|cluster| describe(cluster, name))?;
     let configs = admin::describe_configs(cluster, TOPIC_RESOURCE, name)?;
-    let reassignments =
-        cluster.retry(all_reassignments)?.into_iter().find(|topic| topic.name.as_str() == name);
+    let reassignments = match cluster.retry(all_reassignments) {
+        // As in Kafka's tool, a principal that may not list them sees none.
+        Err(error) if error_code(&error) == Some(ErrorCode::ClusterAuthorizationFailed) => Vec::new(),
+        reassignments => reassignments?,
+    };
+    let reassignments = reassignments.into_iter().find(|topic| topic.name.as_str() == name);
     let reassignments = reassignments.map(|topic| topic.partitions).unwrap_or_default();
     let live_brokers = cluster.retry(Cluster::broker_ids)?;
     let reassignment = |partition: &Partition| {
@@ -150,14 +155,11 @@ fn describe_with_metadata(cluster: &mut Cluster, name: &str) -> anyhow::Result<(
     Ok((admin::uuid(topic.topic_id.as_bytes()), partitions.collect()))
 }
 
-/// Returns all reassignments. As in Kafka's tool, a principal that may not list them sees
-/// none.
+/// Returns all reassignments.
 pub(crate) fn all_reassignments(cluster: &mut Cluster) -> anyhow::Result<Vec<OngoingTopicReassignment>> {
     let request =
         ListPartitionReassignmentsRequest::default().with_timeout_ms(REQUEST_TIMEOUT_MS).with_topics(None);
     let response = cluster.send(0, &request)?;
-    if response.error_code != ErrorCode::ClusterAuthorizationFailed.code() {
-        check_error(response.error_code, response.error_message.as_deref())?;
-    }
+    check_error(response.error_code, response.error_message.as_deref())?;
     Ok(response.topics)
 }

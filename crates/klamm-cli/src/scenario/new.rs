@@ -9,7 +9,7 @@ use klamm_import::describe::Description;
 use klamm_server::records::lines::Lines;
 
 use super::{EXIT_INVALID, TEMPLATE, live_cluster, print_error, print_line};
-use crate::client::{Cluster, security};
+use crate::client::security;
 use crate::errors::UsageError;
 use crate::help::HelpLayout as _;
 
@@ -55,7 +55,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
     };
     file.write_all(generated.as_ref().map_or(TEMPLATE, |generated| &generated.text).as_bytes())?;
-    if let Some(generated) = generated {
+    if let Some(generated) = &generated {
         generated.notes.iter().for_each(|note| print_error(note));
         print_line(&format!(
             "reproduced the leader and the ISR of {} of {} partitions",
@@ -63,6 +63,9 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         ))?;
     }
     print_line(&format!("wrote {path}; run it with: klamm scenario run {path}"))?;
+    if let Some(generated) = generated.filter(|generated| !generated.omissions.is_empty()) {
+        print_line(&format!("not reproduced: {}", generated.omissions.join(", ")))?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -74,8 +77,7 @@ fn describe(arguments: &Arguments) -> anyhow::Result<Option<Description>> {
         read_description(file)
             .map_err(|error| UsageError(format!("--describe {}: {error}", file.display())))?
     } else if let Some(servers) = &arguments.bootstrap_server {
-        let mut cluster = Cluster::connect_with(servers, security(arguments.command_config.as_deref())?)?;
-        live_cluster::describe(&mut cluster, &is_selected)?
+        live_cluster::describe(servers, security(arguments.command_config.as_deref())?, &is_selected)?
     } else {
         return Ok(None);
     };

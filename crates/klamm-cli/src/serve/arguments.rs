@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Arg, Args};
 use klamm_compose::ContainerAccess;
+use klamm_import::logs::Topology;
 use klamm_scenario_live::application::{GivenTopology, apply_header};
 use klamm_server::records::file::RecordsOption;
 use klamm_server::{
@@ -59,7 +60,10 @@ pub(crate) const OPTION_GROUPS: &[Group] = &[
         heading: "Topics and storage",
         members: &["topic", "records", "start_offset", "data_dir", "max_memory"],
     },
-    Group { heading: "Import", members: &["import", "import_topics", "import_without_security"] },
+    Group {
+        heading: "Import",
+        members: &["import", "import_frozen", "import_topics", "import_without_security"],
+    },
     Group { heading: "Scenario", members: &["scenario", "variant", "rename_topic", "rename_group"] },
     Group { heading: "Schema Registry", members: &["schema_registry", "schemas", "exclude_schemas"] },
     Group { heading: "Security", members: &["user", "secure", "secure_dir"] },
@@ -296,6 +300,20 @@ impl Arguments {
         }
     }
 
+    /// Returns the topology that an import has stored in the data directory, unless the options
+    /// select other brokers.
+    fn resumed_topology(&self) -> Result<Option<Topology>, UsageError> {
+        let Some(dir) = &self.data_dir else { return Ok(None) };
+        let stored = Topology::read(dir).map_err(|error| UsageError(format!("--data-dir: {error:#}")))?;
+        Ok(stored.filter(|stored| {
+            let has_same_count =
+                self.brokers.is_none_or(|count| usize::from(count) == stored.broker_ids().len());
+            let has_same_first = self.first_broker_id.is_none();
+            self.scenario.loaded.is_none()
+                && (!self.broker_ids.is_empty() || (has_same_count && has_same_first))
+        }))
+    }
+
     /// Reads the configuration that `--compose` or `--from-env` selects.
     pub(super) fn container_config(&mut self) -> Result<Option<ContainerConfig>, UsageError> {
         if self.container.is_some() {
@@ -329,8 +347,19 @@ impl Arguments {
             set(&mut properties, pair)?;
         }
         let mut import = self.import.scan(self.data_dir.as_deref())?;
-        if let Some(import) = &import {
-            self.broker_ids = import.brokers().iter().map(|id| id.0).collect();
+        let keeps_quorum = !self.combined && !self.dedicated_controllers && self.controllers.is_none();
+        let stored: Option<Topology> = match &mut import {
+            Some(import) => Some(import.topology(keeps_quorum)),
+            None if containers.is_none() => self.resumed_topology()?,
+            None => None,
+        };
+        if let Some(stored) = &stored {
+            if self.broker_ids.is_empty() {
+                self.broker_ids = stored.broker_ids();
+            }
+            if self.racks.is_empty() {
+                self.racks = stored.racks(&self.broker_ids);
+            }
         }
         self.check_node_counts()?;
         if self.racks.len() > usize::from(self.brokers()) {
@@ -384,9 +413,8 @@ impl Arguments {
         if self.combined && settings.combined.is_empty() {
             settings.combine_roles(self.controllers).map_err(usage_error)?;
         }
-        if let Some(import) = &mut import {
-            let keeps_quorum = !self.combined && !self.dedicated_controllers && self.controllers.is_none();
-            import.configure(&mut settings, keeps_quorum);
+        if let Some(stored) = &stored {
+            stored.apply(&mut settings, keeps_quorum);
         }
         let mut scenario_topics: Vec<&str> = Vec::new();
         if let Some(scenario) = &self.scenario.loaded {

@@ -7,9 +7,10 @@ use crate::errors::UsageError;
 
 impl Arguments {
     /// The ids of the options that `klamm explore` rejects.
-    pub(crate) const NOT_EXPLORABLE: [&str; 10] = [
+    pub(crate) const NOT_EXPLORABLE: [&str; 11] = [
         "data_dir",
         "import",
+        "import_frozen",
         "import_topics",
         "import_without_security",
         "record",

@@ -13,13 +13,18 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 #[derive(clap::Args)]
 #[group(skip)]
 pub(super) struct ImportOptions {
-    /// Start from a copy of this log directory of Kafka; repeat it for each broker
+    /// Start from a copy of Kafka's log directories in or below DIR; can be repeated
     ///
     /// DIR can also be the directory of one partition. klamm never writes to it. The copy is kept
     /// in memory, or in an empty --data-dir.
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", num_args = 1..)]
     #[arg(conflicts_with_all = ["broker_ids", "first_broker_id", "compose", "from_env", "scenario", "record", "control"])]
     pub(super) import: Vec<PathBuf>,
+    /// Keep the imported state from changing by itself, until the step `heal`
+    ///
+    /// Fenced brokers stay down, replicas outside the ISR do not fetch, and nothing expires.
+    #[arg(long, requires = "import")]
+    import_frozen: bool,
     /// Import only these topics, and the internal ones with the commits and transactions
     #[arg(long, value_name = "TOPIC,…", value_delimiter = ',', requires = "import")]
     import_topics: Vec<String>,
@@ -38,6 +43,7 @@ impl ImportOptions {
             dirs: self.import.clone(),
             topics: self.import_topics.iter().map(|topic| topic.trim().to_owned()).collect(),
             drops_security: self.import_without_security,
+            is_frozen: self.import_frozen,
         };
         Import::scan(options, data_dir).map(Some).map_err(|error| UsageError(format!("--import: {error:#}")))
     }

@@ -1,4 +1,10 @@
 //! Tests of `--import`, and of data directories with Kafka's or damaged files.
+//!
+//! `fixtures/kafka-4.4-incidents.tar.gz` is a copy of three running combined nodes of Apache Kafka
+//! 4.4.0, without the indexes and the records of `mv`. Node 3 had been killed. It has the only
+//! replica of `off`, and a record of `div` that the new leader lacks. The transaction `stuck` is
+//! open in `pay`, `mv` has a throttled reassignment, and the group `slow` lags. The internal topics
+//! have every type of record that this release writes.
 #![cfg(unix)]
 
 use std::process::Command;
@@ -20,6 +26,24 @@ impl Evidence {
              for dir in d/node-?; do cp -r $dir/logs k${{dir#*-}}; done"
         ));
         evidence
+    }
+
+    /// The incidents of the fixture, in `kafka/k1` to `kafka/k3`.
+    fn from_kafka() -> Self {
+        let evidence = Self(tempfile::tempdir().unwrap());
+        let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures/kafka-4.4-incidents.tar.gz");
+        evidence.ok(&format!("mkdir kafka; tar -xzf '{archive}' -C kafka"));
+        evidence
+    }
+
+    /// Runs a script next to a cluster with these options, and checks the script's own output.
+    #[track_caller]
+    fn shows(&self, options: &str, script: &str, expected: &[&str]) {
+        std::fs::write(self.0.path().join("script"), script).unwrap();
+        self.prints(
+            &format!("klamm run {options} --http 0 -- sh -ec 'exec 2>&1; . ./script' 2>warnings"),
+            expected,
+        );
     }
 
     /// One broker, on which topic `t` has the records a and b from two leader epochs.
@@ -177,4 +201,169 @@ fn truncated_checkpoints_are_reported_and_epochs_are_rebuilt() {
         evidence.prints(start, &[&format!("{name}: the last entry is incomplete")]);
     }
     assert!(!evidence.ok(start).contains("checkpoint"));
+}
+
+const INCIDENTS: &str = r#"expect {
+    broker 3 up=#false
+    partition off-0 leader=none elr="3"
+    partition div-0 leader=2 isr="2"
+    partition mv-0 leader=1 isr="1"
+    partition pay-0 last-stable-offset=1
+    group slow members=1
+    group mixed members=2
+}"#;
+
+#[test]
+fn import_reports_the_incidents_in_kafkas_files_and_decodes_all_records() {
+    let evidence = Evidence::from_kafka();
+    let output = evidence.ok("klamm run --import . -- true");
+    for part in [
+        "below .: kafka/k1, kafka/k2, kafka/k3\n",
+        "fenced brokers: 3\n",
+        "offline partitions: off-0\n",
+        "without replica 3: div-0, __consumer_offsets-0",
+        "div-0 on broker 3 has diverged",
+        "mv-0 to replica 2 (throttled)\n",
+        "open transactions: stuck in pay-0 from offset 1\n",
+        "the fenced brokers start, the replicas catch up, the open transactions time out",
+        "add --import-frozen",
+    ] {
+        assert!(output.contains(part), "{part}\n{output}");
+    }
+    assert!(!output.contains("cannot decode") && !output.contains("not rejoined"), "{output}");
+    evidence.prints(
+        "klamm run --import kafka/k1 -- true",
+        &["broker 2 is in the ISR of these partitions, but its directory is missing: "],
+    );
+}
+
+#[test]
+fn frozen_import_keeps_the_incidents_until_it_is_healed() {
+    let script = format!(
+        "klamm step '{INCIDENTS}' 'advance 15m' '{INCIDENTS}'
+         klamm why --group slow
+         klamm why pay-0 --about consume --read-committed
+         klamm step heal 'advance 20m' 'expect {{ partition mv-0 isr=\"2\"; group slow members=0; broker 3 up=#false; }}'
+         klamm why pay-0 --about consume --read-committed"
+    );
+    Evidence::from_kafka().shows(
+        "--import kafka --import-frozen",
+        &script,
+        &[
+            "unread from offset 5",
+            "It does not time out while the cluster is frozen",
+            "all records are committed",
+        ],
+    );
+}
+
+#[test]
+fn repairs_work_on_a_frozen_import() {
+    let script = r#"klamm step 'alter-config mv follower.replication.throttled.replicas=""' 'start 3' 'advance 15s' \
+        'expect { partition mv-0 isr="2"; partition off-0 leader=3; partition div-0 isr="2,3"; }' \
+        'time-out-transaction stuck' 'advance 1s' 'expect { partition pay-0 last-stable-offset=4; }' \
+        'consumer c group=new' 'subscribe c lag' 'poll c within=5s' 'expect { group new members=1; }' \
+        'kill-consumer c' 'advance 1m' 'expect { group new members=0; group slow members=1; }'"#;
+    Evidence::from_kafka().shows("--import kafka --import-frozen", script, &[]);
+}
+
+#[test]
+fn frozen_import_keeps_old_records_and_commits() {
+    let evidence = Evidence::of(
+        "--brokers 1",
+        r#"skew 1 behind=10d; create-topic t replicas="1" retention.ms=60000 message.timestamp.type=LogAppendTime
+           producer p; produce p a
+           consumer c group=g; assign c t-0; commit c t-0 offset=1"#,
+    );
+    let script = "klamm step 'advance 1d' 'expect { replica 1 of=t-0 log-start=0; committed g t-0 1; }'
+                  klamm step heal 'advance 1m' 'expect { replica 1 of=t-0 log-start=1; }'";
+    evidence.shows("--import k1 --import-frozen", script, &[]);
+}
+
+#[test]
+fn stored_isrs_are_complete_at_the_start() {
+    let script =
+        r#"klamm step 'expect { partition pay-0 isr="1,2"; partition lag-0 isr="1,2"; }' 'fail-over pay-0'"#;
+    Evidence::from_kafka().shows("--import kafka", script, &[]);
+}
+
+#[test]
+fn undecodable_internal_record_is_reported() {
+    let evidence = Evidence::of("--brokers 1 --topic x", "producer p; produce p value key=unknown to=x-0");
+    evidence.prints(
+        "rm -r k1/__cluster_metadata-0; mv k1/x-0 k1/__consumer_offsets-0; klamm run --import k1 -- true",
+        &["cannot decode", "1 record in __consumer_offsets-0 from offset 0"],
+    );
+}
+
+#[test]
+fn damage_after_the_recovery_point_drops_the_later_segments() {
+    let evidence = Evidence::of(
+        "--brokers 1",
+        r#"create-topic t replicas="1" segment.ms=1000; producer p; produce p a; produce p b; advance 2s; produce p c"#,
+    );
+    evidence.ok(&format!("rm k1/.kafka_cleanshutdown; truncate -s -3 {SEGMENT}"));
+    evidence.rejects("--import k1", &[SEGMENT, "is damaged"]);
+    evidence.ok(r"printf '0\n1\nt 0 1\n' > k1/recovery-point-offset-checkpoint");
+    evidence.prints("klamm run --import k1 -- true", &["all later segments are dropped"]);
+    assert_eq!(evidence.ok("klamm run --import k1 -- klamm consume t -e --raw 2>/dev/null"), "a\n");
+}
+
+#[test]
+fn cleaner_offsets_are_kept() {
+    let evidence = Evidence::simple();
+    evidence.prints(
+        r"printf '0\n1\nt 0 1\n' > k1/cleaner-offset-checkpoint; klamm run --import k1 --data-dir copy -- true
+          cat copy/node-1/logs/cleaner-offset-checkpoint",
+        &["\nt 0 1\n"],
+    );
+}
+
+#[test]
+fn replica_that_is_imported_alone_is_readable_but_rejects_acks_all() {
+    let evidence = Evidence::of(
+        "--brokers 2",
+        r#"create-topic t replicas="1,2" min.insync.replicas=2; producer p acks=1; stop 2; produce p unreplicated"#,
+    );
+    let script = "klamm consume t -e --raw; ! echo more | klamm produce t --retry-timeout 0s 2>&1";
+    evidence.shows("--import k1", script, &["unreplicated\n", "NOT_ENOUGH_REPLICAS"]);
+}
+
+#[test]
+fn resumed_import_and_properties_keep_the_stored_topology() {
+    let evidence = Evidence::of("--broker-ids 2,4,6 --racks a,b,c --topic t", "advance 1s");
+    let describe =
+        "klamm scenario new s.kdl --bootstrap-server $KLAMM_BOOTSTRAP_SERVERS; cat s.kdl; rm s.kdl";
+    let expected =
+        [r#"broker-ids="2,4,6" combined=#true controllers=3"#, "broker 2 rack=a", "broker 6 rack=c"];
+    evidence.ok("echo broker.rack=a > server.properties");
+    evidence.shows(
+        "--import k2 k4 k6 --combined --properties server.properties --data-dir copy",
+        describe,
+        &expected,
+    );
+    evidence.shows("--data-dir copy", describe, &expected);
+    evidence.ok(r#"sed -i.old 's/"version": 1/"version": 2/' copy/topology.json"#);
+    evidence.rejects("--data-dir copy", &["topology.json has version 2"]);
+}
+
+#[test]
+fn interrupted_import_can_be_repeated_and_is_not_resumed() {
+    let evidence = Evidence::simple();
+    evidence.ok("mkdir -p copy/import.part/node-100 copy/node-1/logs");
+    evidence.rejects("--data-dir copy", &["interrupted", "--import"]);
+    evidence.prints("klamm run --import k1 --data-dir copy -- klamm consume t -e --raw", &["\na\nb\n"]);
+    evidence.ok("mkdir copy/import.part");
+    evidence.prints("klamm run --data-dir copy -- klamm consume t -e --raw", &["left over", "\na\nb\n"]);
+}
+
+#[test]
+fn archives_and_several_clusters_get_advice() {
+    let evidence = Evidence::from_kafka();
+    evidence.ok("mkdir inbox; tar -czf \"inbox/ann's logs.tar.gz\" kafka; ln -s .. kafka/loop");
+    let (_, output) = evidence.run("klamm run --import inbox -- true");
+    let command = output.split('`').nth(1).unwrap();
+    evidence.prints(&format!("{command}; klamm run --import unpacked -- klamm topics"), &["\npay "]);
+    evidence.ok("sed -i.old 's/cluster.id=.*/cluster.id=other/' unpacked/kafka/k1/meta.properties");
+    evidence.rejects("--import .", &["2 clusters", "cluster other: "]);
 }

@@ -137,3 +137,63 @@ fn scenario_file_can_be_utf16() {
     std::fs::write(&file, utf16("scenario S\r\ntopic t\r\n")).unwrap();
     klamm_ok(&["scenario", "check", file.path().to_str().unwrap()], "");
 }
+
+#[test]
+fn running_cluster_provides_its_release_and_only_the_overrides_of_topics() {
+    let served =
+        KlammProcess::start(&["--kafka-version", "3.4", "--topic", "t", "--config", "min.insync.replicas=2"]);
+    let scenario = generate(&["--bootstrap-server", served.bootstrap()], b"");
+    for part in ["\nversions \"3.4\"\n", "\nconfig min.insync.replicas=2\n", "\ntopic t {\n"] {
+        assert!(scenario.contains(part), "{part}\n{scenario}");
+    }
+}
+
+#[test]
+fn lost_quorum_is_reproduced() {
+    let served = KlammProcess::start(&["--combined", "--topic", "t", "--http", "0"]);
+    served.http("localhost", "POST /v1/steps", "crash 2 3; advance 10s");
+    let scenario = generate(&["--bootstrap-server", served.bootstrap()], b"");
+    assert!(scenario.contains("combined=#true") && scenario.contains("\ncrash 2 3\n"), "{scenario}");
+}
+
+#[test]
+fn offline_column_selects_the_stopped_brokers() {
+    let scenario =
+        from_output("Topic: t\tPartition: 0\tLeader: none\tReplicas: 2,1,3,4\tIsr: 1\tOffline: 2,1\n");
+    assert_eq!(
+        Vec::from_iter(scenario.lines().filter(|line| line.starts_with("stop"))),
+        ["stop 2", "stop 1"]
+    );
+}
+
+#[test]
+fn output_that_is_wrapped_at_any_width_gives_the_same_scenario() {
+    let output = "Topic: orders   TopicId: 3kR0cV1pQm2x9aYwZt7LuA PartitionCount: 1       ReplicationFactor: 3    \
+                  Configs: min.insync.replicas=2,retention.ms=604800000\n        \
+                  Topic: orders   Partition: 0    Leader: 11      Replicas: 11,25,27      Isr: 11,25\n";
+    let expected = from_output(output);
+    for width in (60..150).step_by(3) {
+        let lines = output.lines().flat_map(|line| line.as_bytes().chunks(width));
+        assert_eq!(generate(&["--describe", "-"], &Vec::from_iter(lines).join(&b'\n')), expected, "{width}");
+    }
+}
+
+#[test]
+fn last_line_names_what_is_not_reproduced() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("a.kdl").display().to_string();
+    let output = "Topic: t PartitionCount: 1 Configs: retention.ms=5,\n min.insync.replicas=2\n\
+                  Topic: t Partition: 0 Leader: 1 Replicas: 1,2 Isr: 1,2";
+    let printed = klamm_ok(&["scenario", "new", &file, "--describe", "-"], output);
+    assert!(printed.ends_with("\nnot reproduced: some topic settings\n"), "{printed}");
+}
+
+#[test]
+fn omitted_partitions_are_spread_evenly() {
+    let scenario = from_output(
+        "Topic: t PartitionCount: 9 Configs:\nTopic: t Partition: 0 Leader: 1 Replicas: 1,2,3 Isr: 1,2,3",
+    );
+    for broker in 1..=3 {
+        assert_eq!(scenario.matches(&format!("replicas=\"{broker},")).count(), 3, "{scenario}");
+    }
+}

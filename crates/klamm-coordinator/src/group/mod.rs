@@ -22,7 +22,7 @@ mod inspect;
 mod lifecycle;
 pub(crate) mod modern;
 mod offsets;
-mod records;
+pub(crate) mod records;
 mod reply;
 mod service;
 mod shard;
@@ -169,6 +169,7 @@ impl GroupCoordinator {
                 if let Ok((shard, mut env)) = self.serving(host, ctx, partition) {
                     shard.on_loaded(&mut env);
                 }
+                host.on_groups_loaded(partition);
             }
             Some(LoadProgress::Unreadable) => self.on_resignation(host, ctx, partition),
             Some(LoadProgress::Partial) | None => {}

@@ -28,6 +28,15 @@ pub enum GroupTimer {
 }
 
 impl GroupTimer {
+    /// Returns `true` if the timer removes a member of a group in this partition.
+    pub const fn expires_member_in(&self, of: i32) -> bool {
+        let is_for_member = matches!(
+            self,
+            Self::Session { .. } | Self::Rebalance { .. } | Self::MemberJoin { .. } | Self::MemberSync { .. }
+        );
+        is_for_member && self.partition() == of
+    }
+
     /// Returns the partition of `__consumer_offsets` that the timer belongs to.
     pub(crate) const fn partition(&self) -> i32 {
         match self {

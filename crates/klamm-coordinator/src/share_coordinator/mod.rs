@@ -9,7 +9,7 @@ mod config;
 pub mod key;
 mod operations;
 pub mod progress;
-mod records;
+pub(crate) mod records;
 pub mod request;
 mod serve;
 mod shard;

@@ -21,7 +21,7 @@ mod markers;
 pub mod metadata;
 mod metrics;
 mod outbox;
-mod records;
+pub(crate) mod records;
 mod requests;
 #[cfg(test)]
 mod tests;

@@ -86,6 +86,17 @@ pub fn collect_groups(bootstrap: &str, options: &CollectOptions) -> anyhow::Resu
     Ok(collector.finish())
 }
 
+/// Collects only which brokers respond, and the state of the quorum.
+///
+/// # Errors
+///
+/// See [`collect`].
+pub fn collect_availability(bootstrap: &str, options: &CollectOptions) -> anyhow::Result<Observed> {
+    let mut collector = Collector::open(bootstrap, options)?;
+    collector.collect_quorum();
+    Ok(collector.finish())
+}
+
 /// The broker connections, and the state collected so far.
 struct Collector {
     bootstrap_connection: Connection,

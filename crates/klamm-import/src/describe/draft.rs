@@ -3,12 +3,15 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
+use klamm_common::NodeId;
 use klamm_common::config::validate_static_broker_config;
 use klamm_scenario::syntax::MAX_LEN;
 use klamm_scenario::{Line, Scenario, Value, run_analyzed};
+use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
+use klamm_world::controller_ids;
 
-use super::steps::steps;
+use super::steps::{lose_quorum, steps};
 use super::{Description, Partition, Topic, nodes};
 use crate::{Notes, check_topic_config};
 
@@ -22,6 +25,8 @@ pub struct GeneratedScenario {
     pub text: String,
     /// What was assumed or could not be reproduced. The text starts with these as comments.
     pub notes: Vec<String>,
+    /// The parts of the cluster that the scenario does not reproduce.
+    pub omissions: Vec<&'static str>,
     /// The number of partitions whose leader and ISR the scenario reaches and expects.
     pub reproduced: usize,
     /// The number of partitions in the description.
@@ -36,7 +41,16 @@ struct Draft {
     states: Vec<Line>,
     /// The expected eligible leader replicas.
     elrs: Vec<Line>,
+    /// For each broker, the number of partitions in which it is the first replica.
+    first_replicas: SortedMap<i32, usize>,
     notes: Notes,
+}
+
+/// The controllers of a scenario.
+struct Quorum {
+    controllers: Vec<i32>,
+    /// The broker of each combined controller.
+    hosts: Vec<i32>,
 }
 
 impl Description {
@@ -72,7 +86,13 @@ impl Description {
         {
             bail!("the scenario fails: {}: {}", failed.failure.subject, failed.failure.actual);
         }
-        Ok(GeneratedScenario { text, notes: best.notes.lines(), reproduced: best.states.len(), described })
+        Ok(GeneratedScenario {
+            text,
+            notes: best.notes.lines(),
+            omissions: best.notes.omissions.iter().copied().collect(),
+            reproduced: best.states.len(),
+            described,
+        })
     }
 }
 
@@ -87,6 +107,7 @@ impl Draft {
             steps: Vec::new(),
             states: Vec::new(),
             elrs: Vec::new(),
+            first_replicas: description.brokers().into_iter().map(|broker| (broker, 0)).collect(),
             notes: description.notes.clone(),
         };
         if description.running.is_none() {
@@ -97,7 +118,10 @@ impl Draft {
         if description.release.is_none() {
             draft.notes.add(format!("The release is unknown, and Kafka {release} is assumed."));
         }
-        draft.add_cluster(description);
+        for partition in description.partitions() {
+            *draft.first_replicas.entry(partition.replicas[0]).or_default() += 1;
+        }
+        let Quorum { controllers, hosts } = draft.add_cluster(description);
         draft.add_config(description);
         let brokers = description.brokers();
         for (name, topic) in &description.topics {
@@ -109,7 +133,7 @@ impl Draft {
                 if named.all(|id| brokers.contains(id)) {
                     draft.expect(&name, partition);
                 } else {
-                    draft.notes.list(
+                    draft.notes.omit("the state of some partitions").list(
                         "Not reproduced, because the leader or an in-sync broker is not a replica",
                         name,
                     );
@@ -120,21 +144,27 @@ impl Draft {
             draft.steps.push(Line::new("advance").arg(STABLE_FOR));
         }
         draft.steps.extend(steps(description, &mut draft.notes));
+        draft.steps.extend(lose_quorum(description, &controllers, &hosts));
         draft.steps.push(Line::new("advance").arg(STABLE_FOR));
         draft
     }
 
-    fn add_cluster(&mut self, description: &Description) {
+    fn add_cluster(&mut self, description: &Description) -> Quorum {
         let (brokers, voters) = (Vec::from_iter(description.brokers()), &description.voters);
         let mut cluster = Line::new("cluster").prop("broker-ids", nodes(&brokers));
         let is_dedicated = brokers.iter().all(|broker| !voters.contains(broker));
+        let (mut count, mut hosts): (u16, Vec<i32>) = (1, Vec::new());
         match voters.len() {
             0 | 1 if is_dedicated => {}
-            3 if is_dedicated => cluster = cluster.prop("controllers", 3),
-            count @ 1..=5 if voters.iter().eq(brokers.iter().take(count)) => {
-                cluster = cluster.prop("combined", true).prop("controllers", count as i32);
+            3 if is_dedicated => (count, cluster) = (3, cluster.prop("controllers", 3)),
+            voting @ 1..=5 if voters.iter().eq(brokers.iter().take(voting)) => {
+                (count, hosts) = (voting as u16, voters.iter().copied().collect());
+                cluster = cluster.prop("combined", true).prop("controllers", i32::from(count));
             }
-            count => self.notes.add(format!("One dedicated controller replaces the quorum of {count}.")),
+            voting => self
+                .notes
+                .omit("the controllers")
+                .add(format!("One dedicated controller replaces the quorum of {voting}.")),
         }
         for (id, rack) in description.running.iter().flatten() {
             if let Some(rack) = rack {
@@ -143,10 +173,15 @@ impl Draft {
         }
         if let Some(running) = description.running.as_ref().filter(|_| !cluster.block.is_empty()) {
             for broker in brokers.iter().filter(|broker| !running.contains_key(*broker)) {
-                self.notes.list("The racks of these brokers are unknown, because they are down", broker);
+                self.notes
+                    .omit("some racks")
+                    .list("The racks of these brokers are unknown, because they are down", broker);
             }
         }
         self.header.push(cluster);
+        let ids =
+            controller_ids(&Vec::from_iter(brokers.iter().copied().map(NodeId)), count).unwrap_or_default();
+        Quorum { controllers: ids.iter().map(|id| id.0).collect(), hosts }
     }
 
     fn add_config(&mut self, description: &Description) {
@@ -162,7 +197,10 @@ impl Draft {
         for (key, text) in &config {
             match validate_static_broker_config(self.release, key, text) {
                 Ok(()) => self.header.push(Line::new("config").prop(key, value(text))),
-                Err(_) => self.notes.list("These server properties are not supported", key),
+                Err(_) => self
+                    .notes
+                    .omit("some server properties")
+                    .list("These server properties are not supported", key),
             }
         }
     }
@@ -173,6 +211,7 @@ impl Draft {
         else {
             return self
                 .notes
+                .omit("some topics")
                 .list("These topics are omitted, because none of their partitions is described", name);
         };
         let mut line = Line::new("topic").arg(name);
@@ -181,17 +220,21 @@ impl Draft {
                 Ok(()) => line = line.prop(key, value(text)),
                 Err(_) => self
                     .notes
+                    .omit("some topic settings")
                     .list(&format!("{key}={text} is not supported, and is omitted from these topics"), name),
             }
         }
         for index in 0..partition_count(topic) {
-            let replicas: &[i32] = &topic.partitions.get(&index).unwrap_or(smallest).replicas;
-            if !topic.partitions.contains_key(&index) {
-                self.notes.list(
-                    "These partitions are not described, and get the replicas of another",
-                    format!("{name}-{index}"),
-                );
-            }
+            let replicas: &[i32] = &match topic.partitions.get(&index) {
+                Some(partition) => partition.replicas.clone(),
+                None => {
+                    self.notes.list(
+                        "These partitions are not described, and are spread evenly over the brokers",
+                        format!("{name}-{index}"),
+                    );
+                    self.even_replicas(smallest.replicas.len())
+                }
+            };
             line = line.child(
                 Line::new("partition")
                     .arg(index)
@@ -205,10 +248,19 @@ impl Draft {
         self.header.push(line);
     }
 
+    /// Returns consecutive brokers, starting with the one that is the first replica least often.
+    fn even_replicas(&mut self, count: usize) -> Vec<i32> {
+        let least =
+            self.first_replicas.iter_mut().enumerate().min_by_key(|(_, (_, partitions))| **partitions);
+        let Some((first, (_, partitions))) = least else { return Vec::new() };
+        *partitions += 1;
+        self.first_replicas.keys().copied().cycle().skip(first).take(count).collect()
+    }
+
     fn expect(&mut self, name: &str, partition: &Partition) {
         let line = Line::new("partition").arg(name);
         if partition.is_reassigning {
-            self.notes.list(
+            self.notes.omit("the reassignments in progress").list(
                 "These partitions have the replicas of their reassignment, but it is not in progress",
                 name,
             );
@@ -236,13 +288,17 @@ impl Draft {
         let run = run_analyzed("scenario", &text)
             .map_err(|error| anyhow!("{error}"))
             .context("klamm cannot create this cluster")?;
-        for lines in [&mut self.steps, &mut self.states, &mut self.elrs] {
+        for (lines, part) in [
+            (&mut self.steps, "some steps"),
+            (&mut self.states, "the state of some partitions"),
+            (&mut self.elrs, "some eligible leader replicas"),
+        ] {
             lines.retain(|step| {
                 line += 1;
                 let Some(failed) = run.failed_steps.iter().find(|failed| failed.line == line) else {
                     return true;
                 };
-                self.notes.add(format!(
+                self.notes.omit(part).add(format!(
                     "Not reproduced: `{}`. In the run, {}: {}.",
                     step.head(),
                     failed.failure.subject,

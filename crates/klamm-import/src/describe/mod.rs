@@ -18,6 +18,10 @@ pub struct Description {
     pub topics: SortedMap<String, Topic>,
     /// The running brokers and their racks. The output of `kafka-topics` does not have them.
     pub running: Option<SortedMap<i32, Option<String>>>,
+    /// The brokers that the output lists as `Offline`, if it has that column.
+    pub offline: Option<SortedSet<i32>>,
+    /// The brokers that are down although they are not fenced, if there is no active controller.
+    pub lost_quorum: Option<SortedSet<i32>>,
     /// The node ids of the metadata quorum's voters, if they are known.
     pub voters: SortedSet<i32>,
     /// The server properties.
@@ -49,7 +53,8 @@ impl Description {
         self.topics.values().flat_map(|topic| topic.partitions.values())
     }
 
-    fn brokers(&self) -> SortedSet<i32> {
+    /// Returns the brokers that are running or have a replica.
+    pub fn brokers(&self) -> SortedSet<i32> {
         let replicas = self.partitions().flat_map(|partition| &partition.replicas);
         replicas.chain(self.running.iter().flat_map(SortedMap::keys)).copied().collect()
     }

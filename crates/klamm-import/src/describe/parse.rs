@@ -28,6 +28,9 @@ const LABELS: [&str; 16] = [
     "LiveObservers",
 ];
 
+/// The narrowest width at which lines are assumed to be wrapped.
+const MIN_WRAP_WIDTH: usize = 60;
+
 type Fields<'a> = SortedMap<&'static str, &'a str>;
 
 impl Description {
@@ -37,13 +40,17 @@ impl Description {
     ///
     /// Returns an error if the text describes no partition.
     pub fn parse(text: &str) -> anyhow::Result<Self> {
-        let text = text.replace("\\t", " ").replace("&nbsp;", " ").replace("**", "").replace('|', " ");
+        let text =
+            unwrap_lines(text).replace("\\t", " ").replace("&nbsp;", " ").replace("**", "").replace('|', " ");
         let mut description = Self::default();
         let mut entries = text.split("Topic:");
         let mut line: usize = 1 + entries.next().unwrap_or_default().matches('\n').count();
         for entry in entries {
             if description.add(entry).is_none() {
-                description.notes.list("These lines of the output are incomplete or invalid", line);
+                description
+                    .notes
+                    .omit("some lines of the output")
+                    .list("These lines of the output are incomplete or invalid", line);
             }
             line += entry.matches('\n').count();
         }
@@ -60,7 +67,7 @@ impl Description {
         let (name, rest) = take_while(entry.trim_start_matches(is_separator), |character| {
             character.is_ascii_alphanumeric() || "._-".contains(character)
         });
-        let fields: Fields<'_> = fields(rest);
+        let (fields, unread) = fields(rest);
         if name.is_empty() || fields.is_empty() {
             // Other text can have the word too.
             return (!entry.contains("Replicas:")).then_some(());
@@ -69,6 +76,12 @@ impl Description {
             let topic = self.topics.entry(name.to_owned()).or_default();
             topic.partition_count = count.parse().ok()?;
             topic.config = configs(fields.get("Configs").unwrap_or(&""));
+            if unread.trim().lines().next().is_some_and(|line| line.contains('=')) {
+                self.notes.omit("some topic settings").list(
+                    "The settings of these topics may be incomplete, because their line is broken; join it",
+                    name,
+                );
+            }
             return Some(());
         }
         let index: i32 = fields.get("Partition")?.parse().ok().filter(|index| *index >= 0)?;
@@ -86,6 +99,9 @@ impl Description {
                 .filter_map(list)
                 .any(|ids| !ids.is_empty()),
         };
+        if let Some(offline) = list("Offline") {
+            self.offline.get_or_insert_default().extend(offline);
+        }
         let partitions = &mut self.topics.entry(name.to_owned()).or_default().partitions;
         if partitions.get(&index).is_some_and(|earlier| *earlier != partition) {
             self.notes.list(
@@ -98,8 +114,37 @@ impl Description {
     }
 }
 
-/// Reads labels and their values, up to the first text that is neither.
-fn fields(mut text: &str) -> Fields<'_> {
+/// Joins the lines that a terminal or a mail program has broken at a fixed width. The line breaks
+/// move to the end of the joined line, so that later lines keep their numbers.
+fn unwrap_lines(text: &str) -> String {
+    let width = |line: &str| {
+        line.chars()
+            .fold(0, |column, character| if character == '\t' { column + 8 - column % 8 } else { column + 1 })
+    };
+    let widest: usize = text.lines().filter(|line| line.contains("Topic:")).map(width).max().unwrap_or(0);
+    let continues = |line: &str| {
+        let is_output = line
+            .chars()
+            .all(|character| character.is_ascii_alphanumeric() || " \t,.:=_-*/".contains(character));
+        is_output && take_label(line).is_none() && !line.trim_start().starts_with("Topic:")
+    };
+    let (mut joined, mut line_breaks) = (String::new(), 0);
+    let mut lines = text.lines().peekable();
+    while let Some(line) = lines.next() {
+        joined += line;
+        line_breaks += 1;
+        let is_broken = widest >= MIN_WRAP_WIDTH
+            && width(line) == widest
+            && lines.peek().is_some_and(|next| continues(next));
+        if !is_broken {
+            joined += &"\n".repeat(std::mem::take(&mut line_breaks));
+        }
+    }
+    joined
+}
+
+/// Reads labels and their values. Also returns the rest, from the first text that is neither.
+fn fields(mut text: &str) -> (Fields<'_>, &str) {
     let mut fields = Fields::new();
     while let Some((label, rest)) = take_label(text) {
         // A quoted email repeats its marker after each line break.
@@ -118,7 +163,7 @@ fn fields(mut text: &str) -> Fields<'_> {
         fields.entry(label).or_insert(if is_on_next_line && !ends_field { "" } else { value });
         text = after;
     }
-    fields
+    (fields, text)
 }
 
 fn take_label(text: &str) -> Option<(&'static str, &str)> {

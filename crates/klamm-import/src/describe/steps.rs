@@ -36,6 +36,25 @@ pub(super) fn steps(description: &Description, notes: &mut Notes) -> Vec<Line> {
     steps
 }
 
+/// Returns the steps that end the quorum, and then the brokers that it could no longer fence.
+/// `hosts` has the broker of each combined controller.
+pub(super) fn lose_quorum(description: &Description, controllers: &[i32], hosts: &[i32]) -> Vec<Line> {
+    let Some(crashed) = &description.lost_quorum else { return Vec::new() };
+    let is_running = |broker: &i32| {
+        !crashed.contains(broker)
+            && description.running.as_ref().is_some_and(|running| running.contains_key(broker))
+    };
+    let mut surviving: Vec<i32> = Vec::new();
+    for (index, controller) in controllers.iter().enumerate() {
+        if hosts.get(index).is_none_or(is_running) {
+            surviving.push(*controller);
+        }
+    }
+    let excess = surviving.len().saturating_sub(controllers.len() / 2);
+    let nodes = Vec::from_iter(surviving.iter().take(excess).chain(crashed).copied());
+    Vec::from_iter((!nodes.is_empty()).then(|| nodes.into_iter().fold(Line::new("crash"), Line::arg)))
+}
+
 /// Returns the brokers that are down, in the order in which to stop them.
 fn stopped_brokers(description: &Description, notes: &mut Notes) -> Vec<i32> {
     let (mut in_sync, mut stopped_last) = (SortedSet::<i32>::new(), SortedSet::<i32>::new());
@@ -50,6 +69,9 @@ fn stopped_brokers(description: &Description, notes: &mut Notes) -> Vec<i32> {
     let mut down: Vec<i32> = description.brokers().into_iter().collect();
     if let Some(running) = &description.running {
         down.retain(|broker| !running.contains_key(broker));
+    } else if let Some(offline) = &description.offline {
+        // A replica is also offline if only its log directory has failed.
+        down.retain(|broker| offline.contains(broker) && !in_sync.contains(broker));
     } else {
         down.retain(|broker| !in_sync.contains(broker));
         for broker in &down {

@@ -1,25 +1,29 @@
 //! The disks that an import fills: in memory, or in a data directory.
 
-use std::fs;
+use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use klamm_common::NodeId;
 use klamm_log::{Disk, FileDisk, MemoryDisk};
-use klamm_server::{CLUSTER_ID_FILE, InitialDisks, NODE_DIR_PREFIX, ServerSettings, available_memory};
+use klamm_server::{
+    CLUSTER_ID_FILE, IMPORT_STAGING_DIR, InitialDisks, NODE_DIR_PREFIX, ServerSettings, available_memory,
+    lock_data_dir,
+};
 use klamm_sorted::SortedMap;
 
+use super::Topology;
 use super::replica::complete_writes;
-
-/// The directory in the data directory that has the disks until they are complete.
-const STAGING_DIR: &str = "import.part";
 
 pub(super) struct Destination {
     staging: Option<PathBuf>,
     disks: SortedMap<NodeId, Box<dyn Disk>>,
+    /// The lock of the data directory.
+    _lock: Option<File>,
 }
 
-/// Checks that a data directory has no cluster, and is outside the imported directories.
+/// Checks that a data directory has no cluster, and is outside the imported directories. Removes
+/// what an interrupted import has left.
 pub(super) fn check_data_dir(data_dir: &Path, sources: &[PathBuf]) -> anyhow::Result<()> {
     let absolute = std::path::absolute(data_dir)?;
     let existing =
@@ -33,6 +37,9 @@ pub(super) fn check_data_dir(data_dir: &Path, sources: &[PathBuf]) -> anyhow::Re
             source.display()
         );
     }
+    if data_dir.join(IMPORT_STAGING_DIR).exists() && !data_dir.join(CLUSTER_ID_FILE).exists() {
+        return remove_interrupted_import(data_dir);
+    }
     for entry in fs::read_dir(data_dir).into_iter().flatten() {
         let name = entry?.file_name().to_string_lossy().into_owned();
         ensure!(
@@ -40,19 +47,32 @@ pub(super) fn check_data_dir(data_dir: &Path, sources: &[PathBuf]) -> anyhow::Re
             "the data directory {} already has a cluster; omit --import to resume it, or choose an empty directory",
             data_dir.display()
         );
-        ensure!(
-            name != STAGING_DIR,
-            "{} is from an import that is running or was interrupted; remove it",
-            data_dir.join(name).display()
-        );
     }
     Ok(())
+}
+
+fn remove_interrupted_import(data_dir: &Path) -> anyhow::Result<()> {
+    let _lock = lock(data_dir)?;
+    for entry in fs::read_dir(data_dir)? {
+        // The import was interrupted while it moved the disks into place.
+        let entry = entry?;
+        if entry.file_name().to_string_lossy().starts_with(NODE_DIR_PREFIX) {
+            fs::remove_dir_all(entry.path())?;
+        }
+    }
+    Ok(fs::remove_dir_all(data_dir.join(IMPORT_STAGING_DIR))?)
+}
+
+fn lock(data_dir: &Path) -> anyhow::Result<File> {
+    let locked = fs::create_dir_all(data_dir).and_then(|()| lock_data_dir(data_dir));
+    locked.with_context(|| format!("cannot use the data directory {}", data_dir.display()))
 }
 
 impl Destination {
     /// Prepares for logs of this total size.
     pub(super) fn open(data_dir: Option<&Path>, bytes: u64) -> anyhow::Result<Self> {
-        let staging = data_dir.map(|dir| dir.join(STAGING_DIR));
+        let lock = data_dir.map(lock).transpose()?;
+        let staging = data_dir.map(|dir| dir.join(IMPORT_STAGING_DIR));
         if let Some(dir) = &staging {
             fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
         } else if let Some(available) = available_memory() {
@@ -65,7 +85,7 @@ impl Destination {
                 available >> 20
             );
         }
-        Ok(Self { staging, disks: SortedMap::new() })
+        Ok(Self { staging, disks: SortedMap::new(), _lock: lock })
     }
 
     /// Creates a node's empty disk.
@@ -90,7 +110,10 @@ impl Destination {
             let name = format!("{NODE_DIR_PREFIX}{node}");
             fs::rename(staging.join(&name), staging.with_file_name(&name))?;
         }
-        Ok(())
+        Topology::of(settings).write(staging.parent().context("the data directory has no name")?)?;
+        // This marks the import as complete.
+        let cluster_id = settings.cluster_id.as_deref().unwrap_or_default();
+        Ok(fs::write(staging.with_file_name(CLUSTER_ID_FILE), format!("{cluster_id}\n"))?)
     }
 }
 
@@ -98,7 +121,7 @@ impl Drop for Destination {
     fn drop(&mut self) {
         self.disks.clear();
         if let Some(staging) = &self.staging {
-            // The next import reports a directory that remains.
+            // The next start reports a directory that remains.
             let _ = fs::remove_dir_all(staging);
         }
     }

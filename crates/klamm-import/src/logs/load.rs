@@ -4,23 +4,25 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
 use klamm_common::config::{BrokerConfig, DEFAULT_LOG_DIR, log_dir_paths, topic};
-use klamm_common::{NodeId, Rng, TopicPartition};
+use klamm_common::{NodeId, Rng, TopicPartition, is_internal_topic};
 use klamm_controller::StoredMetadata;
 use klamm_log::checkpoint::{Offsets, encode_uuid};
 use klamm_log::{Disk, LogConfig, LogManager, LogManagerSettings, MetaProperties};
 use klamm_metadata::features::METADATA_VERSION;
 use klamm_metadata::record::{ProducerIdsRecord, RegisterBrokerRecord};
 use klamm_metadata::{ConfigResource, MetadataImage, MetadataRecord, TopicImage, supported_features};
-use klamm_server::ServerSettings;
 use klamm_server::records::record::now;
-use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::KafkaVersion;
+use klamm_server::{InitialState, ServerSettings};
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
+use klamm_wire::{KafkaVersion, StrBytes};
+use klamm_world::{CombinedNodes, FaultSpec};
 
 use super::destination::Destination;
-use super::partition::Partition;
+use super::incident::Incident;
+use super::partition::{Partition, Start};
 use super::replica::{Copier, Replica};
 use super::source::SourceLog;
-use super::{Import, derived, directory_id, settings};
+use super::{Import, Logs, derived, directory_id, settings};
 use crate::Notes;
 
 /// The epoch of each broker's stored registration, and of its clean shutdown.
@@ -74,7 +76,13 @@ impl Import {
             image: &image,
             cluster_id: &cluster_id,
             log_dirs: &log_dirs,
-            copier: Copier { notes: &mut notes, on_copied, max_producer_id: 0 },
+            copier: Copier {
+                notes: &mut notes,
+                on_copied,
+                max_producer_id: 0,
+                transactional_ids: SortedMap::new(),
+            },
+            all_logs: &self.logs,
             replicas: Replicas::new(),
         };
         for (broker, logs) in &self.logs {
@@ -85,33 +93,56 @@ impl Import {
             records.push(ProducerIdsRecord { broker_id: -1, broker_epoch: -1, next_producer_id }.into());
         }
 
-        let (replicas, brokers) = (writer.replicas, self.brokers());
-        for topic in image.topics.iter().filter(|topic| self.options.selects(&topic.name)) {
+        let (replicas, transactional_ids) = (writer.replicas, writer.copier.transactional_ids);
+        let start = self.start();
+        let mut initial = initial_state(&start, settings, &controllers, &mut notes);
+        let mut incident = Incident::new(&image, &start, &transactional_ids);
+        let mut expired_topics: Vec<StrBytes> = Vec::new();
+        let mut topics =
+            Vec::from_iter(image.topics.iter().filter(|topic| self.options.selects(&topic.name)));
+        // A long list of partitions is cut short.
+        topics.dyn_sort_by_key(|topic| is_internal_topic(&topic.name));
+        for topic in topics {
             let mut timestamps: Vec<i64> = Vec::new();
             for (index, stored) in topic.iter() {
                 let name = TopicPartition::new(topic.name.clone(), index);
                 let replicas: &[Replica] = replicas.get(&name).map_or(&[], Vec::as_slice);
-                timestamps.extend(replicas.iter().filter_map(|replica| replica.oldest_segment_ms));
-                records.push(
-                    Partition { name, topic_id: topic.id, stored, replicas }
-                        .record(&brokers, &mut notes)
-                        .into(),
-                );
+                timestamps.extend(replicas.iter().filter_map(|replica| replica.contents.oldest_segment_ms));
+                let partition = Partition { name, topic_id: topic.id, stored, replicas };
+                records.push(partition.record(&start, &mut notes).into());
+                partition.add_followers(&start, &mut initial);
+                incident.add(&partition);
             }
             let is_expired =
                 |retention: i64| timestamps.iter().any(|timestamp| now() - timestamp > retention);
-            if retention_ms(&image, topic, &config).is_some_and(is_expired)
-                && !settings.config.contains_key("log.initial.task.delay.ms")
-            {
-                notes.list("unless you add --config log.initial.task.delay.ms=86400000, retention deletes the expired records of these topics from the copy in 30 s", &topic.name);
+            if retention_ms(&image, topic, &config).is_some_and(is_expired) {
+                expired_topics.push(topic.name.clone());
             }
         }
+        notes.extend(incident.report(&expired_topics));
+        if start.is_frozen && settings.data_dir.is_some() {
+            notes.add("a later start from the data directory is not frozen");
+        }
+        settings.initial_state = initial;
         for controller in &controllers {
             StoredMetadata::create(destination.add_disk(*controller)?, &records, &controllers, now())?;
         }
         settings.cluster_id = Some(cluster_id);
         destination.finish(settings)?;
         Ok(notes)
+    }
+
+    fn start(&self) -> Start {
+        let imported = self.brokers();
+        let brokers = self.image.iter().flat_map(|image| image.cluster.brokers());
+        let (fenced, unfenced): (Vec<_>, Vec<_>) = brokers.partition(|broker| broker.fenced);
+        let mut down =
+            Vec::from_iter(fenced.iter().map(|broker| broker.id).filter(|id| imported.contains(id)));
+        // A fenced broker that is imported alone must run to be read.
+        if !self.options.is_frozen || down.len() == imported.len() {
+            down.clear();
+        }
+        Start { imported, down, is_frozen: self.options.is_frozen, has_live_isrs: !unfenced.is_empty() }
     }
 
     /// Returns a fenced registration for each broker that has a directory or a registration.
@@ -135,11 +166,34 @@ impl Import {
     }
 }
 
+/// Returns the nodes that stay down, and the fault that freezes the others.
+fn initial_state(
+    start: &Start,
+    settings: &ServerSettings,
+    controllers: &[NodeId],
+    notes: &mut Notes,
+) -> InitialState {
+    let mut initial = InitialState { down: start.down.clone(), ..InitialState::default() };
+    initial.faults.extend(start.is_frozen.then_some(FaultSpec::Freeze));
+    for broker in &start.down {
+        notes.list("these brokers stay down until the step `start`", broker);
+    }
+    let combined = CombinedNodes::new(&settings.combined, controllers);
+    let stopped = Vec::from_iter(start.down.iter().filter_map(|broker| combined.controller_of(*broker)));
+    if 2 * stopped.len() < controllers.len() {
+        initial.down.extend(stopped);
+    } else {
+        notes.add("their controllers run anyway, because no broker can start without a quorum");
+    }
+    initial
+}
+
 struct BrokerWriter<'a> {
     image: &'a MetadataImage,
     cluster_id: &'a str,
     log_dirs: &'a [String],
     copier: Copier<'a>,
+    all_logs: &'a Logs,
     replicas: Replicas,
 }
 
@@ -176,11 +230,17 @@ impl BrokerWriter<'_> {
                 disk,
                 &manager.log_dir(&name.topic, name.partition),
             )?;
-            high_watermarks.insert((name.topic.to_string(), name.partition), replica.log.high_watermark());
+            // Without its followers, a replica could never advance its high watermark.
+            let is_alone = self.all_logs.values().filter(|logs| logs.contains_key(name)).count() == 1;
+            let log = &replica.log;
+            let high_watermark = if is_alone { log.log_end_offset() } else { log.high_watermark() };
+            high_watermarks.insert((name.topic.to_string(), name.partition), high_watermark);
             self.replicas.entry(name.clone()).or_default().push(replica);
         }
         let own = self.replicas.values().flatten().filter(|replica| replica.broker == broker);
-        manager.checkpoint_logs(disk, &mut own.map(|replica| &replica.log))?;
+        let own = own.map(|replica| &replica.log);
+        manager.checkpoint_logs(disk, &mut own.clone())?;
+        manager.checkpoint_cleaner(disk, &mut own.clone())?;
         Ok(manager.checkpoint_high_watermarks(disk, &high_watermarks)?)
     }
 }

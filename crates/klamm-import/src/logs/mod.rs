@@ -5,13 +5,16 @@
 
 mod derived;
 mod destination;
+mod incident;
 mod load;
 mod partition;
 mod replica;
+mod search;
 mod segment;
 mod settings;
 mod source;
 mod stored;
+mod topology;
 
 use std::path::{Path, PathBuf};
 
@@ -19,11 +22,11 @@ use anyhow::{bail, ensure};
 use klamm_common::{NodeId, Rng, TopicPartition};
 use klamm_metadata::MetadataImage;
 use klamm_metadata::features::METADATA_VERSION;
-use klamm_server::ServerSettings;
 use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
 use self::source::{Source, SourceLog};
+pub use self::topology::Topology;
 use crate::{Notes, release_of};
 
 /// A topic in which coordinators keep their state.
@@ -58,12 +61,14 @@ type Logs = SortedMap<NodeId, SortedMap<TopicPartition, SourceLog>>;
 /// What to import.
 #[derive(Debug, Clone, Default)]
 pub struct ImportOptions {
-    /// Log directories, or directories of single partitions.
+    /// Log directories, directories that contain them, or directories of single partitions.
     pub dirs: Vec<PathBuf>,
     /// The topics to import in addition to the internal ones, or none for all.
     pub topics: Vec<String>,
     /// Whether to drop the stored ACLs, credentials and security settings.
     pub drops_security: bool,
+    /// Whether to keep the stored state from changing by itself.
+    pub is_frozen: bool,
 }
 
 impl ImportOptions {
@@ -93,24 +98,16 @@ impl Import {
     /// Returns an error if the directories are not those of one cluster, a selected topic does not
     /// exist, or `data_dir` cannot take the copy.
     pub fn scan(options: ImportOptions, data_dir: Option<&Path>) -> anyhow::Result<Self> {
-        if let Some(data_dir) = data_dir {
-            destination::check_data_dir(data_dir, &options.dirs)?;
-        }
         let mut notes = Notes::default();
-        let mut sources: Vec<Source> = Vec::new();
-        let mut cluster_id: Option<String> = None;
-        for dir in &options.dirs {
-            let source = Source::scan(dir, &mut notes)?;
-            if let Some(own) = &source.cluster_id {
-                let first = cluster_id.get_or_insert_with(|| own.clone());
-                ensure!(
-                    own == first,
-                    "{} belongs to cluster {own}, not {first}; import one cluster at a time",
-                    dir.display()
-                );
-            }
-            sources.push(source);
+        let dirs: Vec<PathBuf> = search::find_all(&options.dirs, data_dir, &mut notes)?;
+        if let Some(data_dir) = data_dir {
+            destination::check_data_dir(data_dir, &dirs)?;
         }
+        let mut sources: Vec<Source> = Vec::new();
+        for dir in &dirs {
+            sources.push(Source::scan(dir, &mut notes)?);
+        }
+        let cluster_id = only_cluster(&sources)?;
         let image = stored::latest_image(&sources, &mut notes)?;
         let mut import = Self { options, cluster_id, image, logs: Logs::new(), notes };
         // A directory without an id must not take that of a later one.
@@ -186,37 +183,54 @@ impl Import {
     }
 
     /// Returns the brokers that have a directory, by id.
-    pub fn brokers(&self) -> Vec<NodeId> {
+    fn brokers(&self) -> Vec<NodeId> {
         self.logs.keys().copied().collect()
     }
 
-    /// Applies the stored racks and release where `settings` have none. With `keeps_quorum`, also
-    /// applies the stored controllers.
-    pub fn configure(&mut self, settings: &mut ServerSettings, keeps_quorum: bool) {
-        let Some(image) = &self.image else { return };
-        if settings.racks.is_empty() {
-            for broker in self.logs.keys().filter_map(|id| image.cluster.broker(*id)) {
-                settings.racks.push(broker.rack.as_deref().unwrap_or_default().to_owned());
-            }
+    /// Returns the stored brokers, racks and release. With `keeps_quorum`, it has the stored
+    /// controllers too.
+    pub fn topology(&mut self, keeps_quorum: bool) -> Topology {
+        let mut topology = Topology::new(Vec::new());
+        for id in self.brokers() {
+            let rack = self.image.as_ref().and_then(|image| image.cluster.broker(id)?.rack.as_deref());
+            topology.brokers.push(topology::Broker { id: id.0, rack: rack.map(str::to_owned) });
         }
-        if settings.kafka_version.is_none() {
-            settings.kafka_version =
-                release_of(image.features.level(METADATA_VERSION)).map(|release| release.to_string());
-        }
+        let Some(image) = &self.image else { return topology };
+        topology.kafka_version =
+            release_of(image.features.level(METADATA_VERSION)).map(|release| release.to_string());
         let voters: Vec<NodeId> = image.controllers.iter().map(|(id, _)| id).collect();
         if !keeps_quorum || voters.len() < 2 {
-            return;
+            return topology;
         }
         if voters.iter().all(|voter| self.logs.contains_key(voter)) {
-            settings.controllers = u16::try_from(voters.len()).unwrap_or(u16::MAX);
-            settings.combined = voters;
+            topology.controllers = voters.len().try_into().ok();
+            topology.combined = voters.iter().map(|voter| voter.0).collect();
         } else if voters.len() == 3 && voters.iter().all(|voter| image.cluster.broker(*voter).is_none()) {
-            settings.controllers = 3;
+            topology.controllers = Some(3);
         } else {
             self.notes
                 .add(format!("one dedicated controller replaces the cluster's {} controllers", voters.len()));
         }
+        topology
     }
+}
+
+/// Returns the cluster id in the directories, or an error if they have several.
+fn only_cluster(sources: &[Source]) -> anyhow::Result<Option<String>> {
+    let mut clusters = Notes::default();
+    for source in sources {
+        if let Some(id) = &source.cluster_id {
+            clusters.list(&format!("cluster {id}"), source.path.display());
+        }
+    }
+    let clusters = clusters.lines();
+    ensure!(
+        clusters.len() <= 1,
+        "the directories belong to {} clusters; import one cluster at a time\n  {}",
+        clusters.len(),
+        clusters.join("\n  ")
+    );
+    Ok(sources.iter().find_map(|source| source.cluster_id.clone()))
 }
 
 fn is_assigned(image: &MetadataImage, log: &SourceLog, broker: NodeId) -> bool {

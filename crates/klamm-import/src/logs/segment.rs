@@ -25,14 +25,24 @@ pub(super) struct SegmentReader<'a> {
     file: File,
     position: u64,
     pub(super) next_offset: i64,
+    unflushed: Unflushed,
+    /// The start of an invalid batch that may not have been flushed, once the reader is there.
+    pub(super) torn_batch: Option<Bytes>,
+}
+
+/// The part of a segment that Kafka may not have written completely.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Unflushed {
     /// Whether Kafka may have been killed while it wrote the last batch.
-    may_be_torn: bool,
+    pub(super) last_batch: bool,
+    /// The recovery point, if there was no clean shutdown.
+    pub(super) from_offset: Option<i64>,
 }
 
 impl<'a> SegmentReader<'a> {
-    pub(super) fn open(segment: &'a Segment, may_be_torn: bool) -> anyhow::Result<Self> {
+    pub(super) fn open(segment: &'a Segment, unflushed: Unflushed) -> anyhow::Result<Self> {
         let file = File::open(&segment.path).with_context(|| cannot_read(&segment.path))?;
-        Ok(Self { segment, file, position: 0, next_offset: segment.base_offset, may_be_torn })
+        Ok(Self { segment, file, position: 0, next_offset: segment.base_offset, unflushed, torn_batch: None })
     }
 
     /// Returns the next batches, or `None` after the last one.
@@ -57,7 +67,7 @@ impl<'a> SegmentReader<'a> {
             batches.push(batch);
         }
         if batches.is_empty() {
-            return self.end_at_invalid_batch(&start, first_size, notes).map(|()| None);
+            return self.end_at_invalid_batch(start, first_size, notes).map(|()| None);
         }
         bytes.truncate(valid);
         self.position += valid as u64;
@@ -80,10 +90,10 @@ impl<'a> SegmentReader<'a> {
         header.magic == 2 && follows && fits_index && batch.crc_holds()
     }
 
-    /// Accepts preallocated space and an interrupted last write. Anything else is an error.
-    fn end_at_invalid_batch(&mut self, start: &[u8], size: u64, notes: &mut Notes) -> anyhow::Result<()> {
+    /// Accepts preallocated space, and damage in the unflushed part. Anything else is an error.
+    fn end_at_invalid_batch(&mut self, start: Bytes, size: u64, notes: &mut Notes) -> anyhow::Result<()> {
         let (path, position, offset) = (self.segment.path.display(), self.position, self.next_offset);
-        if self.may_be_torn && self.has_only_zeros_from(position)? {
+        if self.unflushed.last_batch && self.has_only_zeros_from(position)? {
             return Ok(());
         }
         let has_length = start.get(8..12).is_some_and(|length| length != [0; 4]);
@@ -93,9 +103,17 @@ impl<'a> SegmentReader<'a> {
                  0.11; load a dump of that topic with --records, and select the others with --import-topics"
             );
         }
-        if self.may_be_torn && self.has_only_zeros_from(position + size)? {
-            let rest = self.segment.bytes - position;
+        let rest = self.segment.bytes - position;
+        if self.unflushed.last_batch && self.has_only_zeros_from(position + size)? {
             notes.add(format!("{path} ends with an incomplete batch; as in Kafka's recovery, its last {rest} bytes are dropped, and the log ends at offset {offset}"));
+            return Ok(());
+        }
+        if let Some(point) = self.unflushed.from_offset.filter(|point| offset >= *point) {
+            notes.add(format!(
+                "{path} has an invalid batch at offset {offset}, and the log was flushed only up to offset {point}; as in \
+                 Kafka's recovery, the last {rest} bytes of that file and all later segments are dropped"
+            ));
+            self.torn_batch = Some(start);
             return Ok(());
         }
         bail!(

@@ -7,12 +7,16 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use klamm_common::config::read_properties;
 use klamm_common::{NodeId, TopicPartition};
-use klamm_log::checkpoint::{self, LOG_START_OFFSETS, Offsets, PARTITION_METADATA, REPLICATION_OFFSETS};
+use klamm_log::checkpoint::{
+    self, CLEANER_OFFSETS, LOG_START_OFFSETS, Offsets, PARTITION_METADATA, RECOVERY_POINTS,
+    REPLICATION_OFFSETS,
+};
 use klamm_log::{CLEAN_SHUTDOWN, Disk as _, META_PROPERTIES, MemoryDisk, offset_of, topic_partition_of};
 use klamm_metadata::METADATA_TOPIC;
 use klamm_sorted::DynSort as _;
 use klamm_wire::Uuid;
 
+use super::search::has_segment;
 use crate::Notes;
 
 /// The limit for a file that is read as a whole, such as a checkpoint.
@@ -40,6 +44,10 @@ pub(super) struct SourceLog {
     pub(super) had_clean_shutdown: bool,
     pub(super) log_start_offset: i64,
     pub(super) high_watermark: i64,
+    /// The offset below which the log was flushed.
+    pub(super) recovery_point: i64,
+    /// The offset up to which the log has been compacted.
+    pub(super) cleaner_offset: Option<i64>,
 }
 
 #[derive(Debug)]
@@ -53,14 +61,9 @@ pub(super) struct Segment {
 
 impl Source {
     pub(super) fn scan(path: &Path, notes: &mut Notes) -> anyhow::Result<Self> {
-        ensure!(
-            !path.is_file(),
-            "{} is a file; give its directory, and unpack an archive first",
-            path.display()
-        );
         let names: Vec<String> = list(path)?;
         let mut source = Self { path: path.to_owned(), ..Self::default() };
-        if names.iter().any(|name| name.ends_with(".log") && offset_of(name).is_some()) {
+        if has_segment(&names) {
             let resolved = fs::canonicalize(path)?;
             let name = resolved.file_name().unwrap_or_default().to_string_lossy();
             let Some(log) = SourceLog::scan(path, &name, notes)? else {
@@ -120,11 +123,16 @@ impl Source {
         let starts = read_offsets(dir, LOG_START_OFFSETS, "deleted records can reappear", notes)?;
         let high_watermarks =
             read_offsets(dir, REPLICATION_OFFSETS, "replication determines the high watermarks", notes)?;
+        let recovery_points = read_offsets(dir, RECOVERY_POINTS, "no record counts as flushed", notes)?;
+        let cleaner_offsets =
+            read_offsets(dir, CLEANER_OFFSETS, "the logs are compacted from their start", notes)?;
         let had_clean_shutdown = dir.join(CLEAN_SHUTDOWN).exists();
         for log in &mut self.logs {
             let key = (log.partition.topic.to_string(), log.partition.partition);
             log.log_start_offset = starts.get(&key).copied().unwrap_or(0).max(0);
             log.high_watermark = high_watermarks.get(&key).copied().unwrap_or(0);
+            log.recovery_point = recovery_points.get(&key).copied().unwrap_or(0);
+            log.cleaner_offset = cleaner_offsets.get(&key).copied();
             log.had_clean_shutdown = had_clean_shutdown;
         }
         Ok(())
@@ -181,6 +189,8 @@ impl SourceLog {
             had_clean_shutdown: false,
             log_start_offset: 0,
             high_watermark: 0,
+            recovery_point: 0,
+            cleaner_offset: None,
         }))
     }
 }
@@ -218,7 +228,7 @@ pub(super) fn read_file(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
     }
 }
 
-fn list(dir: &Path) -> anyhow::Result<Vec<String>> {
+pub(super) fn list(dir: &Path) -> anyhow::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(dir).with_context(|| cannot_read(dir))? {
         names.push(entry.with_context(|| cannot_read(dir))?.file_name().to_string_lossy().into_owned());

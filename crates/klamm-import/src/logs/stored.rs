@@ -4,7 +4,7 @@ use anyhow::{Context as _, ensure};
 use klamm_metadata::{MetadataImage, MetadataPublisher, SnapshotId};
 use klamm_wire::record::batch::{BatchIter, RecordBatch};
 
-use super::segment::SegmentReader;
+use super::segment::{SegmentReader, Unflushed};
 use super::source::{Source, SourceLog, read_file};
 use crate::Notes;
 
@@ -42,7 +42,8 @@ fn read_image(log: &SourceLog, notes: &mut Notes) -> anyhow::Result<MetadataImag
             "the records from offset {expected} to {} are missing",
             segment.path.display()
         );
-        let mut reader = SegmentReader::open(segment, next.is_none())?;
+        let mut reader =
+            SegmentReader::open(segment, Unflushed { last_batch: next.is_none(), from_offset: None })?;
         while let Some(chunk) = reader.next(notes)? {
             for batch in &chunk.batches {
                 publisher.load_batch(batch).with_context(|| segment.path.display().to_string())?;

@@ -4,6 +4,7 @@ pub(crate) mod broker_listeners;
 #[cfg(feature = "authority")]
 pub(crate) mod certificates;
 pub(crate) mod controller_listener;
+pub(crate) mod initial_state;
 pub(crate) mod listener_properties;
 mod nodes;
 pub(crate) mod properties;

@@ -13,6 +13,7 @@ use klamm_common::{NodeId, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 
+use crate::config::initial_state::InitialState;
 use crate::config::sasl_config::{PLAINTEXT, User};
 use crate::config::schema_registry::SchemaRegistrySettings;
 use crate::net::endpoint::BrokerEndpoint;
@@ -93,6 +94,8 @@ pub struct ServerSettings {
     pub data_dir: Option<PathBuf>,
     /// The in-memory disks with which the nodes start, instead of empty ones.
     pub initial_disks: Option<InitialDisks>,
+    /// The state that belongs to those disks, or to the data directory.
+    pub initial_state: InitialState,
     /// The cluster id, unless the data directory provides it. Defaults to one derived from
     /// [`Self::seed`], or else to a random one.
     pub cluster_id: Option<String>,
@@ -136,6 +139,7 @@ impl Default for ServerSettings {
             broker_ids: Vec::new(),
             combined: Vec::new(),
             initial_disks: None,
+            initial_state: InitialState::default(),
             start_offsets: SortedMap::new(),
             host: "127.0.0.1".to_owned(),
             advertise: None,

@@ -8,6 +8,7 @@ mod storage;
 mod world;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_world::{Command, World};
@@ -22,6 +23,7 @@ use self::storage::Storage;
 use super::new_address::Endpoints;
 use super::tasks::{listen, spawn, unless_stopped};
 use super::{Core, Server};
+use crate::config::initial_state::InitialState;
 use crate::config::sasl_config;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::driver::{Driver, State};
@@ -34,7 +36,11 @@ use crate::os_error::explain;
 use crate::recording::trace::TraceStream;
 use crate::runtime::{Threads, block_on, enter};
 use crate::seed::Seeds;
+use crate::storage::data_dir_compatibility::list;
 use crate::topics;
+
+/// The time for which a start waits for the members of the stored ISRs.
+const REJOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Server {
     /// Starts a cluster. Returns once its listeners accept connections, every broker is unfenced
@@ -139,9 +145,11 @@ impl Server {
         };
         let mut server =
             Self { core, tasks_done: Mutex::new(tasks_done), startup_trace: Mutex::new(startup_trace) };
-        boot(driver, config.controllers.iter().chain(&settings.broker_nodes()))?;
+        boot(driver, config.controllers.iter().chain(&settings.broker_nodes()), &settings.initial_state)?;
         if settings.paused {
-            driver.advance_during_startup(settings.start_timeout, World::is_ready);
+            driver.advance_during_startup(settings.start_timeout, |world| {
+                settings.initial_state.is_ready(world)
+            });
         }
         server.spawn_background_tasks(&alive);
         #[cfg(feature = "oauth")]
@@ -169,9 +177,16 @@ impl Server {
     }
 }
 
-fn boot<'a>(driver: &Driver, nodes: impl Iterator<Item = &'a NodeId>) -> Result<(), StartError> {
+fn boot<'a>(
+    driver: &Driver,
+    nodes: impl Iterator<Item = &'a NodeId>,
+    initial: &InitialState,
+) -> Result<(), StartError> {
     driver.with("boot", |state| {
-        for node in nodes {
+        for fault in &initial.faults {
+            state.inject(fault.clone()).map_err(|error| StartError::Settings(error.to_string()))?;
+        }
+        for node in nodes.filter(|node| !initial.down.contains(node)) {
             state.command(Command::Start(*node));
         }
         match state.failures.pop_first() {
@@ -184,13 +199,18 @@ fn boot<'a>(driver: &Driver, nodes: impl Iterator<Item = &'a NodeId>) -> Result<
 /// Waits until every node is ready, then creates the users and topics. Fails as soon as a node
 /// stops.
 async fn until_ready(driver: &Arc<Driver>, settings: &ServerSettings) -> Result<(), StartError> {
+    let initial = &settings.initial_state;
     let ready = async {
-        driver.wait_for("ready", |state| state.world.is_ready().then_some(())).await;
+        driver.wait_for("ready", |state| initial.is_ready(&state.world).then_some(())).await;
+        if !initial.in_sync.is_empty() {
+            until_in_sync(driver, initial).await;
+        }
         sasl_config::create_scram_credentials(driver, &settings.users).await?;
         topics::create(driver, &settings.topics).await
     };
     let failed = driver.wait_for("start", |state| {
-        let node = state.world.nodes().iter().find(|node| !node.up)?.node;
+        let node =
+            state.world.nodes().iter().find(|node| !node.up && !initial.down.contains(&node.node))?.node;
         let message = state.failures.remove(&node).unwrap_or_else(|| "it stopped during startup".to_owned());
         Some(StartError::Node { node: node.0, message })
     });
@@ -201,5 +221,31 @@ async fn until_ready(driver: &Arc<Driver>, settings: &ServerSettings) -> Result<
             let state = driver.inspect("start", |state| state.world.status().to_string());
             Err(StartError::NotReady { after: settings.start_timeout, state })
         }),
+    }
+}
+
+/// Waits until the expected replicas are in their ISRs, and every broker knows that. Warns about
+/// those that take too long.
+async fn until_in_sync(driver: &Driver, initial: &InitialState) {
+    let is_done = |world: &World| {
+        let latest = world.metadata().map(|image| image.provenance.last_contained_offset);
+        latest.is_some_and(|latest| world.metadata_known() >= latest)
+            && initial.out_of_sync(world).next().is_none()
+    };
+    let done = driver.wait_for("in sync", |state| is_done(&state.world).then_some(()));
+    if timeout(REJOIN_TIMEOUT, done).await.is_ok() {
+        return;
+    }
+    let missing = driver.inspect("in sync", |state| {
+        Vec::from_iter(
+            initial.out_of_sync(&state.world).map(|(at, replica)| format!("replica {replica} of {at}")),
+        )
+    });
+    if !missing.is_empty() {
+        tracing::warn!(
+            "these replicas were in the stored ISR, but have not rejoined it within {} s: {}",
+            REJOIN_TIMEOUT.as_secs(),
+            list(missing)
+        );
     }
 }

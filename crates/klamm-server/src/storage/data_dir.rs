@@ -20,6 +20,8 @@ use crate::storage::disk_errors::DiskErrors;
 pub const CLUSTER_ID_FILE: &str = "cluster.id";
 /// The file that is locked while a cluster runs. It contains the process id.
 const LOCK_FILE: &str = ".lock";
+/// The directory in which an import writes the nodes' disks until they are complete.
+pub const IMPORT_STAGING_DIR: &str = "import.part";
 /// The name prefix of a node's directory.
 pub const NODE_DIR_PREFIX: &str = "node-";
 
@@ -55,7 +57,8 @@ impl DataDir {
     pub(crate) fn open(path: &Path, seed: u64) -> Result<Self, StartError> {
         let io_error = |source| StartError::DataDir { path: path.to_owned(), source };
         fs::create_dir_all(path).map_err(io_error)?;
-        let lock = lock(&path.join(LOCK_FILE)).map_err(io_error)?;
+        let lock = lock_data_dir(path).map_err(io_error)?;
+        check_interrupted_import(path)?;
         let mut dir = Self {
             path: path.to_owned(),
             cluster_id: StrBytes::default(),
@@ -190,7 +193,7 @@ impl ServerSettings {
         }
         let Some(found) = names.iter().filter(is_kafka_entry).min() else { return Ok(()) };
         let reason = format!(
-            "it has Kafka's files, such as {found}; to start from a copy of them, use --import once for each broker's log directory"
+            "it has Kafka's files, such as {found}; to start from a copy of them, give it to --import instead"
         );
         Err(StartError::DataDir { path: path.clone(), source: io::Error::other(reason) })
     }
@@ -202,8 +205,32 @@ fn names_in(dir: &Path) -> Vec<String> {
     entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect()
 }
 
-/// Locks a file and writes the process id to it.
-fn lock(path: &Path) -> io::Result<File> {
+/// Rejects a directory that has only an interrupted import, and warns about its remains otherwise.
+fn check_interrupted_import(path: &Path) -> Result<(), StartError> {
+    let staging = path.join(IMPORT_STAGING_DIR);
+    if !staging.exists() {
+        return Ok(());
+    }
+    if path.join(CLUSTER_ID_FILE).exists() {
+        tracing::warn!(
+            "{} is left over from an interrupted import, and is not used; remove it",
+            staging.display()
+        );
+        return Ok(());
+    }
+    let reason = format!(
+        "an import into it was interrupted, and has left {IMPORT_STAGING_DIR}; repeat the command with --import"
+    );
+    Err(StartError::DataDir { path: path.to_owned(), source: io::Error::other(reason) })
+}
+
+/// Locks an existing data directory until the returned file is closed.
+///
+/// # Errors
+///
+/// Returns an error if another process has the lock.
+pub fn lock_data_dir(dir: &Path) -> io::Result<File> {
+    let path = dir.join(LOCK_FILE);
     let mut file = File::options().create(true).read(true).write(true).truncate(false).open(path)?;
     match file.try_lock() {
         Ok(()) => {}

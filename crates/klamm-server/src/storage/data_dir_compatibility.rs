@@ -372,7 +372,7 @@ fn remove_invalid_metadata_copies(
 }
 
 /// Formats the first few names, followed by the number of remaining ones.
-fn list<T: Display>(names: impl IntoIterator<Item = T>) -> String {
+pub(crate) fn list<T: Display>(names: impl IntoIterator<Item = T>) -> String {
     let names: Vec<String> = names.into_iter().map(|name| name.to_string()).collect();
     let more = names.len().saturating_sub(MAX_LISTED);
     let first = names[..names.len() - more].join(", ");

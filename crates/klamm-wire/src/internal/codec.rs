@@ -417,6 +417,12 @@ pub(crate) fn read_tags(
     read_each_tag(bytes, &mut field)
 }
 
+/// Reads a nullable struct in a tagged field. Its presence marker is a varint that is 0 for null,
+/// unlike the -1 of an untagged struct.
+pub(crate) fn read_tagged_struct<T: Field>(bytes: &mut Bytes, form: Form) -> Result<Option<T>, SchemaError> {
+    Ok(if i8::read(bytes, form)? > 0 { Some(T::read(bytes, form)?) } else { None })
+}
+
 /// The non-generic loop of [`read_tags`]. Hundreds of schemas call it, and a generic version would
 /// be compiled for each of them.
 fn read_each_tag(

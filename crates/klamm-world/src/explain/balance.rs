@@ -95,6 +95,9 @@ impl Explainer<'_> {
             self.explain_quorum();
             return None;
         };
+        if self.explain_freeze("The controller does not balance leaders") {
+            return None;
+        }
         let controller = self.world.controller(active)?;
         let Some(next) = controller.next_leader_rebalance() else {
             self.add_fact(Fact::Permanent, "auto.leader.rebalance.enable is false, so leaders move back only after a preferred election is requested.");

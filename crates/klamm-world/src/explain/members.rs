@@ -38,7 +38,11 @@ impl Explainer<'_> {
         let mut is_explained = SortedSet::new();
         for id in details.view.members.keys() {
             let key = MemberKey { group: group.clone(), id: id.clone() };
-            let Some(member) = self.world.client_table().member(&key) else { continue };
+            let Some(member) = self.world.client_table().member(&key) else {
+                stalled +=
+                    usize::from(stalled < MAX_MEMBERS && self.explain_loaded_member(group, id, details));
+                continue;
+            };
             let unread = Vec::from_iter(member.owned().filter_map(|at| self.unread(group, at, details)));
             // A broker also responds to the last fetch of a process that has died.
             let is_unfinished = |at: &&TopicPartition| {
@@ -65,7 +69,7 @@ impl Explainer<'_> {
             } else if let Some(first) = unread.into_iter().next() {
                 behind.push((id, member, first));
             }
-            if stalled == MAX_MEMBERS {
+            if stalled >= MAX_MEMBERS {
                 return;
             }
         }
@@ -85,6 +89,22 @@ impl Explainer<'_> {
                 self.describe_last_requests(&client);
             }
         }
+    }
+
+    /// Explains a member that is known only from the coordinator's log. Returns `false` if it has no
+    /// unread records.
+    fn explain_loaded_member(&mut self, group: &StrBytes, id: &StrBytes, details: &GroupDetails) -> bool {
+        let mut owned = details.view.assigned.get(id).into_iter().flatten();
+        let Some(Unread { partition, offset, .. }) = owned.find_map(|at| self.unread(group, at, details))
+        else {
+            return false;
+        };
+        self.add_fact(
+            Fact::SilentMember { member: id.clone() },
+            format!("Member {id} has sent no request since the cluster started, but still owns {partition}, which is unread from offset {offset}."),
+        );
+        self.explain_freeze("Its session does not expire");
+        true
     }
 
     /// Explains the first subscribed partition with records that a stable group has not assigned.
@@ -157,6 +177,9 @@ impl Explainer<'_> {
             ),
         );
         let after = reasons.session_deadlines.get(id).map(|end| self.until(coordinator.broker, *end));
+        if after.is_none() {
+            self.explain_freeze("Its session does not expire");
+        }
         let horizon = self.leads_for(&coordinator.partition, coordinator.broker);
         // Only a classic group removes a member without a write.
         let is_classic = reasons.group.kind == Some(GroupType::Classic);

@@ -169,7 +169,10 @@ impl<'a> Explainer<'a> {
             Some(self.until(active, self.world.controller(active)?.next_unclean_election()?))
         });
         match next.filter(|next| others.iter().any(|id| self.session(*id).lasts_for() > *next)) {
-            None => self.add(format!("{subject}, and unclean.leader.election.enable is true.")),
+            None => {
+                self.add(format!("{subject}, and unclean.leader.election.enable is true."));
+                self.explain_freeze("The controller runs no periodic election");
+            }
             Some(after) => self.add_fact(Fact::UncleanElection { after }, format!(
                 "{subject}, and unclean.leader.election.enable is true, so the controller will elect one at the latest at its next periodic check, in {}.",
                 seconds(after)

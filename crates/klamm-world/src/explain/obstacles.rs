@@ -269,6 +269,16 @@ impl Explainer<'_> {
         }
     }
 
+    /// If the cluster is frozen, states what waits for that to end, and returns `true`.
+    pub(super) fn explain_freeze(&mut self, subject: &str) -> bool {
+        let Some(fault) = self.world.freeze() else { return false };
+        self.add_fact(
+            Fact::Fault(fault),
+            format!("{subject} while the cluster is frozen. The step `heal` ends that."),
+        );
+        true
+    }
+
     /// Names an armed fault as a cause.
     pub(super) fn name_fault(&mut self, id: FaultId) {
         let injection = self.last(

@@ -91,6 +91,9 @@ impl Explainer<'_> {
             "Offset {offset} of {at} on broker {broker} is in {which}. The segment has {}, and Kafka deletes and compacts only whole segments.",
             offsets(segment.base_offset, segment.end_offset)
         ));
+        if self.explain_freeze("Nothing is deleted or compacted") {
+            return Some(());
+        }
         let subject = Subject { at, broker, offset, segment, reasons: &reasons, now_ms: now.millis() };
         let config = &reasons.config;
         if config.compact && (reasons.cleaner.is_none() || reasons.is_uncleanable) {

@@ -247,7 +247,7 @@ impl Explainer<'_> {
 
     /// Explains when an open transaction times out, and what keeps its markers from being written.
     fn explain_end(&mut self, Coordinator { broker, partition }: &Coordinator, view: &TransactionView) {
-        if view.state == TransactionState::Ongoing {
+        if view.state == TransactionState::Ongoing && !self.explain_freeze("It does not time out") {
             let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
             let after = limit.saturating_sub(self.age(*broker, view));
             let can_write = self.writes_promptly(partition, *broker);

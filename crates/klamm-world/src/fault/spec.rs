@@ -175,6 +175,14 @@ pub enum FaultSpec {
         /// The offset of its next record.
         offset: i64,
     },
+    /// Holds retention, compaction, periodic elections and all expiry until it is healed. A frozen
+    /// import injects this before its nodes start.
+    #[doc(hidden)]
+    Freeze,
+    /// Fails a follower's fetches of a partition until the fault is healed. It also ends when the
+    /// broker restarts, or the partition's leader, replicas or replication throttles change.
+    #[doc(hidden)]
+    FreezeReplica { broker: NodeId, partition: TopicPartition },
 }
 
 /// The choice of the request that makes a fault fire, among those that the fault applies to.
@@ -347,6 +355,8 @@ impl FaultSpec {
                 self,
                 Self::SchemaRegistry(_)
                     | Self::BrokersDown
+                    | Self::Freeze
+                    | Self::FreezeReplica { .. }
                     | Self::DiskCapacity { .. }
                     | Self::NotEnoughReplicas { .. }
                     | Self::ExpireCredentials
@@ -488,6 +498,8 @@ impl fmt::Display for FaultSpec {
                 )
             }
             Self::SkipOffsets { partition, offset } => write!(f, "continue {partition} at offset {offset}"),
+            Self::Freeze => f.write_str("freeze retention, compaction, leader balancing and expiry"),
+            Self::FreezeReplica { broker, partition } => write!(f, "freeze replica {broker} of {partition}"),
             Self::SchemaRegistry(fault) => fault.fmt(f),
             Self::BrokersDown => f.write_str("take all brokers down"),
             Self::NotEnoughReplicas { topic } => {

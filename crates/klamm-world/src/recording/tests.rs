@@ -351,6 +351,8 @@ fn fault_specs_round_trip() {
         FaultSpec::redeliver("g", 3),
         FaultSpec::remove_leader(partition()),
         FaultSpec::stale_metadata(NodeId(2)),
+        FaultSpec::Freeze,
+        FaultSpec::FreezeReplica { broker: NodeId(2), partition: partition() },
         FaultSpec::limit_api_version(NodeId(2), ApiKey::Produce, 7),
         FaultSpec::group_request("g", RequestMatch::any().nth(2).then(RequestAction::Hold)),
         FaultSpec::insert_tombstone(partition(), Some("k".into())),

@@ -258,6 +258,8 @@ variants! {
         19 EndBrokerRole { broker: broker, is_graceful: is_graceful }
         20 DiskCapacity { node: node, bytes: bytes, directory: directory }
         21 SkipOffsets { partition: partition, offset: offset }
+        22 Freeze {}
+        23 FreezeReplica { broker: broker, partition: partition }
     }
     SchemaRegistryAction {
         0 Down {}

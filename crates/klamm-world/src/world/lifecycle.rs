@@ -38,10 +38,14 @@ impl World {
                 booted.map_err(|failure| (failure.error, Some(failure.disk)))
             }),
             None => {
-                let settings = self.controller_settings(id);
+                let (settings, is_frozen) = (self.controller_settings(id), self.freeze().is_some());
                 self.slots[slot].boot(self.now, &mut self.trace, &mut effects, |disk, ctx| {
-                    let booted = Controller::boot(settings, disk, ctx);
-                    booted.map(|node| Node::Controller(node.into())).map_err(|error| (error, None))
+                    let mut controller =
+                        Controller::boot(settings, disk, ctx).map_err(|error| (error, None))?;
+                    if is_frozen {
+                        controller.hold_periodic_changes();
+                    }
+                    Ok(Node::Controller(controller.into()))
                 })
             }
         };
@@ -214,6 +218,8 @@ impl World {
             keys: self.keys.clone(),
             kafka_version: self.settings.kafka_version,
             legacy: self.settings.eras,
+            is_combined: self.settings.combined.controller_of(id).is_some(),
+            holds_expiry: self.freeze().is_some(),
         })
     }
 

@@ -5,7 +5,7 @@
 use bytes::{BufMut, Bytes};
 
 use crate::StrBytes;
-use crate::internal::codec::{Field, Form, Schema, SchemaError, TagWriter, read_tags};
+use crate::internal::codec::{Field, Form, Schema, SchemaError, TagWriter, read_tagged_struct, read_tags};
 
 /// `ConsumerGroupMemberMetadataValue`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,7 +78,7 @@ impl Field for ConsumerGroupMemberMetadataValue {
         };
         read_tags(bytes, |tag, field| {
             match tag {
-                0 => value.classic_member_metadata = Field::read(field, form)?,
+                0 => value.classic_member_metadata = read_tagged_struct(field, form)?,
                 _ => return Ok(false),
             };
             Ok(true)

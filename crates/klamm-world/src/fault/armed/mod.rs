@@ -58,6 +58,7 @@ pub(crate) struct Faults {
     pub(crate) unreplicated: Option<NodeId>,
     /// The partition of each fault that has removed a leader, including the healed faults.
     pub(crate) leader_removals: SortedMap<FaultId, TopicIdPartition>,
+    pub(crate) frozen_replicas: SortedMap<FaultId, FrozenReplica>,
     /// The armed limits on API versions.
     pub(crate) version_limits: Vec<VersionLimit>,
     /// The nodes that are backing off after a throttled response.
@@ -72,6 +73,25 @@ pub(crate) struct Faults {
     pub(crate) may_be_corrupt: bool,
     /// Whether any node's inbox has ever been blocked.
     pub(crate) inboxes: bool,
+}
+
+/// A replica whose fetches fail until its situation changes.
+#[derive(Debug, Clone)]
+pub(crate) struct FrozenReplica {
+    pub(crate) broker: NodeId,
+    pub(crate) partition: klamm_common::TopicPartition,
+    /// Its situation at the broker's first fetch after the partition had a leader.
+    pub(crate) situation: Option<ReplicaSituation>,
+}
+
+/// What an operator changes to repair a lagging replica.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct ReplicaSituation {
+    /// The incarnation of the replica's broker.
+    pub(crate) incarnation: u32,
+    pub(crate) leader: NodeId,
+    pub(crate) replicas: Vec<NodeId>,
+    pub(crate) throttles: Vec<(klamm_wire::StrBytes, klamm_wire::StrBytes)>,
 }
 
 /// The faults that were selected for a request which a node is handling.

@@ -274,6 +274,7 @@ impl World {
             None if self.faults.registry.spec(id) == Some(&FaultSpec::BrokersDown) => {
                 self.bring_brokers_up(out)
             }
+            None if self.faults.registry.spec(id) == Some(&FaultSpec::Freeze) => self.end_freeze(out),
             None if self.faults.leader_removals.contains_key(&id) => self.update_leader_removals(out),
             None => {
                 if let Some(&FaultSpec::DiskCapacity { node, .. }) = self.faults.registry.spec(id) {

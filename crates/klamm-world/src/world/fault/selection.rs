@@ -34,6 +34,11 @@ impl World {
         out: &mut Vec<Output>,
     ) -> Option<Box<Incoming>> {
         let (api, to) = (api_of(&incoming.request).key, incoming.reply_to);
+        if let (ApiKey::Fetch, Origin::Node(follower)) = (api, &incoming.origin)
+            && !self.faults.frozen_replicas.is_empty()
+        {
+            self.release_repaired_replicas(*follower, out);
+        }
         let selection = self.select_faults(node, api, &incoming);
         for (id, error) in &selection.errors {
             let action = RequestAction::Error(error.code());

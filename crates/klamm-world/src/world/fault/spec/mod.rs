@@ -2,6 +2,7 @@
 
 mod brokers;
 mod disks;
+mod freeze;
 mod groups;
 mod metadata;
 mod offsets;
@@ -53,6 +54,11 @@ impl World {
                 self.check_capacity(spec, *node, directory.as_deref())
             }
             FaultSpec::SkipOffsets { partition, offset } => self.check_skip(spec, partition, *offset),
+            FaultSpec::Freeze if self.nodes().iter().any(|node| node.up) => {
+                Err(cannot(spec, "the cluster has already started"))
+            }
+            FaultSpec::Freeze => Ok(()),
+            FaultSpec::FreezeReplica { broker, .. } => self.check_broker(*broker, "frozen as a replica"),
             FaultSpec::BrokersDown | FaultSpec::NotEnoughReplicas { .. } | FaultSpec::ExpireCredentials => {
                 self.check_outage(spec)
             }
@@ -120,6 +126,8 @@ impl World {
                 self.fired(id, None, || format!("the next record of {partition} gets offset {offset}"));
                 self.skip_offsets(partition, *offset, out);
             }
+            FaultSpec::Freeze => self.fired(id, None, || "nothing expires".to_owned()),
+            FaultSpec::FreezeReplica { broker, partition } => self.freeze_replica(id, *broker, partition),
             FaultSpec::BrokersDown => self.take_brokers_down(id, out),
             FaultSpec::NotEnoughReplicas { topic } => self.reject_writes(id, topic.clone()),
             FaultSpec::ExpireCredentials => self.expire_credentials(id, out),

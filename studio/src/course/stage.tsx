@@ -65,6 +65,12 @@ interface Props {
   terms: Terms;
   /** The number of messages after which a scene stops the steps. */
   messages?: number;
+  /** The message that is selected when the stage first shows these steps. */
+  initialMessage?: number | null;
+  /** Called when the user selects a message, or closes the messages. */
+  onMessage?: (position: number | null) => void;
+  /** Called when the animation of the steps up to `to` has ended, or at once if there is none. */
+  onSettled?: (to: number) => void;
   showsSegments?: boolean;
   showsIndex?: boolean;
   /** Whether lost records are not marked yet, because the mark would answer a question. */
@@ -95,7 +101,8 @@ export function Stage(props: Props) {
   }, [run, from, to, isAnimated, isReplay, replay]);
   useEffect(() => {
     setReplay(null);
-    setSelection(null);
+    const position = props.initialMessage ?? null;
+    setSelection(position === null ? null : { run, to, partition: controls?.partition, position });
   }, [run, to]);
   const index = useFrameIndex(all);
   const start = useMemo(() => withLastKnownLogs(run, from), [run, from]);
@@ -110,7 +117,10 @@ export function Stage(props: Props) {
   const position = Math.max(0, Math.min(wanted ?? 0, allShots.length - 1));
   const shot = allShots[position];
   const progress = shot && clientProgress(allShots, position);
-  const select = (position: number) => setSelection({ run, to, partition: controls?.partition, position });
+  const select = (position: number | null) => {
+    setSelection(position === null ? null : { run, to, partition: controls?.partition, position });
+    props.onMessage?.(position);
+  };
   let frame: Frame | undefined = all[index];
   if (shot) {
     const isFinished = position > 0 && !progress?.awaitsResponse;
@@ -142,19 +152,22 @@ export function Stage(props: Props) {
   const width = useWidth(footer);
   const legend = useLegend(brokers, terms);
   useTravel(root, shot ? position > 0 : isAtEnd && (isAnimated || isReplay) && from < to);
+  const isPlaying = isAtEnd ? index < all.length - 1 : !playback;
+  useEffect(() => {
+    if (!isPlaying) props.onSettled?.(to);
+  }, [isPlaying, run, to, props.messages]);
   if (!frame || !before) return null;
 
   const state = { ...frame.state, partitions: frame.state.partitions.filter(isShown) };
   const partition = state.partitions.find(({ name }) => name === replicated?.name);
   const requests = shownFetches(partition && terms.has("fetch") ? fetches(partition, state) : [], shot);
   const lagging = partition ? laggingFollowers(partition) : [];
-  const isPlaying = isAtEnd ? index < all.length - 1 : !playback;
   const isBusy = isLoading || lags.isLoading || lookup.isLoading || isPlaying;
   const showsFigures = terms.has("log end offset");
   const layout = { width, showsSegments, showsFigures, isComplete: run.clients === undefined };
   const isSceneMessage = props.messages !== undefined;
   const closeMessages = () => {
-    setSelection(null);
+    select(null);
     opener.current?.focus();
   };
   const buttons = !controls?.leaders && !isSceneMessage && (
@@ -179,8 +192,7 @@ export function Stage(props: Props) {
           ref={opener}
           onClick={() => {
             controls?.onReplay();
-            if (isSelected) setSelection(null);
-            else select(0);
+            select(isSelected ? null : 0);
           }}
         >
           Messages
@@ -192,7 +204,7 @@ export function Stage(props: Props) {
         disabled={from === to}
         onClick={() => {
           controls?.onReplay();
-          setSelection(null);
+          select(null);
           setReplay({ run, to });
         }}
       >

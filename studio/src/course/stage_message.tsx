@@ -73,7 +73,10 @@ export function MessageBar({ shots, position, isTruncated, terms, navigation }: 
   const [shot, previous] = [shots[position], shots[position - 1]];
   const last = shots.length - 1;
   const next = useRef<HTMLButtonElement>(null);
-  useLayoutEffect(() => next.current?.focus({ preventScroll: true }), []);
+  useLayoutEffect(() => {
+    // A link can open the messages in an embedded page, which must not take the focus.
+    if (document.hasFocus()) next.current?.focus({ preventScroll: true });
+  }, []);
   const go = (to: number) => navigation?.go(Math.max(0, Math.min(last, to)));
   const onKeyDown = (event: KeyboardEvent) => {
     const target = { ArrowLeft: position - 1, ArrowRight: position + 1, Home: 0, End: last }[event.key];

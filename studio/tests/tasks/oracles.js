@@ -240,12 +240,4 @@ export const ORACLES = {
         hasQuorum(facts) && (await leaderAfterAMinute(facts)) === 2,
     },
   },
-  time: {
-    depth: 4,
-    examples: [["Wait four days", "Wait a day", "Wait a day", "Wait a day", "Wait an hour"]],
-    goal: (facts) => [1, 2, 3].every((broker) => facts.log(broker).length === 0),
-    hints: {
-      "Retention has not deleted the records yet.": (facts) => [1, 2, 3].every((broker) => facts.has(broker, "a", "b")),
-    },
-  },
 };

@@ -46,7 +46,7 @@ fn each_scene_passes() {
 #[test]
 fn each_task_fails_until_solved() {
     let chapters = chapters();
-    assert_eq!(chapters.len(), 14);
+    assert_eq!(chapters.len(), 13);
     for path in chapters {
         let name = path.display();
         let page = std::fs::read_to_string(&path).unwrap();

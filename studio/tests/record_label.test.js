@@ -15,7 +15,8 @@ test("a longer value shows its trailing number, or else its end", () => {
 });
 
 test("transaction markers and tombstones have names", () => {
-  assert.deepEqual([MARKER, "(null)"].map(label), ["end", "null"]);
+  assert.deepEqual([MARKER, "(null)"].map(label), ["marker", "null"]);
+  assert.equal(recordLabel({ value: "(marker)", offset: 3, marker: "abort" }), "abort");
 });
 
 test("an empty, binary or cut-off value shows the offset", () => {

@@ -5,6 +5,7 @@ import { plain } from "./markdown.js";
 const QUESTION = "**Predict:**";
 const SHOWS = /^<!-- shows: (.*) -->\s*$/;
 const PART = /^<!-- part: (\d+) -->\s*$/;
+const SUBJECTS = ["sequences", "keys", "transactions", "heartbeats", "groups", "deliveries", "quorum"];
 const VERDICT = /^(Correct|Wrong)\.\s+/;
 
 /** Returns the scene in a section's blocks. `html` renders blocks. */
@@ -24,10 +25,13 @@ export function parseScene([heading, ...blocks], html) {
     throw new Error(`the scene "${heading.text}" must start with two captions with steps, and end with a code block`);
   }
   const shows = blocks.flatMap(({ raw }) => raw.match(SHOWS)?.[1].split(", ") ?? []);
-  const unknown = shows.find((part) => !["segments", "index"].includes(part));
-  if (unknown) throw new Error(`the scene "${heading.text}" shows "${unknown}"; use "segments" or "index"`);
+  const known = ["segments", "index", ...SUBJECTS];
+  const unknown = shows.find((part) => !known.includes(part));
+  if (unknown) throw new Error(`the scene "${heading.text}" shows "${unknown}"; use one of ${known.join(", ")}`);
+  const [subject, second] = shows.filter((part) => SUBJECTS.includes(part));
+  if (second) throw new Error(`the scene "${heading.text}" shows "${subject}" and "${second}"; keep one of them`);
   const [part] = blocks.flatMap(({ raw }) => raw.match(PART)?.[1] ?? []);
-  return { title: heading.text, shows, part: part && Number(part) - 1, beats };
+  return { title: heading.text, shows, subject, part: part && Number(part) - 1, beats };
 }
 
 function beat(blocks, steps, html) {

@@ -66,6 +66,11 @@ impl Controller {
         self.state.heartbeats.session_timeout()
     }
 
+    /// Returns the monotonic time of a broker's latest heartbeat, or `None` if it has no session.
+    pub fn last_heartbeat(&self, broker: NodeId) -> Option<Timestamp> {
+        self.state.heartbeats.last_contact(broker, self.image().cluster.epoch(broker)?)
+    }
+
     /// Returns the monotonic time at which this controller will fence a broker that stops sending
     /// heartbeats, or `None` if the broker has no session.
     pub fn fences_at(&self, broker: NodeId) -> Option<Timestamp> {

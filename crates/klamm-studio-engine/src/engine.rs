@@ -128,12 +128,12 @@ impl Engine {
                 let elapsed = session.elapsed();
                 step_details::details(session.backend(), elapsed)
             }
-            Request::Playback { name, text, seed, run, step, partitions } => {
+            Request::Playback { name, text, seed, run, step, partitions, subject } => {
                 let opening =
                     OpenOptions { options: options(seed), run, steps: step.saturating_add(1), skip: step };
                 let partitions: Result<Vec<_>, _> =
                     partitions.iter().map(|name| parse_partition(name)).collect();
-                let played = playback::play(&mut self.runner, &name, &text, opening, &partitions?)?;
+                let played = playback::play(&mut self.runner, &name, &text, opening, &partitions?, subject)?;
                 played.ok_or_else(|| ErrorResponse::new(format!("the run ends before step {step}")))?
             }
             Request::Lookup { session, partition, broker, offset } => {

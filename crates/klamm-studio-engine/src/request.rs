@@ -4,6 +4,8 @@ use klamm_scenario::{OpenOptions, Options, StateDetail};
 use klamm_views::About;
 use serde::Deserialize;
 
+use crate::playback::Subject;
+
 #[derive(Debug, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
@@ -56,6 +58,7 @@ pub(crate) enum Request {
         run: usize,
         step: usize,
         partitions: Vec<String>,
+        subject: Option<Subject>,
     },
     /// Shows how a broker of a session finds an offset.
     Lookup { session: u32, partition: String, broker: i32, offset: i64 },

@@ -1,5 +1,6 @@
 /** What the clients of a run have done, in a form that the stage can show. */
 
+import type { SubjectState } from "../engine/subject";
 import { outcomesOf } from "../model/clients";
 import { line } from "../model/kdl";
 import type { ClientOutcome, LogRecord, ReadRecord, Run, State } from "../model/report";
@@ -45,6 +46,12 @@ export function activity(run: Run, name: string, from: number, to: number): Acti
     }
   }
   return found;
+}
+
+/** Returns the subject without the positions of the consumers that have crashed up to step `to`. */
+export function withoutCrashed(subject: SubjectState | null, run: Run, to: number): SubjectState | null {
+  if (subject?.name !== "groups") return subject;
+  return { ...subject, positions: subject.positions.filter(({ client }) => !activity(run, client, to, to).isCrashed) };
 }
 
 /** Finds a record in the logs. Without a leader epoch, it is the one in the leader's log. */

@@ -1,5 +1,7 @@
 /** The course's chapters, embedded in the HTML file. Texts are HTML, generated at build time. */
 
+import type { Subject } from "../engine/subject";
+
 export interface Choice {
   text: string;
   isCorrect: boolean;
@@ -27,7 +29,8 @@ export interface Beat {
 export interface Scene {
   title: string;
   /** The optional parts of the stage. */
-  shows?: ("segments" | "index")[];
+  shows?: ("segments" | "index" | Subject)[];
+  subject?: Subject;
   beats: Beat[];
 }
 

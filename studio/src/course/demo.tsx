@@ -3,9 +3,8 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Engine } from "../engine/engine";
 import { Icon } from "../ui";
-import { FRAME_MS, reducedMotion } from "../view/motion";
+import { reducedMotion } from "../view/motion";
 import { lastEntry, scenario, useRun } from "./beats";
-import { frames } from "./frames";
 import { inspector, StagePlaceholder } from "./player";
 import { Stage } from "./stage";
 
@@ -52,14 +51,15 @@ export function Demo({ engine }: { engine: Engine }) {
   const { run, error } = useRun(engine, BEATS);
   const [at, setAt] = useState(0);
   const [isPlaying, setPlaying] = useState(!reducedMotion.matches);
+  /** The last step of the latest animation that has ended. */
+  const [settled, setSettled] = useState<number | null>(null);
   const to = run ? lastEntry(run, BEATS.slice(0, at + 1)) : 0;
   const from = run && at > 0 ? lastEntry(run, BEATS.slice(0, at)) : to;
   useEffect(() => {
-    if (!run || !isPlaying) return;
-    const displayMs = READING_MS + FRAME_MS * (frames(run, from, to).length - 1);
-    const timer = setTimeout(() => setAt((at + 1) % BEATS.length), displayMs);
+    if (!isPlaying || settled !== to) return;
+    const timer = setTimeout(() => setAt((at + 1) % BEATS.length), READING_MS);
     return () => clearTimeout(timer);
-  }, [run, at, isPlaying]);
+  }, [at, isPlaying, settled]);
   return (
     <figure class="course-demo">
       {run ? (
@@ -70,6 +70,7 @@ export function Demo({ engine }: { engine: Engine }) {
           to={to}
           isAnimated={at > 0}
           terms={TERMS}
+          onSettled={setSettled}
         />
       ) : (
         <StagePlaceholder error={error} />

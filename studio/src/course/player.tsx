@@ -26,7 +26,7 @@ export function inspector(engine: Engine, text: string, at: number): Inspector {
   return {
     groups: async () => (await engine.stepDetails(text, 0, at)).groups,
     why: (queries) => engine.opened({ text, run: 0, steps: at + 1 }, (cluster) => cluster.why(queries)),
-    playback: (step, partitions) => engine.playback(text, 0, step, partitions),
+    playback: (step, partitions, subject) => engine.playback(text, 0, step, partitions, subject),
     lookup: (query) => engine.opened({ text, run: 0, steps: at + 1 }, (cluster) => cluster.lookup(query)),
   };
 }

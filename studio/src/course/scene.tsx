@@ -99,6 +99,7 @@ export function ScenePlayer({ scene, engine, terms, next, start, onMove, onCompl
           to={to}
           isAnimated={isForward}
           messages={messages}
+          subject={scene.subject}
           showsSegments={scene.shows?.includes("segments") && known.has("segments")}
           showsIndex={scene.shows?.includes("index") && known.has("offset index")}
           hidesLosses={beats.slice(at + 1).some(({ question }) => question)}

@@ -7,17 +7,19 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Lookup, LookupQuery } from "../engine/playback";
 import type { ExplainQuery, Explanation, Group } from "../engine/step_details";
+import type { Subject } from "../engine/subject";
 import { clients } from "../model/clients";
 import { withLastKnownLogs } from "../model/last_known";
 import { losses } from "../model/losses";
-import { clientProgress, shots, type Terms } from "../model/playback";
+import type { Terms } from "../model/playback";
 import { controllerStatus, type Partition, type Run, time } from "../model/report";
 import { Badge, Icon } from "../ui";
 import { Legend } from "../view/legend";
 import { useLoaded } from "../view/loaded";
-import { useFrameIndex, useTravel } from "../view/motion";
+import { reducedMotion, useFrameIndex, useTravel } from "../view/motion";
+import { withoutCrashed } from "./activity";
 import { fetches, laggingFollowers, lagOf } from "./followers";
-import { type Frame, frames } from "./frames";
+import { type Frame, frames, NOT_OBSERVED, shotFrame, stepFrame } from "./frames";
 import { StageBroker } from "./stage_broker";
 import { NodeButtons } from "./stage_buttons";
 import { StageClients } from "./stage_clients";
@@ -27,6 +29,8 @@ import { useLegend } from "./stage_legend";
 import { isNarrow } from "./stage_log";
 import { lookupQuery, StageLookup } from "./stage_lookup";
 import { arrows, MessageBar, messageAt, receives, shownFetches } from "./stage_message";
+import { StageQuorum } from "./stage_quorum";
+import { Attempts, KeyTable, Sessions } from "./stage_subject";
 import { type LoadPlayback, usePlayback } from "./use_playback";
 
 /** Loads what a timeline entry does not include, for the last step that the stage shows. */
@@ -71,6 +75,8 @@ interface Props {
   onMessage?: (position: number | null) => void;
   /** Called when the animation of the steps up to `to` has ended, or at once if there is none. */
   onSettled?: (to: number) => void;
+  /** What the scene teaches, if the stage otherwise leaves it out. */
+  subject?: Subject | undefined;
   showsSegments?: boolean;
   showsIndex?: boolean;
   /** Whether lost records are not marked yet, because the mark would answer a question. */
@@ -95,49 +101,56 @@ export function Stage(props: Props) {
   const [replay, setReplay] = useState<{ run: Run; to: number } | null>(null);
   const [selection, setSelection] = useState<Selection | null>(null);
   const isReplay = replay?.run === run && replay.to === to;
-  const all = useMemo(() => {
-    const played = frames(run, isAnimated || isReplay ? from : to, to);
-    return isReplay ? [...frames(run, from, from), ...played] : played;
-  }, [run, from, to, isAnimated, isReplay, replay]);
   useEffect(() => {
     setReplay(null);
     const position = props.initialMessage ?? null;
     setSelection(position === null ? null : { run, to, partition: controls?.partition, position });
   }, [run, to]);
-  const index = useFrameIndex(all);
   const start = useMemo(() => withLastKnownLogs(run, from), [run, from]);
+  const end = useMemo(() => withLastKnownLogs(run, to), [run, to]);
   const isShown = ({ name }: Partition) => !controls || name === controls.partition;
-  const final = all.at(-1)?.state.partitions.filter(isShown) ?? [];
+  const final = end?.partitions.filter(isShown) ?? [];
 
   const isSelected = selection?.run === run && selection.to === to && selection.partition === controls?.partition;
   const wanted = props.messages ?? (isSelected ? selection.position : null);
   const partitions = final.map(({ name }) => name);
-  const playback = usePlayback({ run, from, to, partitions }, wanted === null ? null : inspector.playback);
-  const allShots = useMemo(() => shots(run, playback?.steps ?? [], terms), [playback]);
-  const position = Math.max(0, Math.min(wanted ?? 0, allShots.length - 1));
-  const shot = allShots[position];
-  const progress = shot && clientProgress(allShots, position);
+  const animates = (isAnimated || isReplay) && from < to && !reducedMotion.matches;
+  const load = wanted !== null || animates || props.subject ? inspector.playback : null;
+  const steps = { run, from, to, partitions, subject: props.subject, terms };
+  const playback = usePlayback(steps, load);
+  const earlier = usePlayback({ ...steps, from: -1, to: from }, props.subject === "sequences" ? load : null);
+  const isWaiting = load !== null && !playback;
+  const observed = playback ?? NOT_OBSERVED;
+  const all = useMemo(() => {
+    if (isWaiting) return [];
+    const played = frames(run, animates ? from : to, to, observed, partitions);
+    const first = isReplay && animates && (shotFrame(run, observed.shots, 0) ?? stepFrame(run, from, observed));
+    return first ? [first, ...played] : played;
+  }, [run, from, to, animates, replay, observed, isWaiting]);
+  const index = useFrameIndex(all);
+  const position = Math.max(0, Math.min(wanted ?? 0, observed.shots.length - 1));
+  const shot = wanted === null ? undefined : observed.shots[position];
   const select = (position: number | null) => {
     setSelection(position === null ? null : { run, to, partition: controls?.partition, position });
     props.onMessage?.(position);
   };
-  let frame: Frame | undefined = all[index];
-  if (shot) {
-    const isFinished = position > 0 && !progress?.awaitsResponse;
-    frame = { state: shot.state, at: shot.at, finished: isFinished ? shot.at : shot.at - 1 };
-  } else if (wanted !== null && !playback && start) {
-    // The result of the steps must not appear before their messages.
-    frame = { state: start, at: from, finished: from };
-  }
-  const before = shot ? (allShots[position - 1] ?? shot).state : start;
+  // The result of the steps must not appear before their messages, and a subject must not flicker.
+  const latest = useRef<{ run: Run; frame: Frame | undefined } | null>(null);
+  const kept = props.subject && latest.current?.run === run ? latest.current.frame : undefined;
+  let frame = shot ? shotFrame(run, observed.shots, position) : all[index];
+  if (isWaiting) frame = kept ?? stepFrame(run, animates || wanted !== null ? from : to, observed);
+  latest.current = { run, frame };
+  const subject = frame ? withoutCrashed(frame.subject, run, frame.finished) : null;
+  const before = shot ? (observed.shots[position - 1] ?? shot).state : start;
 
   // Any client of a recording may be in a group.
   const mayHaveGroups =
     run.clients !== undefined || clients(run, to).some(({ settings }) => settings.includes("group="));
   // The groups and the lag are only known at the end of a step.
   const isAtEnd = wanted === null;
-  const hasGroups = mayHaveGroups && terms.has("consumer group") && isAtEnd;
-  const { value: groups = [], isLoading } = useLoaded(run.steps[to], hasGroups ? inspector.groups : null);
+  const hasGroups = mayHaveGroups && terms.has("consumer group") && isAtEnd && !props.subject;
+  const { value: loadedGroups = [], isLoading } = useLoaded(run.steps[to], hasGroups ? inspector.groups : null);
+  const groups = subject && "groups" in subject ? subject.groups : loadedGroups;
   // Followers are drawn for one partition.
   const [replicated] = final;
   const isLagging = replicated && terms.has("lags") && laggingFollowers(replicated).length > 0 && isAtEnd;
@@ -151,8 +164,8 @@ export function Stage(props: Props) {
   // On a small screen, the stage has no box of its own.
   const width = useWidth(footer);
   const legend = useLegend(brokers, terms);
-  useTravel(root, shot ? position > 0 : isAtEnd && (isAnimated || isReplay) && from < to);
-  const isPlaying = isAtEnd ? index < all.length - 1 : !playback;
+  useTravel(root, shot ? position > 0 : isAtEnd && animates);
+  const isPlaying = isWaiting || (isAtEnd && index < all.length - 1);
   useEffect(() => {
     if (!isPlaying) props.onSettled?.(to);
   }, [isPlaying, run, to, props.messages]);
@@ -163,8 +176,19 @@ export function Stage(props: Props) {
   const requests = shownFetches(partition && terms.has("fetch") ? fetches(partition, state) : [], shot);
   const lagging = partition ? laggingFollowers(partition) : [];
   const isBusy = isLoading || lags.isLoading || lookup.isLoading || isPlaying;
-  const showsFigures = terms.has("log end offset");
-  const layout = { width, showsSegments, showsFigures, isComplete: run.clients === undefined };
+  const narrow = isNarrow(width);
+  // The controllers take the place of the brokers, which move next to each other.
+  const isCompact = props.subject === "quorum";
+  const isAboutReplicas = !props.subject || props.subject === "heartbeats" || props.subject === "sequences";
+  const layout = {
+    width: isCompact ? width / Math.max(1, state.brokers.length) : width,
+    isStacked: narrow || isCompact,
+    showsSegments,
+    showsFigures: terms.has("log end offset") && isAboutReplicas,
+    isComplete: run.clients === undefined,
+  };
+  const hasRoomForControllers = !props.subject || props.subject === "heartbeats";
+  const showsControllers = terms.has("controller") && (controls || state.brokers.length > 1) && hasRoomForControllers;
   const isSceneMessage = props.messages !== undefined;
   const closeMessages = () => {
     select(null);
@@ -213,7 +237,6 @@ export function Stage(props: Props) {
       </button>
     </p>
   );
-  const narrow = isNarrow(width);
   const legendList = legend.length > 0 && <Legend entries={legend} label="Legend" />;
   return (
     <section class={`card stage ${narrow ? "narrow" : ""}`} aria-label="Cluster" aria-busy={isBusy} ref={root}>
@@ -222,7 +245,6 @@ export function Stage(props: Props) {
         from={from}
         frame={frame}
         shot={shot}
-        progress={progress}
         groups={groups}
         terms={terms}
         losses={props.hidesLosses ? [] : losses(run, shot ? shot.at - 1 : frame.finished)}
@@ -235,25 +257,24 @@ export function Stage(props: Props) {
               key={partition.name}
               partition={partition}
               was={before.partitions.find(({ name }) => name === partition.name)}
-              groups={groups}
+              groups={loadedGroups}
               terms={terms}
-              selector={
-                controls && <PartitionSelector partitions={all.at(-1)?.state.partitions ?? []} controls={controls} />
-              }
+              selector={controls && <PartitionSelector partitions={end?.partitions ?? []} controls={controls} />}
             />
           ))}
           <p class="stage-time">
-            Time <b>{time(shot?.at_ms ?? run.steps[frame.at]?.at_ms ?? 0)}</b>
+            Time <b>{time(frame.at_ms)}</b>
           </p>
         </div>
         {controls?.leaders || (
-          <ul class="stage-brokers" aria-label="Brokers" ref={brokers}>
+          <ul class={isCompact ? "stage-brokers compact" : "stage-brokers"} aria-label="Brokers" ref={brokers}>
             {state.brokers.map((broker) => (
               <StageBroker
                 key={broker.id}
                 broker={broker}
                 state={state}
                 before={before}
+                subject={subject}
                 shot={shot}
                 fetch={requests.find(({ follower }) => follower === broker.id)}
                 lag={lagging.includes(broker.id) ? lagOf(broker.id, lags.value?.[0] ?? []) : null}
@@ -278,8 +299,21 @@ export function Stage(props: Props) {
             offset={lookup.value.query.isRead ? lookup.value.query.offset : null}
           />
         )}
+        {subject?.name === "keys" && <KeyTable records={subject.records} state={state} />}
+        {subject?.name === "quorum" && (
+          <StageQuorum
+            controllers={state.controllers}
+            voters={subject.voters}
+            width={width}
+            shot={shot}
+            terms={terms}
+          />
+        )}
+        {subject?.name === "sequences" && earlier && (
+          <Attempts shots={[...earlier.shots, ...observed.shots.slice(0, frame.played)]} />
+        )}
         <div class="stage-bottom">
-          {terms.has("controller") && (controls || state.brokers.length > 1) && (
+          {showsControllers && (
             <ul class="row stage-controllers" aria-label="Controllers">
               {state.controllers.map((controller) => (
                 <li
@@ -291,6 +325,7 @@ export function Stage(props: Props) {
                     {controllerStatus(controller)}
                   </Badge>
                   {controls?.act && !shot && <NodeButtons kind="controller" node={controller} act={controls.act} />}
+                  {subject?.name === "heartbeats" && <Sessions subject={subject} state={state} />}
                   {messageAt(shot, controller.id, terms)}
                 </li>
               ))}
@@ -305,10 +340,12 @@ export function Stage(props: Props) {
           )}
           {narrow && buttons}
         </div>
-        {playback?.error && <p role="alert">The messages are not available. {playback.error}</p>}
-        {playback && !playback.error && (
+        {playback?.error && (wanted !== null || props.subject) && (
+          <p role="alert">The messages are not available. {playback.error}</p>
+        )}
+        {playback && !playback.error && wanted !== null && (
           <MessageBar
-            shots={allShots}
+            shots={playback.shots}
             position={position}
             isTruncated={playback.isTruncated}
             terms={terms}

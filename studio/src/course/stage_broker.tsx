@@ -1,5 +1,6 @@
 /** A broker on the stage, with its status and its logs. */
 
+import type { SubjectState } from "../engine/subject";
 import type { Shot, Terms } from "../model/playback";
 import type { Broker, Partition, State } from "../model/report";
 import { Badge, Icon } from "../ui";
@@ -11,12 +12,14 @@ import { NodeButtons } from "./stage_buttons";
 import { FetchStatus } from "./stage_fetch";
 import { type LogLayout, StageLog, scale } from "./stage_log";
 import { messageAt, receives } from "./stage_message";
+import { logNotes } from "./subject_notes";
 import { troubles } from "./troubles";
 
 interface Props {
   broker: Broker;
   state: State;
   before: State;
+  subject: SubjectState | null;
   /** The message or event that is being played. */
   shot: Shot | undefined;
   fetch: Fetch | undefined;
@@ -26,7 +29,7 @@ interface Props {
   controls: Controls | undefined;
 }
 
-export function StageBroker({ broker, state, before, shot, fetch, lag, terms, layout, controls }: Props) {
+export function StageBroker({ broker, state, before, subject, shot, fetch, lag, terms, layout, controls }: Props) {
   const { id, up, fenced, paused, waiting } = broker;
   const isHeld = holdsFetches(state.faults, id);
   const hosted = state.partitions.filter(({ replicas }) => replicas.some((replica) => replica.broker === id));
@@ -82,6 +85,7 @@ export function StageBroker({ broker, state, before, shot, fetch, lag, terms, la
         {hosted.map((partition, index) => {
           const { log, role } = replicaOf(state, partition.name) ?? {};
           const leads = up && (standings[index] === "leader" || standings[index] === "former leader");
+          const notes = log ? logNotes(subject, partition.name, log, terms) : null;
           return (
             <div key={partition.name} class="stage-replica" data-partition={partition.name}>
               {log && (
@@ -91,7 +95,8 @@ export function StageBroker({ broker, state, before, shot, fetch, lag, terms, la
                   was={up ? (replicaOf(before, partition.name)?.log ?? undefined) : undefined}
                   leads={leads}
                   leadership={leads ? (role?.leadership ?? null) : null}
-                  scale={scale(partition, before, layout)}
+                  scale={scale(partition, before, layout, notes)}
+                  notes={notes}
                   layout={layout}
                   terms={terms}
                 />

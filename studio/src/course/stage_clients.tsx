@@ -6,8 +6,7 @@ import { type Fate, fateText, problems, type SentRecord, sentRecords } from "../
 import { line } from "../model/kdl";
 import type { Loss } from "../model/losses";
 import type { ClientProgress, Shot, Terms } from "../model/playback";
-import { recordLabel } from "../model/record_label";
-import { recordKey } from "../model/replication";
+import { recordKey, recordLabel } from "../model/record_label";
 import type { ClientOutcome, Run } from "../model/report";
 import { Badge, Icon } from "../ui";
 import { type Activity, activity } from "./activity";
@@ -32,15 +31,14 @@ interface Props {
   /** Results up to this step are no longer shown. */
   from: number;
   frame: Frame;
-  /** The message or event that is being played, and how far the clients have come at it. */
+  /** The message or event that the user has selected. */
   shot: Shot | undefined;
-  progress: ClientProgress | undefined;
   groups: Group[];
   terms: Terms;
   losses: Loss[];
 }
 
-export function StageClients({ run, from, frame, shot, progress, groups, terms, losses }: Props) {
+export function StageClients({ run, from, frame, shot, groups, terms, losses }: Props) {
   const all = clients(run, frame.at);
   const steps = run.steps.slice(0, frame.at + 1).flatMap(({ kind, text }) => (kind === "step" ? [line(text)] : []));
   const sender = steps.findLast(({ keyword }) => keyword === "send" || keyword === "produce")?.args[0];
@@ -72,7 +70,7 @@ export function StageClients({ run, from, frame, shot, progress, groups, terms, 
               <p>Assigned {member.assigned.map(({ topic, partition }) => `${topic}-${partition}`).join(", ")}</p>
             )}
             {isProducer(client) ? (
-              <Sent records={recordsSoFar(queued, sent, progress)} />
+              <Sent records={recordsSoFar(queued, sent, frame.progress)} />
             ) : (
               <Received {...done} hasUnreported={done.hasUnreported && terms.has("background poll")} />
             )}
@@ -124,6 +122,9 @@ function labels({ role, settings }: Client, terms: Terms): string[] {
     props.has("idempotence") &&
       terms.has("idempotent") &&
       (props.get("idempotence") === "#true" ? "idempotent" : "not idempotent"),
+    props.has("transactional-id") &&
+      terms.has("transactional ID") &&
+      `transactional ID ${props.get("transactional-id")}`,
     props.has("group") && `group ${props.get("group")}`,
     props.get("isolation"),
   ];

@@ -43,10 +43,12 @@ export function PartitionSummary({ partition, was, groups, terms, selector }: Su
         {name} <b>{value(partition)}</b>
       </span>
     );
-  const committed = groups.flatMap(({ id, offsets }) =>
+  // A share group tracks each record, and has no committed offset.
+  const consumerGroups = groups.filter(({ kind }) => kind !== "share");
+  const committed = consumerGroups.flatMap(({ id, offsets }) =>
     offsets
       .filter((one) => `${one.topic}-${one.partition}` === partition.name)
-      .map(({ offset }) => (groups.length > 1 ? `${offset} (${id})` : `${offset}`)),
+      .map(({ offset }) => (consumerGroups.length > 1 ? `${offset} (${id})` : `${offset}`)),
   );
   return (
     <p class="stage-partition">
@@ -55,7 +57,7 @@ export function PartitionSummary({ partition, was, groups, terms, selector }: Su
       {fact("ISR", "ISR", ({ isr }) => list(isr))}
       {fact("leader epoch", "Leader epoch", ({ leader_epoch }) => leader_epoch)}
       {partition.elr.length > 0 && fact("ELR", "ELR", ({ elr }) => list(elr))}
-      {terms.has("committed offset") && groups.length > 0 && (
+      {terms.has("committed offset") && consumerGroups.length > 0 && (
         <span>
           Committed offset <b>{committed.join(", ") || "none"}</b>
         </span>

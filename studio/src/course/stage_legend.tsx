@@ -28,7 +28,6 @@ function symbols(): StageSymbol[] {
     symbol(".stage-segment.active", "offset", sample("stage-segment active"), "active segment"),
     symbol(".record small", "leader epoch", sample("record epoch-1", "e1"), "leader epoch"),
     symbol(".mark.lso", "last stable offset", sample("mark lso"), "last stable offset"),
-    symbol("[data-marker]", "marker", sample("record epoch-0", "end"), "marker"),
   ];
 }
 

@@ -1,10 +1,12 @@
 /** A replica's log on the stage: its offsets, records, segments and figures. */
 
-import { type Column, columns, isFold } from "../model/columns";
+import { type Column, columns, isFold, lineOf } from "../model/columns";
 import type { Terms } from "../model/playback";
 import { recordLabel } from "../model/record_label";
 import { type Leadership, type Log, list, type Partition, type Segment, type State } from "../model/report";
+import { Badge } from "../ui";
 import { Lane, type Scale } from "../view/lane";
+import type { LogNotes, Pointer } from "./subject_notes";
 
 /** The number of offsets in a short log. A longer one has as many as fit. */
 const SLOTS = 8;
@@ -21,7 +23,7 @@ const FIGURES = 9;
 /** The stage width in rem below which a log is under its broker's name. */
 const NARROW = 46;
 
-const rem = (): number => Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
+export const rem = (): number => Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
 
 export const isNarrow = (stageWidth: number): boolean => stageWidth < NARROW * rem();
 
@@ -31,6 +33,8 @@ export interface LogLayout {
   width: number;
   showsSegments: boolean;
   showsFigures: boolean;
+  /** Whether a broker has too little width for its name next to its log. */
+  isStacked: boolean;
   /** Whether the logs have all their records. Those of a recording have only the latest. */
   isComplete: boolean;
 }
@@ -38,25 +42,34 @@ export interface LogLayout {
 type StageScale = Required<Scale> & { hasLongLabels: boolean };
 
 /** Returns the offsets that fit: the latest, including truncated ones, and those at each log's lines. */
-export function scale({ name, replicas }: Partition, before: State, layout: LogLayout): StageScale {
-  const narrow = isNarrow(layout.width);
-  // The segments' names can use the space of figures that the course has not introduced yet.
-  const wideMargin = layout.showsSegments && !layout.showsFigures ? WIDE_MARGIN - FIGURES : WIDE_MARGIN;
+export function scale(
+  { name, replicas }: Partition,
+  before: State,
+  layout: LogLayout,
+  notes: LogNotes | null,
+): StageScale {
+  const narrow = layout.isStacked;
+  // The segments' names and the notes can use the space of figures that are not shown.
+  const wideMargin = (layout.showsSegments || notes) && !layout.showsFigures ? WIDE_MARGIN - FIGURES : WIDE_MARGIN;
   const space = layout.width - rem() * (narrow ? NARROW_MARGIN : wideMargin);
   const earlier = before.partitions.find((one) => one.name === name)?.replicas ?? [];
   const current = replicas.flatMap(({ log }) => log ?? []);
   const logs = [...current, ...earlier.flatMap(({ log }) => log ?? [])];
   // An active segment without records needs a column too.
   const end = Math.max(0, ...logs.map(({ end }) => end)) + (layout.showsSegments ? 1 : 0);
-  const labels = logs.flatMap(({ records }) => records.slice(-2 * SLOTS).map((record) => recordLabel(record).length));
-  const longest = Math.max(1, ...labels);
+  const latest = logs.flatMap(({ records }) => records.slice(-2 * SLOTS));
+  const longest = Math.max(1, ...latest.filter(({ marker }) => !marker).map((record) => recordLabel(record).length));
   const hasLongLabels = longest > SHORT_LABEL;
   // A character is 0.6 times as wide as the font size in the style sheet.
   const character = 0.6 * rem() * (hasLongLabels ? 0.75 : narrow ? 0.8125 : 1.125);
   const offsetWidth = 0.5 * rem() * (String(end).length + 2);
-  const least = Math.ceil(Math.max(longest * character + (narrow ? 9 : 15), offsetWidth));
+  // A marker and a note have a small font.
+  const smallText = Math.max(notes?.longestLine ?? 0, ...latest.map(({ marker }) => marker?.length ?? 0));
+  const textWidth = Math.max(longest * character, smallText * rem() * (narrow ? 0.35 : 0.45));
+  const least = Math.ceil(Math.max(textWidth + (narrow ? 9 : 15), offsetWidth));
   const slots = Math.max(2, Math.min(Math.max(SLOTS, end), 2 * SLOTS, Math.floor(space / least)));
   const lines = current.flatMap((log) => [log.high_watermark, log.end]);
+  lines.push(...(notes?.pointers.map(({ offset }) => offset) ?? []));
   if (layout.showsSegments) {
     const boundaries = current.flatMap(({ start, segments }) => [start, segments?.at(-1)?.base_offset ?? 0]);
     lines.push(...boundaries.filter((offset) => offset > 0));
@@ -76,15 +89,16 @@ interface Props {
   leadership: Leadership | null;
   scale: StageScale;
   layout: LogLayout;
+  notes: LogNotes | null;
   terms: Terms;
 }
 
-export function StageLog({ name, log, was, leads, leadership, scale, layout, terms }: Props) {
+export function StageLog({ name, log, was, leads, leadership, scale, layout, notes, terms }: Props) {
   const hidden = {
     end: !terms.has("log end offset"),
     highWatermark: !terms.has("high watermark"),
     lastStableOffset: !terms.has("last stable offset"),
-    epochs: !terms.has("leader epoch"),
+    epochs: !terms.has("leader epoch") || notes !== null || !layout.showsFigures,
   };
   const figure = (name: string, value: (log: Log) => number) => (
     <div>
@@ -96,10 +110,19 @@ export function StageLog({ name, log, was, leads, leadership, scale, layout, ter
   const firstListed = layout.isComplete ? log.start : (log.records[0]?.offset ?? log.end);
   const isRemoved = (offset: number) => offset < log.start || (offset >= firstListed && offset < log.end);
   const label = leads ? highWatermarkLabel(log, known) : undefined;
+  const owners = notes?.owners?.join(", ");
+  const classes = [scale.hasLongLabels && "stage-long-labels", notes?.record && "stage-noted"];
   return (
     <>
-      <div class={scale.hasLongLabels ? "stage-long-labels" : ""} style={{ "--slot": `${scale.width}px` }}>
-        {name && <p class="stage-replica-name">{name}</p>}
+      <div class={classes.filter(Boolean).join(" ")} style={{ "--slot": `${scale.width}px` }}>
+        {(name || notes?.owners) && (
+          <p class="stage-replica-name">
+            {name}{" "}
+            {notes?.owners && (
+              <Badge tone={owners ? "good" : "neutral"}>{owners ? `Assigned to ${owners}` : "Not assigned"}</Badge>
+            )}
+          </p>
+        )}
         {layout.showsSegments && <Segments segments={log.segments ?? []} scale={scale} />}
         <span class="offsets" aria-hidden="true">
           {scale.columns.map((column, slot) => (
@@ -108,9 +131,18 @@ export function StageLog({ name, log, was, leads, leadership, scale, layout, ter
             </i>
           ))}
         </span>
-        <Lane log={log} was={was} scale={scale} hidden={hidden} label={label} isRemoved={isRemoved} />
+        <Lane
+          log={log}
+          was={was}
+          scale={scale}
+          hidden={hidden}
+          label={label}
+          note={notes?.record}
+          isRemoved={isRemoved}
+        />
+        {notes && notes.pointers.length > 0 && <Pointers pointers={notes.pointers} scale={scale} />}
       </div>
-      {!hidden.end && (
+      {layout.showsFigures && (
         <dl class="stage-figures">
           {figure("Log end offset", ({ end }) => end)}
           {!hidden.highWatermark && figure("High watermark", ({ high_watermark }) => high_watermark)}
@@ -124,6 +156,26 @@ export function StageLog({ name, log, was, leads, leadership, scale, layout, ter
         </dl>
       )}
     </>
+  );
+}
+
+/** Labels offsets under a log, each on its own line. */
+function Pointers({ pointers, scale }: { pointers: Pointer[]; scale: StageScale }) {
+  return (
+    <ul class="stage-pointers" style={{ width: `${scale.slots * scale.width}px` }}>
+      {pointers.map(({ offset, text, tone }, row) => {
+        const slot = lineOf(scale.columns, offset);
+        return (
+          <li
+            key={row}
+            class={`tone-${tone}`}
+            style={{ left: `${slot * scale.width}px`, "--row": row, "--along": slot / scale.slots }}
+          >
+            <span class="mark-label">{text}</span>
+          </li>
+        );
+      })}
+    </ul>
   );
 }
 

@@ -91,7 +91,9 @@ export function MessageBar({ shots, position, isTruncated, terms, navigation }: 
   if (isTruncated && position === last) sentences.push("The later messages are not shown.");
   let title = shot?.message ? messageLine(shot.message, shot.state, terms) : "Local event";
   if (position === 0) title = last > 0 ? "Before the first message" : "This step has no messages";
-  if (position === 0 && navigation) sentences.push("Idle fetches and heartbeats are left out.");
+  if (position === 0 && navigation) {
+    sentences.push(`Idle fetches${shot?.subject?.name === "heartbeats" ? "" : " and heartbeats"} are left out.`);
+  }
   return (
     <section class="stage-playback" aria-label="Messages" onKeyDown={navigation ? onKeyDown : undefined}>
       <p aria-live="polite">

@@ -2,37 +2,40 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { Playback } from "../engine/playback";
-import type { PlayedStep } from "../model/playback";
+import type { Subject } from "../engine/subject";
+import { shots, type Terms } from "../model/playback";
 import type { Run } from "../model/report";
+import { NOT_OBSERVED, type Observed } from "./frames";
 
 /** The maximum number of steps whose messages are played together. */
 const MAX_STEPS = 20;
 
-export type LoadPlayback = (at: number, partitions: string[]) => Promise<Playback>;
+export type LoadPlayback = (at: number, partitions: string[], subject?: Subject) => Promise<Playback>;
 
-export interface LoadedPlayback {
-  steps: PlayedStep[];
+export interface LoadedPlayback extends Observed {
   /** Whether there are further messages. */
   isTruncated: boolean;
   error: string | null;
 }
 
-interface Wanted {
+export interface Wanted {
   run: Run;
   from: number;
   to: number;
   partitions: string[];
+  subject?: Subject | undefined;
+  terms: Terms;
 }
 
-/** Returns the playbacks of the steps after `from`, up to `to`. Returns null while they load, and without `load`. */
+/** Returns the playback of the steps after `from`, up to `to`. Returns null while it loads, and without `load`. */
 export function usePlayback(wanted: Wanted, load: LoadPlayback | null): LoadedPlayback | null {
-  const { run, from, to, partitions } = wanted;
-  const key = load && `${from} ${to} ${partitions}`;
+  const { run, from, to, partitions, subject } = wanted;
+  const key = load && `${from} ${to} ${partitions} ${subject}`;
   const [loaded, setLoaded] = useState<{ run: Run; key: string; playback: LoadedPlayback } | null>(null);
   useEffect(() => {
     if (!load || !key) return;
     let isStale = false;
-    loadSteps(wanted, load).then((playback) => !isStale && setLoaded({ run, key, playback }));
+    loadPlayback(wanted, load).then((playback) => !isStale && setLoaded({ run, key, playback }));
     return () => {
       isStale = true;
     };
@@ -40,15 +43,17 @@ export function usePlayback(wanted: Wanted, load: LoadPlayback | null): LoadedPl
   return loaded?.run === run && loaded.key === key ? loaded.playback : null;
 }
 
-async function loadSteps({ run, from, to, partitions }: Wanted, load: LoadPlayback): Promise<LoadedPlayback> {
+export async function loadPlayback(wanted: Wanted, load: LoadPlayback): Promise<LoadedPlayback> {
+  const { run, from, to, partitions, subject, terms } = wanted;
   const indexes = [...run.steps.keys()].slice(from + 1, to + 1);
+  const loadStep = async (at: number) => ({ at, playback: await load(at, partitions, subject) });
   try {
-    const steps = await Promise.all(
-      indexes.slice(0, MAX_STEPS).map(async (at) => ({ at, playback: await load(at, partitions) })),
-    );
+    const steps = await Promise.all(indexes.slice(0, MAX_STEPS).map(loadStep));
     const isTruncated = indexes.length > MAX_STEPS || steps.some(({ playback }) => playback.truncated);
-    return { steps, isTruncated, error: null };
+    const subjects = new Map(steps.map(({ at, playback }) => [at, playback.subject]));
+    if (subject && !subjects.has(to)) subjects.set(to, (await loadStep(to)).playback.subject);
+    return { shots: shots(run, steps, terms), subjects, isTruncated, error: null };
   } catch (error) {
-    return { steps: [], isTruncated: false, error: (error as Error).message };
+    return { ...NOT_OBSERVED, isTruncated: false, error: (error as Error).message };
   }
 }

@@ -6,6 +6,7 @@ import { RejectedError } from "./error";
 import type { Lookup, LookupQuery, Playback } from "./playback";
 import { ServedConnection, servedUrl } from "./served";
 import type { ExplainQuery, Explanation, Group, Message, Metric, StepDetails } from "./step_details";
+import type { Subject } from "./subject";
 import { embeddedModule, WasmConnection } from "./wasm";
 
 /** A keyword of the scenario language. */
@@ -96,8 +97,8 @@ export class Engine {
   }
 
   /** Returns the messages and local events of a scenario step, for these partitions. */
-  playback(text: string, run: number, step: number, partitions: string[]): Promise<Playback> {
-    return this.#request<Playback>({ op: "playback", text, run, step, partitions });
+  playback(text: string, run: number, step: number, partitions: string[], subject?: Subject): Promise<Playback> {
+    return this.#request<Playback>({ op: "playback", text, run, step, partitions, subject });
   }
 
   async keywords(): Promise<Keyword[]> {

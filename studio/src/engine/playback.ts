@@ -1,12 +1,15 @@
 /** The engine's playback of a step, and its lookup of an offset. */
 
 import type { LogRecord, State, TraceEvent } from "../model/report";
+import type { SubjectState } from "./subject";
 
 export interface Playback {
   before: Snapshot;
   moments: Moment[];
   /** Whether the step has more moments than the engine reports. */
   truncated: boolean;
+  /** The state of the requested subject after the step. */
+  subject: SubjectState | null;
 }
 
 export interface Snapshot {
@@ -14,6 +17,7 @@ export interface Snapshot {
   state: State;
   complete: boolean;
   waiting: WaitingFetch[];
+  subject: SubjectState | null;
 }
 
 /** A follower's fetch that is waiting for records at the leader. */
@@ -46,7 +50,7 @@ export interface PlayedMessage {
 
 /** What a message states about one partition. */
 export type Part = { partition: string } & (
-  | { kind: "produce"; records: RecordList; acks: number }
+  | { kind: "produce"; records: RecordList; acks: number; sequence: number | null }
   | { kind: "produce-result"; offset: number; error: string | null }
   /** `last_epoch` is the leader epoch of the record before `offset`. */
   | { kind: "fetch"; offset: number; last_epoch: number | null }
@@ -54,13 +58,15 @@ export type Part = { partition: string } & (
       kind: "fetch-result";
       records: RecordList;
       high_watermark: number;
+      /** Null in a response to a follower. */
+      last_stable_offset: number | null;
       diverging: { epoch: number; end_offset: number } | null;
       error: string | null;
     }
   | { kind: "isr-proposal"; isr: number[] }
   | { kind: "isr-result"; isr: number[]; error: string | null }
-  /** `isr` is set if the receiver is the leader. */
-  | { kind: "metadata"; leader: number | null; leader_epoch: number; isr: number[] | null }
+  /** A leader has `isr`, and in `inactive` the followers that are fenced or shutting down. */
+  | { kind: "metadata"; leader: number | null; leader_epoch: number; isr: number[] | null; inactive: number[] }
   | { kind: "marker"; is_commit: boolean }
   | { kind: "marker-result"; error: string | null }
 );

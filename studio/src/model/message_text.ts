@@ -41,7 +41,8 @@ function partText(part: Part, terms: Terms): string {
   switch (part.kind) {
     case "produce": {
       const acks = terms.has("acks") ? `, acks=${part.acks < 0 ? "all" : part.acks}` : "";
-      return `Produce ${recordsText(part.records)}${acks}`;
+      const sequence = part.sequence !== null && terms.has("sequence number") ? `, sequence ${part.sequence}` : "";
+      return `Produce ${recordsText(part.records)}${sequence}${acks}`;
     }
     case "produce-result":
       return part.error ?? `Acknowledged at offset ${part.offset}`;
@@ -50,11 +51,13 @@ function partText(part: Part, terms: Terms): string {
       return `Fetch from ${part.offset}${epoch}`;
     }
     case "fetch-result": {
-      const { error, diverging, records, high_watermark } = part;
+      const { error, diverging, records, high_watermark, last_stable_offset } = part;
       if (error) return error;
       if (diverging) return `Epoch ${diverging.epoch} ends at ${diverging.end_offset}`;
       const content = records.count ? recordsText(records) : "No records";
-      return terms.has("high watermark") ? `${content}, high watermark ${high_watermark}` : content;
+      const isUnstable = last_stable_offset !== null && last_stable_offset < high_watermark;
+      const stable = isUnstable && terms.has("last stable offset") ? `, last stable offset ${last_stable_offset}` : "";
+      return terms.has("high watermark") ? `${content}, high watermark ${high_watermark}${stable}` : content;
     }
     case "isr-proposal":
       return `Propose ISR ${list(part.isr)}`;
@@ -63,7 +66,8 @@ function partText(part: Part, terms: Terms): string {
     case "metadata": {
       const epoch = terms.has("leader epoch") ? `, epoch ${part.leader_epoch}` : "";
       const isr = part.isr && terms.has("ISR") ? `, ISR ${list(part.isr)}` : "";
-      return `${terms.has("metadata") ? "Metadata" : "Update"}: leader ${part.leader ?? "none"}${epoch}${isr}`;
+      const inactive = part.inactive.length > 0 && terms.has("fences") ? `, offline ${list(part.inactive)}` : "";
+      return `${terms.has("metadata") ? "Metadata" : "Update"}: leader ${part.leader ?? "none"}${epoch}${isr}${inactive}`;
     }
     case "marker":
       return `Write ${part.is_commit ? "a commit" : "an abort"} marker`;

@@ -1,6 +1,7 @@
 /** Turns the engine's playbacks into the pictures that the stage shows one at a time. */
 
 import type { Playback, PlayedMessage, Snapshot, WaitingFetch } from "../engine/playback";
+import type { SubjectState } from "../engine/subject";
 import { completed, withLastKnownLogs } from "./last_known";
 import type { Log, Partition, Run, State, TraceEvent } from "./report";
 
@@ -13,6 +14,7 @@ export interface Shot {
   events: TraceEvent[];
   state: State;
   waiting: WaitingFetch[];
+  subject: SubjectState | null;
 }
 
 export interface PlayedStep {
@@ -30,14 +32,15 @@ export function shots(run: Run, steps: PlayedStep[], terms: Terms): Shot[] {
     let state = merged(withLastKnownLogs(run, at - 1), playback.before);
     if (found.length === 0) {
       const at_ms = run.steps[at - 1]?.at_ms ?? 0;
-      found.push({ at, at_ms, message: null, events: [], state, waiting: playback.before.waiting });
+      const { waiting, subject } = playback.before;
+      found.push({ at, at_ms, message: null, events: [], state, waiting, subject });
     }
     for (const moment of playback.moments) {
       state = merged(state, moment);
-      const { at_ms, message, waiting } = moment;
+      const { at_ms, message, waiting, subject } = moment;
       const events = moment.events.filter(({ kind }) => kind !== "HighWatermarkMoved" || terms.has("high watermark"));
       const hasContent = message !== null && (!isEmptyResponse(message) || message.client !== null);
-      if (hasContent || events.length > 0) found.push({ at, at_ms, message, events, state, waiting });
+      if (hasContent || events.length > 0) found.push({ at, at_ms, message, events, state, waiting, subject });
     }
     if (playback.truncated) break;
   }
@@ -73,6 +76,8 @@ function continued(earlier: Log, log: Log): Log {
 
 /** How far the clients of the step in progress have come at a shot. */
 export interface ClientProgress {
+  /** Whether a client has received a response in this step. */
+  hasResponse: boolean;
   /** Whether a client still receives a response in this step. */
   awaitsResponse: boolean;
   /** The values of the records that are first sent later in this step. */
@@ -82,12 +87,18 @@ export interface ClientProgress {
 }
 
 export function clientProgress(all: Shot[], position: number): ClientProgress {
-  const progress: ClientProgress = { awaitsResponse: false, unsent: new Set(), acknowledged: new Map() };
+  const progress: ClientProgress = {
+    hasResponse: false,
+    awaitsResponse: false,
+    unsent: new Set(),
+    acknowledged: new Map(),
+  };
   const sent = new Set<string>();
   for (const [index, { at, message }] of all.entries()) {
     if (at !== all[position]?.at || !message) continue;
     const isPast = index <= position;
     const reachesClient = message.to === null && message.delivery === "arrives";
+    if (reachesClient && isPast) progress.hasResponse = true;
     if (reachesClient && !isPast) progress.awaitsResponse = true;
     for (const part of message.parts) {
       if (part.kind === "produce-result" && reachesClient && isPast && !part.error) {

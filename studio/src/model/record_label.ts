@@ -1,5 +1,10 @@
 /** Short labels that identify records in the log lanes. */
 
+import type { LogRecord } from "./report";
+
+/** Identifies a record in all replicas of its partition. */
+export const recordKey = ({ offset, epoch }: LogRecord): string => `${offset}@${epoch}`;
+
 /** The value that the engine reports for a transaction marker. */
 export const MARKER = "(marker)";
 
@@ -16,8 +21,8 @@ const FIELD = /"((?:[^"\\]|\\.)*)"\s*:\s*(?:"((?:[^"\\]|\\.)+)"|(-?\d[\d.]*)(?=\
 const IDENTIFIER = /(?:^|[_.-])(?:id|key|ID)$|[a-z](?:Id|ID|Key)$/;
 
 /** Returns a label for a record: a short value itself, a JSON value's identifier, or else the offset. */
-export function recordLabel({ value, offset }: { value: string; offset: number }): string {
-  if (value === MARKER) return "end";
+export function recordLabel({ value, offset, marker }: Omit<LogRecord, "epoch">): string {
+  if (value === MARKER) return marker ?? "marker";
   if (value === "(null)") return "null";
   if (/^\s*[{[]/.test(value) && value.length > 2) {
     const all = [...value.slice(0, MAX_SCANNED).matchAll(FIELD)];

@@ -243,6 +243,8 @@ export interface LogRecord {
   offset: number;
   epoch: number;
   value: string;
+  /** The type of a transaction marker. It is absent in the reports of older releases. */
+  marker?: "commit" | "abort";
 }
 
 /** Returns the display title of a run. */

@@ -1,7 +1,6 @@
 /** Free play: a scenario, a recording or a new cluster on the course's stage, next to its steps and actions. */
 
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { frames } from "../course/frames";
 import { Stage } from "../course/stage";
 import { hasEngine } from "../engine/engine";
 import { canAdvance } from "../engine/running_clock";
@@ -136,8 +135,8 @@ function Player({
   const isSeeking = useRef(false);
   const shown = useRef({ studio, from: Math.max(0, at - 1), isAnimated: false });
   const displayMs = () => {
-    const { from, isAnimated } = shown.current;
-    return REST_MS + FRAME_MS * (isAnimated ? frames(run, from, at).length : 1);
+    const { isAnimated } = shown.current;
+    return REST_MS + FRAME_MS * (isAnimated ? 3 : 1);
   };
   const stopClock = (error: Error) => {
     setClockError(error.message);

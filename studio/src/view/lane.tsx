@@ -5,8 +5,7 @@
 
 import { truncatedRecords } from "../model/changes";
 import { type Column, consecutive, isFold, lineOf, slotOf } from "../model/columns";
-import { MARKER, recordLabel } from "../model/record_label";
-import { recordKey } from "../model/replication";
+import { MARKER, recordKey, recordLabel } from "../model/record_label";
 import type { Log, LogRecord } from "../model/report";
 
 /** The minimum width of a record in pixels. */
@@ -35,18 +34,26 @@ export const COLOURS = 6;
 /** The parts of a lane to leave out, because the course has not introduced them yet. */
 type Hidden = Partial<Record<"end" | "highWatermark" | "lastStableOffset" | "epochs", boolean>>;
 
+/** Further lines in a record's box, in place of its leader epoch. */
+export interface RecordNote {
+  lines: string[];
+  tone?: "neutral" | "good" | "warn" | "bad";
+  hidesLabel?: boolean;
+}
+
 interface Props {
   log: Log;
   was: Log | undefined;
   scale: Scale;
   hidden?: Hidden;
   /** The label of the high watermark. */
-  label?: string;
+  label?: string | undefined;
+  note?: ((record: LogRecord) => RecordNote | undefined) | undefined;
   /** Returns whether retention or compaction has removed an offset. */
   isRemoved?: (offset: number) => boolean;
 }
 
-export function Lane({ log, was, scale, hidden = {}, label, isRemoved }: Props) {
+export function Lane({ log, was, scale, hidden = {}, label, note, isRemoved }: Props) {
   const columns = scale.columns ?? consecutive(scale.from, scale.slots);
   const isOpen = ({ offset }: LogRecord) => !hidden.highWatermark && offset >= log.high_watermark;
   const width = scale.width ?? SLOT;
@@ -57,19 +64,26 @@ export function Lane({ log, was, scale, hidden = {}, label, isRemoved }: Props) 
   const records = log.records.filter(isShown);
   const taken = new Set(records.map(({ offset }) => offset));
   const cut = was ? truncatedRecords(was, log).filter((record) => isShown(record) && !taken.has(record.offset)) : [];
-  const box = (record: LogRecord, more: string) => (
-    <span
-      key={recordKey(record)}
-      data-record={recordKey(record)}
-      data-marker={record.value === MARKER || undefined}
-      class={`record epoch-${hidden.epochs ? 0 : record.epoch % COLOURS} ${more}`}
-      style={{ left: `${slotOf(columns, record.offset) * width}px` }}
-      title={`${record.value}, offset ${record.offset}${hidden.epochs ? "" : `, epoch ${record.epoch}`}`}
-    >
-      {recordLabel(record)}
-      {!hidden.epochs && <small>e{record.epoch}</small>}
-    </span>
-  );
+  const box = (record: LogRecord, more: string) => {
+    const { lines = [], tone, hidesLabel } = note?.(record) ?? {};
+    const colour = tone ? `noted tone-${tone}` : `epoch-${hidden.epochs ? 0 : record.epoch % COLOURS}`;
+    return (
+      <span
+        key={recordKey(record)}
+        data-record={recordKey(record)}
+        data-marker={record.value === MARKER || undefined}
+        class={`record ${colour} ${more}`}
+        style={{ left: `${slotOf(columns, record.offset) * width}px` }}
+        title={`${valueText(record)}, offset ${record.offset}${hidden.epochs ? "" : `, epoch ${record.epoch}`}`}
+      >
+        {!hidesLabel && recordLabel(record)}
+        {!hidden.epochs && !note && <small>e{record.epoch}</small>}
+        {lines.map((text) => (
+          <em key={text}>{text}</em>
+        ))}
+      </span>
+    );
+  };
   const line = (name: string, offset: number, text?: string) => {
     const slot = lineOf(columns, offset);
     return (
@@ -113,7 +127,7 @@ export function Lane({ log, was, scale, hidden = {}, label, isRemoved }: Props) 
         {!hidden.end && line("leo", log.end)}
         {!hidden.highWatermark && line("hw", log.high_watermark, label)}
       </div>
-      <span class="visually-hidden">{describe(log, hidden)}</span>
+      <span class="visually-hidden">{describe(log, hidden, note)}</span>
     </>
   );
 }
@@ -121,11 +135,16 @@ export function Lane({ log, was, scale, hidden = {}, label, isRemoved }: Props) 
 /** The number of records described to screen readers. */
 const LAST = 20;
 
-function describe({ records, high_watermark, last_stable_offset }: Log, hidden: Hidden): string {
+const valueText = ({ value, marker }: LogRecord): string => (marker ? `(${marker})` : value);
+
+function describe({ records, high_watermark, last_stable_offset }: Log, hidden: Hidden, note: Props["note"]): string {
   if (!records.length) return "no records";
   const shown = records.slice(-LAST);
   const earlier = records.length - shown.length;
-  const descriptions = shown.map(({ value, offset, epoch }, index) => {
+  const descriptions = shown.map((record, index) => {
+    const { offset, epoch } = record;
+    const { lines, hidesLabel } = note?.(record) ?? {};
+    const value = valueText(record) + (lines && !hidesLabel ? ` (${lines.join(", ")})` : "");
     const isOpen = !hidden.highWatermark && offset >= high_watermark;
     const isNext = !hidden.epochs && shown[index - 1]?.epoch !== epoch;
     return `${isNext ? `epoch ${epoch}: ` : ""}${value}${isOpen ? " (above the high watermark)" : ""}`;

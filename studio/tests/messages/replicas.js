@@ -73,6 +73,8 @@ export class Replicas {
 
   #receive({ from, to }, part) {
     const replica = this.#of(to);
+    const leadership = () => JSON.stringify([replica.leader, replica.epoch, replica.isr]);
+    const before = leadership();
     const isStarting = this.brokers.some(({ id, waiting }) => id === to && waiting);
     if (isStarting && part.kind === "fetch") return;
     switch (part.kind) {
@@ -96,13 +98,15 @@ export class Replicas {
         this.#applyMetadata(to, part);
         break;
     }
-    if (["isr-result", "metadata"].includes(part.kind)) this.#advanceIfLeading(to);
+    // A leader does not recompute its high watermark when it learns only that a follower is fenced.
+    const isPartitionChange = part.kind === "metadata" && leadership() !== before;
+    if (part.kind === "isr-result" || isPartitionChange) this.#advanceIfLeading(to);
   }
 
-  #applyMetadata(broker, { leader, leader_epoch, isr }) {
+  #applyMetadata(broker, { leader, leader_epoch, isr, inactive = [] }) {
     const replica = this.#of(broker);
     if (replica.leader !== broker || replica.epoch !== leader_epoch) replica.followers = new Map();
-    Object.assign(replica, { leader, epoch: leader_epoch, isr });
+    Object.assign(replica, { leader, epoch: leader_epoch, isr, inactive });
   }
 
   #onFollowerFetch(broker, follower, { offset, last_epoch }) {
@@ -135,10 +139,10 @@ export class Replicas {
     const leader = this.#of(broker);
     if (leader.leader !== broker || leader.isr.length < this.minIsr) return;
     const offsets = [leader.epochs.length];
-    for (const { id, fenced } of this.brokers.filter(({ id }) => id !== broker)) {
+    for (const { id } of this.brokers.filter(({ id }) => id !== broker)) {
       const follower = leader.followers.get(id);
-      // The leader also waits for a follower that is about to rejoin the ISR.
-      const isRejoining = !fenced && this.now - follower?.caughtUpAt <= MAX_LAG_MS;
+      // The leader also waits for a follower that is about to rejoin the ISR, as far as it knows.
+      const isRejoining = !leader.inactive.includes(id) && this.now - follower?.caughtUpAt <= MAX_LAG_MS;
       if (leader.isr.includes(id) || isRejoining) offsets.push(follower?.offset ?? -1);
     }
     leader.highWatermark = Math.max(leader.highWatermark, Math.min(...offsets));

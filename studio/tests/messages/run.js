@@ -1,11 +1,13 @@
 // Plays the course's scenes, the experiments and seeded sequences of free play one message at a time.
 // It rebuilds each replica's offsets from the displayed messages, and compares them with the engine's.
+// It also finds each frame of their animations among the states that the engine has reported.
 //
 //   node tests/messages/run.js KLAMM [FIRST_SEED [SEEDS]]
 
 import assert from "node:assert/strict";
 import { course } from "../../text/course.js";
 import { ROOT, withStudio } from "../served_studio.js";
+import { checkAnimation } from "./animation.js";
 import { Replicas } from "./replicas.js";
 
 const [klamm, firstSeed = "1", seeds = "12"] = process.argv.slice(2);
@@ -14,6 +16,8 @@ if (!klamm) throw new Error("missing arguments; see the usage at the top of test
 const MODULES = [
   "course/beats",
   "course/chapters",
+  "course/frames",
+  "course/use_playback",
   "model/branches",
   "model/message_text",
   "model/playback",
@@ -27,9 +31,11 @@ const ACTIONS_PER_SEED = 16;
 
 await withStudio(klamm, MODULES, async (studio, engine) => {
   let total = 0;
-  const check = async (name, text) => {
+  let frames = 0;
+  const check = async (name, text, scene) => {
     try {
       total += await checkRun(studio, engine, text);
+      frames += await checkAnimation(studio, engine, text, scene);
     } catch (error) {
       console.log(`FAILED ${name}: ${error.message}\n${text}`);
       process.exitCode = 1;
@@ -37,17 +43,21 @@ await withStudio(klamm, MODULES, async (studio, engine) => {
   };
   const chapters = course(ROOT);
   for (const [number, { scenes }] of chapters.entries()) {
-    for (const [part, { title, beats }] of scenes.entries()) {
-      await check(title, studio.scenario(beats));
+    for (const [part, scene] of scenes.entries()) {
+      const { title, beats } = scene;
+      await check(title, studio.scenario(beats), scene);
       await checkCaptions(studio, engine, beats, studio.termsBefore(chapters.slice(0, number + 1), part));
     }
   }
   for (const { label, text } of studio.EXPERIMENTS) await check(label, text);
+  // A leader appends before it has learned that a follower is no longer fenced.
+  await check("seed 8078", await freePlay(studio, engine, 8078));
   for (let seed = Number(firstSeed); seed < Number(firstSeed) + Number(seeds); seed += 1) {
     await check(`seed ${seed}`, await freePlay(studio, engine, seed));
   }
   assert.ok(total > 1000, `only ${total} messages and events were played`);
-  console.log(`played ${total} messages and events`);
+  assert.ok(frames > 100, `only ${frames} frames within steps were animated`);
+  console.log(`played ${total} messages and events, and animated ${frames} frames within steps`);
 });
 
 /** Returns the number of shots. */

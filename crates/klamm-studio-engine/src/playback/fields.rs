@@ -6,7 +6,7 @@ use klamm_report::history::error_name;
 use klamm_scenario::report::{Record, json};
 use klamm_wire::messages::{BrokerId, FetchRequest, ResponseKind};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
-use klamm_wire::{ApiKey, BatchIter, FetchResponse, Request, Response, StrBytes, Uuid};
+use klamm_wire::{ApiKey, BatchHeader, BatchIter, FetchResponse, Request, Response, StrBytes, Uuid};
 use klamm_world::observer::{ObservedMessage, Payload, Requester};
 use klamm_world::{StoredRecord, World};
 use serde::Serialize;
@@ -31,6 +31,8 @@ pub(super) enum Fields {
     Produce {
         records: RecordList,
         acks: i16,
+        /// The sequence number of the first record, if the producer is idempotent.
+        sequence: Option<i32>,
     },
     ProduceResult {
         offset: i64,
@@ -44,6 +46,8 @@ pub(super) enum Fields {
     FetchResult {
         records: RecordList,
         high_watermark: i64,
+        /// Only a consumer uses it.
+        last_stable_offset: Option<i64>,
         diverging: Option<EpochEnd>,
         error: Option<String>,
     },
@@ -59,6 +63,8 @@ pub(super) enum Fields {
         leader: Option<i32>,
         leader_epoch: i32,
         isr: Option<Vec<i32>>,
+        /// The followers that the leader does not wait for, since they are fenced or shutting down.
+        inactive: Vec<i32>,
     },
     Marker {
         is_commit: bool,
@@ -106,7 +112,7 @@ pub(super) fn parts(
             }
         }
         Payload::Request { request, .. } => reader.read_request(request),
-        Payload::Response(Response::Fetch(fetch)) => reader.read_fetch_response(fetch),
+        Payload::Response(Response::Fetch(fetch)) => reader.read_fetch_response(fetch, message.requester),
         Payload::Response(Response::Other(response)) => reader.read_response(response),
     }
     reader.parts
@@ -119,7 +125,13 @@ pub(super) fn applied_metadata(world: &World, broker: NodeId, partitions: &[Topi
         let Some(view) = world.replica_view(broker, name) else { continue };
         let isr = view.leading.is_some().then(|| view.isr.iter().map(|id| id.0).collect());
         let leader = Some(view.leader.0).filter(|leader| *leader >= 0);
-        let fields = Fields::Metadata { leader, leader_epoch: view.leader_epoch, isr };
+        let mut inactive: Vec<i32> = Vec::new();
+        for follower in view.leading.iter().flat_map(|leading| &leading.followers) {
+            if world.regards_as_inactive(broker, follower.id) {
+                inactive.push(follower.id.0);
+            }
+        }
+        let fields = Fields::Metadata { leader, leader_epoch: view.leader_epoch, isr, inactive };
         parts.push(Part { name: name.clone(), partition: name.to_string(), fields });
     }
     parts
@@ -188,13 +200,16 @@ impl PartReader<'_> {
         }
     }
 
-    fn read_fetch_response(&mut self, fetch: &FetchResponse) {
+    fn read_fetch_response(&mut self, fetch: &FetchResponse, requester: Requester) {
+        let is_for_consumer = matches!(requester, Requester::Client(_));
         for topic in &fetch.topics {
             for part in &topic.partitions {
                 let diverging = part.diverging_epoch.as_ref();
                 self.add(&topic.topic, topic.topic_id, part.partition, || Fields::FetchResult {
                     records: RecordList::of(part.records.concat().into()),
                     high_watermark: part.high_watermark,
+                    last_stable_offset: Some(part.last_stable_offset)
+                        .filter(|offset| is_for_consumer && *offset >= 0),
                     diverging: diverging.map(|end| EpochEnd { epoch: end.epoch, end_offset: end.end_offset }),
                     error: error_name(part.error_code.code()),
                 });
@@ -210,6 +225,7 @@ impl PartReader<'_> {
                         self.add(&topic.name, topic.topic_id, part.index, || Fields::Produce {
                             records: RecordList::of(part.records.clone().unwrap_or_default()),
                             acks: produce.acks,
+                            sequence: part.records.as_deref().and_then(first_sequence),
                         });
                     }
                 }
@@ -302,6 +318,10 @@ impl RecordList {
         }
         list
     }
+}
+
+fn first_sequence(batches: &[u8]) -> Option<i32> {
+    Some(BatchHeader::read(batches)?.base_sequence).filter(|sequence| *sequence >= 0)
 }
 
 fn ids(brokers: &[BrokerId]) -> Vec<i32> {

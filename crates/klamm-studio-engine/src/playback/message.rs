@@ -131,6 +131,10 @@ impl Message {
         }
     }
 
+    pub(super) fn is_broker_heartbeat(&self) -> bool {
+        self.api == Api::of(ApiKey::BrokerHeartbeat).name && self.kind == Kind::Request
+    }
+
     pub(super) fn channel(&self) -> Channel {
         Channel { from: self.from, to: self.to, client: self.client.clone(), api: self.api, kind: self.kind }
     }

@@ -2,12 +2,14 @@
 //! follows from it.
 //!
 //! `recorder` observes the world while the step runs again, `message` extracts the decisive fields
-//! of a message, and `snapshot` reads the state.
+//! of a message, and `snapshot` reads the state. `subject` reads what only one chapter of the
+//! course draws.
 
 mod fields;
 mod message;
 mod recorder;
 mod snapshot;
+mod subject;
 
 use std::any::Any;
 
@@ -17,6 +19,7 @@ use klamm_scenario::{IncrementalRunner, OpenError, OpenOptions, SimulatedBackend
 use serde_json::Value;
 
 use self::recorder::Recorder;
+pub(crate) use self::subject::Subject;
 
 /// Plays the first step that `opening` does not skip, for these partitions. Returns `None` if the
 /// run ends before that step.
@@ -26,11 +29,12 @@ pub(crate) fn play(
     text: &str,
     opening: OpenOptions,
     partitions: &[TopicPartition],
+    subject: Option<Subject>,
 ) -> Result<Option<Value>, OpenError> {
     let mut start_recording = |backend: &mut SimulatedBackend| {
         let client_ids = backend.client_ids();
         if let Some(recorder) =
-            backend.with_world(|world| Recorder::new(world, partitions.to_vec(), client_ids))
+            backend.with_world(|world| Recorder::new(world, partitions.to_vec(), subject, client_ids))
         {
             backend.replace_world_observer(Some(Box::new(recorder)));
         }
@@ -41,5 +45,6 @@ pub(crate) fn play(
     let started_at = Timestamp::ZERO + backend.now().since(Timestamp::ZERO + elapsed);
     let Some(observer) = backend.replace_world_observer(None) else { return Ok(None) };
     let observer: Box<dyn Any> = observer;
-    Ok(observer.downcast::<Recorder>().ok().map(|recorder| recorder.render(started_at)))
+    let Ok(recorder) = observer.downcast::<Recorder>() else { return Ok(None) };
+    Ok(backend.with_world(|world| recorder.render(world, started_at)))
 }

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::message::{Channel, Message, Visibility};
 use super::snapshot::{Snapshot, SnapshotReader};
+use super::subject::Subject;
 
 /// The maximum number of moments of one step.
 const MAX_MOMENTS: usize = 1000;
@@ -35,6 +36,7 @@ struct Repeated {
 #[derive(Debug)]
 pub(super) struct Recorder {
     partitions: Vec<TopicPartition>,
+    subject: Option<Subject>,
     client_ids: SortedMap<ConnectionId, String>,
     reader: SnapshotReader,
     before: Snapshot,
@@ -52,12 +54,14 @@ impl Recorder {
     pub(super) fn new(
         world: &World,
         partitions: Vec<TopicPartition>,
+        subject: Option<Subject>,
         client_ids: SortedMap<ConnectionId, String>,
     ) -> Self {
-        let mut reader = SnapshotReader::default();
+        let mut reader = SnapshotReader::new(subject);
         Self {
             before: reader.read(world, &partitions, true),
             partitions,
+            subject,
             client_ids,
             reader,
             moments: Vec::new(),
@@ -68,8 +72,8 @@ impl Recorder {
         }
     }
 
-    /// Renders the playback, with times relative to `started_at`.
-    pub(super) fn render(self, started_at: Timestamp) -> Value {
+    /// Renders the playback, with times relative to `started_at`. The step has ended in `world`.
+    pub(super) fn render(self, world: &World, started_at: Timestamp) -> Value {
         let mut moments: Vec<Value> = Vec::new();
         for Moment { at, message, events, after } in self.moments {
             let mut moment = after.render();
@@ -80,6 +84,7 @@ impl Recorder {
         }
         let mut playback = json!({ "truncated": self.is_truncated });
         playback["before"] = self.before.render();
+        playback["subject"] = json!(self.subject.map(|subject| subject.read(world, &self.partitions)));
         playback["moments"] = moments.into();
         playback
     }
@@ -103,6 +108,9 @@ impl Recorder {
     }
 
     fn is_shown(&mut self, message: &Message, events: &[TraceEvent]) -> bool {
+        if self.subject == Some(Subject::Heartbeats) && message.is_broker_heartbeat() {
+            return true;
+        }
         let has_effect = !events.is_empty();
         if message.visibility == Visibility::WithEffect {
             return has_effect;
@@ -159,17 +167,18 @@ impl Recorder {
             | TraceKind::SegmentsDeleted { .. } => {
                 kind.partition().is_some_and(|partition| self.partitions.contains(partition))
             }
-            _ => false,
+            _ => self.subject.is_some_and(|subject| subject.is_changed_by(kind)),
         }
     }
 
     /// Returns the `client.id` of a message's client, which only a request contains.
-    fn client_id(&mut self, message: &ObservedMessage<'_>) -> Option<String> {
+    fn client_id(&mut self, world: &World, message: &ObservedMessage<'_>) -> Option<String> {
         let Requester::Client(connection) = message.requester else { return None };
         if let Payload::Request { client_id: Some(id), .. } = message.payload {
             self.client_ids.insert(connection, id.to_string());
         }
-        Some(self.client_ids.get(&connection).cloned().unwrap_or_default())
+        let simulated = || Some(world.client_table().connection(connection)?.identity.client_id.to_string());
+        Some(self.client_ids.get(&connection).cloned().or_else(simulated).unwrap_or_default())
     }
 }
 
@@ -180,7 +189,7 @@ impl Observer for Recorder {
         }
         // Earlier events are not the effect of this message.
         self.record(world, None);
-        let client = self.client_id(&observed);
+        let client = self.client_id(world, &observed);
         let Some(message) = Message::of(world, &observed, client, &self.partitions) else { return };
         let is_for_node = message.to.is_some();
         if is_for_node && observed.stopped.is_none() {

@@ -7,6 +7,8 @@ use klamm_scenario::report::{Record, State, json};
 use klamm_world::World;
 use serde_json::{Value, json};
 
+use super::subject::{Subject, SubjectState};
+
 #[derive(Debug)]
 pub(super) struct Snapshot {
     state: State,
@@ -14,6 +16,7 @@ pub(super) struct Snapshot {
     is_complete: bool,
     /// The fetches that are waiting for records.
     waiting: Vec<WaitingFetch>,
+    subject: Option<SubjectState>,
 }
 
 #[derive(Debug, serde::Serialize)]
@@ -23,12 +26,17 @@ struct WaitingFetch {
 }
 
 /// A reader that remembers which records its earlier snapshots have.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct SnapshotReader {
+    subject: Option<Subject>,
     log_ends: BTreeMap<TopicPartition, BTreeMap<NodeId, i64>>,
 }
 
 impl SnapshotReader {
+    pub(super) const fn new(subject: Option<Subject>) -> Self {
+        Self { subject, log_ends: BTreeMap::new() }
+    }
+
     pub(super) fn read(
         &mut self,
         world: &World,
@@ -56,7 +64,8 @@ impl SnapshotReader {
                 waiting.push(WaitingFetch { follower: follower.0, leader: leader.0 });
             }
         }
-        Snapshot { state, is_complete, waiting }
+        let subject = self.subject.map(|subject| subject.read(world, partitions));
+        Snapshot { state, is_complete, waiting, subject }
     }
 }
 
@@ -64,6 +73,7 @@ impl Snapshot {
     pub(super) fn render(&self) -> Value {
         let mut rendered = json!({ "complete": self.is_complete, "waiting": self.waiting });
         rendered["state"] = json::state(&self.state);
+        rendered["subject"] = json!(self.subject);
         rendered
     }
 }

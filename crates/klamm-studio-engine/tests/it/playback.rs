@@ -79,3 +79,42 @@ fn lookup_starts_at_last_index_entry_that_is_not_above_offset() {
         assert_eq!(batches.last().unwrap()["first_offset"], offset / 2 * 2);
     }
 }
+
+/// Returns the playback of a scenario's last step for `t-0`.
+fn last_step(steps: &str, subject: &str) -> Value {
+    let text = format!("scenario a\ntopic t replicas=\"1,2\"\n{steps}");
+    let mut engine = Engine::default();
+    let report = send_ok(&mut engine, json!({ "op": "run", "text": text }));
+    let step = report["runs"][0]["steps"].as_array().unwrap().len() - 1;
+    send_ok(
+        &mut engine,
+        json!({ "op": "playback", "text": text, "step": step, "partitions": ["t-0"], "subject": subject }),
+    )
+}
+
+#[test]
+fn member_of_group_receives_responses() {
+    let steps = "producer p\nconsumer m group=g reset=earliest\nproduce p a\nsubscribe m t\npoll m at-least=1 within=20s";
+    let playback = last_step(steps, "groups");
+    let moments = playback["moments"].as_array().unwrap();
+    let is_for_member = |message: &&Value| message["client"] == "m" && message["kind"] == "response";
+    let responses: Vec<&Value> =
+        moments.iter().map(|moment| &moment["message"]).filter(is_for_member).collect();
+    assert!(responses.iter().any(|message| message["api"] == "JoinGroup"), "{responses:#?}");
+    assert!(responses.iter().any(|message| message["parts"][0]["records"]["first"][0]["value"] == "a"));
+    assert_eq!(playback["subject"]["positions"], json!([{ "client": "m", "partition": "t-0", "offset": 1 }]));
+}
+
+#[test]
+fn record_has_outcome_of_its_own_producers_next_marker() {
+    let steps = "producer p transactional-id=p\nproducer q transactional-id=q\n\
+        transaction p init; transaction q init\n\
+        transaction p begin; produce p a; transaction q begin; produce q b\n\
+        transaction q abort; advance 1s; transaction p commit; advance 1s\n\
+        transaction p begin; produce p c";
+    let playback = last_step(steps, "transactions");
+    let records = playback["subject"]["records"].as_array().unwrap();
+    let states: Vec<&str> =
+        records.iter().rev().map(|record| record["transaction"].as_str().unwrap()).collect();
+    assert_eq!(states, ["committed", "aborted", "aborted", "committed", "open"]);
+}

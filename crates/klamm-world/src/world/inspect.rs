@@ -1,6 +1,7 @@
 //! Read-only access to a world's nodes.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use klamm_broker::{Broker, GroupLookup};
 use klamm_common::state::TransactionState;
@@ -44,6 +45,27 @@ impl World {
     pub fn is_registered(&self, node: NodeId) -> bool {
         let registered = self.metadata().and_then(|image| image.cluster.epoch(node));
         self.broker(node).is_some_and(|broker| Some(broker.epoch()) == registered)
+    }
+
+    /// Returns the time since the active controller received a heartbeat from a broker, or `None`
+    /// if the broker has no session.
+    #[doc(hidden)]
+    pub fn since_heartbeat(&self, broker: NodeId) -> Option<Duration> {
+        let active = self.active_controller()?;
+        let received = self.controller(active)?.last_heartbeat(broker)?;
+        Some(self.now.since(self.slots[self.slot(active)?].clocks.to_world(received)))
+    }
+
+    /// Returns the `broker.session.timeout.ms` of the active controller.
+    #[doc(hidden)]
+    pub fn broker_session_timeout(&self) -> Option<Duration> {
+        self.controller(self.active_controller()?).map(Controller::session_timeout)
+    }
+
+    /// Returns `true` if another broker is fenced or shutting down in a running broker's metadata.
+    #[doc(hidden)]
+    pub fn regards_as_inactive(&self, node: NodeId, other: NodeId) -> bool {
+        self.broker(node).is_some_and(|broker| !broker.image().cluster.is_active(other))
     }
 
     /// Returns `true` if a running broker's replica is in a failed log directory.

@@ -1,6 +1,7 @@
 //! Passes messages and steps to the world's [`Observer`].
 
 use klamm_common::{CallId, Incoming, NodeId};
+use klamm_sim_client::ClientEvent;
 use klamm_wire::api::api_of;
 use klamm_wire::{ApiKey, Response};
 
@@ -12,8 +13,8 @@ use crate::network::{Body, Message};
 use crate::observer::{ObservedMessage, Observer, Payload, Requester};
 
 impl World {
-    /// Installs or removes the observer, and returns the previous one. It sees neither skipped idle
-    /// time, nor the responses to the world's own simulated clients.
+    /// Installs or removes the observer, and returns the previous one. It does not see skipped idle
+    /// time.
     #[doc(hidden)]
     pub fn replace_observer(&mut self, observer: Option<Box<dyn Observer>>) -> Option<Box<dyn Observer>> {
         std::mem::replace(&mut self.observer, observer)
@@ -69,6 +70,18 @@ impl World {
         }
     }
 
+    /// Reports an event of a simulated client if it is a response that the client waits for.
+    pub(super) fn observe_client_event(&mut self, event: &ClientEvent, stopped: Option<CutMode>) {
+        if self.observer.is_some()
+            && let ClientEvent::Response { connection, correlation_id, response } = event
+            && let Some(open) = self.client_table.connection(*connection)
+        {
+            let request = open.pending().find(|request| request.correlation_id == *correlation_id);
+            let Some(api) = request.map(|request| request.api) else { return };
+            self.observe_response(open.broker, Requester::Client(*connection), api, response, stopped);
+        }
+    }
+
     /// Reports a message that a network fault has stopped.
     pub(super) fn observe_stopped(&mut self, event: &Event, mode: CutMode) {
         let stopped = Some(mode);
@@ -76,7 +89,7 @@ impl World {
             Event::Arrival(Message { from, to, body: Body::Request { request, .. } }) => {
                 (Requester::Node(*from), *to, &**request, None)
             }
-            Event::FromExternalClient { broker, request } => {
+            Event::FromClient { broker, request, .. } | Event::FromExternalClient { broker, request } => {
                 (Requester::Client(request.connection), *broker, &request.request, request.client_id.as_ref())
             }
             Event::Arrival(Message { from, to, body: Body::Response { call, response } }) => {
@@ -85,6 +98,7 @@ impl World {
             Event::ToExternalClient { broker, output } => {
                 return self.observe_output(*broker, output, stopped);
             }
+            Event::ToClient(_, event) => return self.observe_client_event(event, stopped),
             _ => return,
         };
         let (api, payload) = (api_of(request).key, Payload::Request { request, client_id });

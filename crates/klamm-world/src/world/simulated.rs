@@ -12,6 +12,8 @@ use klamm_sim_client::{
     TransactionalReport,
 };
 
+use klamm_wire::StrBytes;
+
 use super::World;
 use crate::clients::{ClosedBy, Host};
 use crate::event::Event;
@@ -62,6 +64,7 @@ impl World {
     /// released.
     pub(super) fn client_step(&mut self, index: usize, event: ClientEvent) {
         self.tap_received(&event);
+        self.observe_client_event(&event, None);
         match &event {
             ClientEvent::Response { connection, correlation_id, response } => {
                 let nodes = Nodes(&self.slots);
@@ -238,6 +241,12 @@ impl World {
     /// Returns a partition's leader according to a scripted client's metadata.
     pub fn client_known_leader(&self, client: ClientId, partition: &TopicPartition) -> Option<KnownLeader> {
         self.client(client)?.known_leader(partition)
+    }
+
+    /// Returns the `client.id` of each running simulated client.
+    #[doc(hidden)]
+    pub fn client_names(&self) -> BTreeMap<ClientId, StrBytes> {
+        self.clients.iter().map(|client| (client.id(), client.name())).collect()
     }
 
     /// Returns a scripted consumer's assigned partitions, each with its position if it has one.

@@ -20,6 +20,9 @@ const [WIDE_MARGIN, NARROW_MARGIN] = [28.5, 4];
 /** The part of the wide margin that a log's figures take. */
 const FIGURES = 9;
 
+/** The part of the narrow margin that the arrows between replicas take. */
+const ARROWS = 1.5;
+
 /** The stage width in rem below which a log is under its broker's name. */
 const NARROW = 46;
 
@@ -51,7 +54,8 @@ export function scale(
   const narrow = layout.isStacked;
   // The segments' names and the notes can use the space of figures that are not shown.
   const wideMargin = (layout.showsSegments || notes) && !layout.showsFigures ? WIDE_MARGIN - FIGURES : WIDE_MARGIN;
-  const space = layout.width - rem() * (narrow ? NARROW_MARGIN : wideMargin);
+  const narrowMargin = replicas.length === 1 && notes ? NARROW_MARGIN - ARROWS : NARROW_MARGIN;
+  const space = layout.width - rem() * (narrow ? narrowMargin : wideMargin);
   const earlier = before.partitions.find((one) => one.name === name)?.replicas ?? [];
   const current = replicas.flatMap(({ log }) => log ?? []);
   const logs = [...current, ...earlier.flatMap(({ log }) => log ?? [])];

@@ -58,7 +58,7 @@ export function logNotes(subject: SubjectState | null, partition: string, log: L
           shared.find((one) => one.offset === offset),
           subject.groups,
         );
-      return { record, longestLine: 14, pointers: [] };
+      return { record, longestLine: 13, pointers: [] };
     }
     case "groups":
       return groupNotes(subject, partition, terms);

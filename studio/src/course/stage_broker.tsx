@@ -37,6 +37,7 @@ export function StageBroker({ broker, state, before, subject, shot, fetch, lag, 
     state.partitions.find((one) => one.name === name)?.replicas.find((replica) => replica.broker === id);
   const standings = hosted.map((partition) => standing(partition, broker));
   const [partition] = hosted;
+  const isLeaving = subject?.name === "heartbeats" && subject.leaving.includes(id);
   const isUnknown = fenced === null && state.partitions.length === 0;
   const classes = [
     "stage-broker",
@@ -56,6 +57,7 @@ export function StageBroker({ broker, state, before, subject, shot, fetch, lag, 
           {!up && <Badge tone="bad">Down</Badge>}
           {up && paused && <Badge tone="warn">Paused</Badge>}
           {up && waiting && <Badge tone="warn">Starting</Badge>}
+          {up && isLeaving && <Badge tone="warn">Shutting down</Badge>}
           {fenced && terms.has("fences") && <Badge tone="warn">Fenced</Badge>}
           {partition && partition.replicas.length > 1 && <Role partition={partition} broker={broker} terms={terms} />}
           {up && !fetch && isHeld && <Badge tone="bad">Fetches blocked</Badge>}

@@ -123,9 +123,8 @@ function labels({ role, settings }: Client, terms: Terms): string[] {
       terms.has("idempotent") &&
       (props.get("idempotence") === "#true" ? "idempotent" : "not idempotent"),
     props.has("transactional-id") &&
-      terms.has("transactional ID") &&
-      `transactional ID ${props.get("transactional-id")}`,
-    props.has("group") && `group ${props.get("group")}`,
+      (terms.has("transactional ID") ? `transactional ID ${props.get("transactional-id")}` : "uses transactions"),
+    props.has("group") && `${role === "share-consumer" ? "share group" : "group"} ${props.get("group")}`,
     props.get("isolation"),
   ];
   return found.filter((label) => typeof label === "string");

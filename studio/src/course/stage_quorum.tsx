@@ -26,46 +26,57 @@ export function StageQuorum({ controllers, voters, width, shot, terms }: Props) 
   const slots = Math.max(2, Math.floor(space / SLOT));
   const from = Math.max(0, ...voters.map(({ log_end }) => log_end - slots));
   const scale = { from, slots, width: SLOT * rem() };
+  const running = controllers.filter(({ up }) => up).length;
+  const majority = running > controllers.length / 2 ? "a majority" : "no majority";
+  const hasActive = controllers.some(({ active }) => active);
   return (
-    <ul class="stage-quorum" aria-label="Controllers">
-      {controllers.map((controller) => {
-        const { id, up, active } = controller;
-        const voter = voters.find((one) => one.id === id);
-        const classes = ["stage-broker", active && "leader", !up && "down", receives(shot, id) && "receiver"];
-        return (
-          <li key={id} class={classes.filter(Boolean).join(" ")} aria-label={`Controller ${id}`}>
-            <div class="stage-broker-name">
-              <b>Controller {id}</b>
-              <p class="row">
-                <Badge tone={!up ? "bad" : active ? "good" : "neutral"}>{status(controller, voter)}</Badge>
-                {voter && <Badge>Epoch {voter.epoch}</Badge>}
-                {voter && voter.voted_for !== null && (
-                  <Badge tone="info">Voted for {voter.voted_for === id ? "itself" : voter.voted_for}</Badge>
-                )}
-              </p>
-            </div>
-            {voter && (
-              <div class="stage-noted" style={{ "--slot": `${scale.width}px` }}>
-                <span class="offsets" aria-hidden="true">
-                  {consecutive(from, slots).map(({ first }) => (
-                    <i key={first}>{first}</i>
-                  ))}
-                </span>
-                <Lane
-                  log={metadataLog(voter)}
-                  was={undefined}
-                  scale={scale}
-                  hidden={{ end: true, highWatermark: voter.high_watermark === null, lastStableOffset: true }}
-                  label={active ? "high watermark of the metadata log" : undefined}
-                  note={({ offset }) => recordNote(voter.records.find((record) => record.offset === offset))}
-                />
+    <>
+      <p class="stage-heading">
+        <span>
+          <b>{`${running} of ${controllers.length}`}</b> controllers are running: <b>{majority}</b>
+        </span>
+        {!hasActive && <Badge tone="bad">No active controller</Badge>}
+      </p>
+      <ul class="stage-quorum" aria-label="Controllers">
+        {controllers.map((controller) => {
+          const { id, up, active } = controller;
+          const voter = voters.find((one) => one.id === id);
+          const classes = ["stage-broker", active && "leader", !up && "down", receives(shot, id) && "receiver"];
+          return (
+            <li key={id} class={classes.filter(Boolean).join(" ")} aria-label={`Controller ${id}`}>
+              <div class="stage-broker-name">
+                <b>Controller {id}</b>
+                <p class="row">
+                  <Badge tone={!up ? "bad" : active ? "good" : "neutral"}>{status(controller, voter)}</Badge>
+                  {voter && <Badge>Epoch {voter.epoch}</Badge>}
+                  {voter && voter.voted_for !== null && (
+                    <Badge tone="info">Voted for {voter.voted_for === id ? "itself" : voter.voted_for}</Badge>
+                  )}
+                </p>
               </div>
-            )}
-            {shot && <p class="stage-follower">{messageAt(shot, id, terms)}</p>}
-          </li>
-        );
-      })}
-    </ul>
+              {voter && (
+                <div class="stage-noted" style={{ "--slot": `${scale.width}px` }}>
+                  <span class="offsets" aria-hidden="true">
+                    {consecutive(from, slots).map(({ first }) => (
+                      <i key={first}>{first}</i>
+                    ))}
+                  </span>
+                  <Lane
+                    log={metadataLog(voter)}
+                    was={undefined}
+                    scale={scale}
+                    hidden={{ end: true, highWatermark: voter.high_watermark === null, lastStableOffset: true }}
+                    label={active ? "high watermark of the metadata log" : undefined}
+                    note={({ offset }) => recordNote(voter.records.find((record) => record.offset === offset))}
+                  />
+                </div>
+              )}
+              {shot && <p class="stage-follower">{messageAt(shot, id, terms)}</p>}
+            </li>
+          );
+        })}
+      </ul>
+    </>
   );
 }
 

@@ -1,6 +1,6 @@
 /** The panels of the subjects that are not drawn in the logs: heartbeats, keys and retries. */
 
-import type { SubjectState, WrittenRecord } from "../engine/subject";
+import type { Heartbeats, WrittenRecord } from "../engine/subject";
 import type { Shot } from "../model/playback";
 import { recordLabel } from "../model/record_label";
 import type { State } from "../model/report";
@@ -8,23 +8,38 @@ import { Badge } from "../ui";
 
 const seconds = (ms: number): string => `${Number((ms / 1000).toFixed(1))} s`;
 
+interface Session {
+  text: string;
+  /** The part of the timeout that has passed. */
+  used: number;
+  tone: "neutral" | "good" | "warn" | "bad";
+}
+
+function session(silentMs: number | undefined, timeoutMs: number, isLeaving: boolean): Session {
+  if (silentMs === undefined) {
+    return isLeaving
+      ? { text: "left as planned", used: 0, tone: "neutral" }
+      : { text: "session expired", used: 1, tone: "bad" };
+  }
+  const used = Math.min(1, silentMs / timeoutMs);
+  if (isLeaving) return { text: "asks to shut down", used, tone: "warn" };
+  return { text: `${seconds(silentMs)} ago, limit ${seconds(timeoutMs)}`, used, tone: used > 1 / 3 ? "warn" : "good" };
+}
+
 /** Shows how much of each broker's session has passed without a heartbeat. */
-export function Sessions({ subject, state }: { subject: SubjectState & { name: "heartbeats" }; state: State }) {
-  const { timeout_ms, sessions } = subject;
+export function Sessions({ subject, state }: { subject: Heartbeats; state: State }) {
+  const { timeout_ms, sessions, leaving } = subject;
   if (timeout_ms === null) return null;
   return (
     <ul class="stage-sessions" aria-label="Sessions">
       {state.brokers.map(({ id }) => {
         const silent = sessions.find(({ broker }) => broker === id)?.silent_ms;
-        const used = silent === undefined ? 1 : Math.min(1, silent / timeout_ms);
-        const tone = silent === undefined ? "bad" : used > 1 / 3 ? "warn" : "good";
+        const { text, used, tone } = session(silent, timeout_ms, leaving.includes(id));
         return (
           <li key={id} class={`tone-${tone}`}>
             <b>Heartbeat of broker {id}</b>
             <i style={{ "--used": used }} />
-            <span>
-              {silent === undefined ? "session ended" : `${seconds(silent)} ago, limit ${seconds(timeout_ms)}`}
-            </span>
+            <span>{text}</span>
           </li>
         );
       })}

@@ -58,7 +58,7 @@ export function logNotes(subject: SubjectState | null, partition: string, log: L
           shared.find((one) => one.offset === offset),
           subject.groups,
         );
-      return { record, longestLine: 13, pointers: [] };
+      return { record, longestLine: shared.some(({ expired_locks }) => expired_locks > 0) ? 15 : 13, pointers: [] };
     }
     case "groups":
       return groupNotes(subject, partition, terms);
@@ -88,10 +88,13 @@ function transactionNote(
 
 function deliveryNote(shared: SharedRecord | undefined, groups: Group[]): RecordNote {
   if (!shared) return { lines: ["not delivered"], tone: "neutral" };
-  const { state, deliveries, member } = shared;
+  const { state, deliveries, member, expired_locks } = shared;
   const owner = groups.flatMap(({ members }) => members).find(({ id }) => id === member)?.client_id;
-  const count = deliveries === 1 ? "1 delivery" : `${deliveries} deliveries`;
-  return { lines: [state.toLowerCase(), ...(owner ? [`by ${owner}`] : []), count], tone: SHARE_TONES[state] };
+  const lines = [state.toLowerCase()];
+  if (owner) lines.push(state === "AVAILABLE" ? `${owner} released it` : `by ${owner}`);
+  lines.push(deliveries === 1 ? "1 delivery" : `${deliveries} deliveries`);
+  if (expired_locks > 0) lines.push(expired_locks === 1 ? "1 lock expired" : `${expired_locks} locks expired`);
+  return { lines, tone: SHARE_TONES[state] };
 }
 
 function groupNotes({ groups, positions }: SubjectState & { name: "groups" }, name: string, terms: Terms): LogNotes {

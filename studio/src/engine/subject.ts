@@ -4,13 +4,22 @@ import type { Group } from "./step_details";
 
 export type SubjectState =
   | { name: "sequences" | "keys" | "transactions"; records: WrittenRecord[] }
-  /** `timeout_ms` is null without an active controller. A broker without a session is not listed. */
-  | { name: "heartbeats"; timeout_ms: number | null; sessions: { broker: number; silent_ms: number }[] }
+  | Heartbeats
   | { name: "groups"; groups: Group[]; positions: { client: string; partition: string; offset: number }[] }
   | { name: "deliveries"; groups: Group[]; records: SharedRecord[] }
   | { name: "quorum"; voters: Voter[] };
 
 export type Subject = SubjectState["name"];
+
+export interface Heartbeats {
+  name: "heartbeats";
+  /** Null without an active controller. */
+  timeout_ms: number | null;
+  /** A broker without a session is not listed. */
+  sessions: { broker: number; silent_ms: number }[];
+  /** The brokers that have requested a controlled shutdown. */
+  leaving: number[];
+}
 
 /** What a producer has written into a record of the leader's log. */
 export interface WrittenRecord {
@@ -30,8 +39,9 @@ export interface SharedRecord {
   offset: number;
   state: "AVAILABLE" | "ACQUIRED" | "ACKNOWLEDGED" | "ARCHIVING" | "ARCHIVED";
   deliveries: number;
-  /** The id of the member that has acquired it. */
+  /** The id of the member that has acquired it, or that has acknowledged it last. */
   member: string | null;
+  expired_locks: number;
 }
 
 /** A running controller's view of the quorum. */

@@ -71,7 +71,6 @@ impl Copier<'_> {
             cleaner_offset: source.cleaner_offset,
             log_start_offset: source.log_start_offset,
             high_watermark: source.high_watermark,
-            ..LogOpenOptions::default()
         };
         let mut log = Log::open(disk, dir, Arc::new(LogConfig::default()), LogLimits::default(), options, 0)?;
         log.close(disk, 0)?;

@@ -41,6 +41,8 @@ pub(super) enum SubjectState {
     Heartbeats {
         timeout_ms: Option<u128>,
         sessions: Vec<BrokerSession>,
+        /// The brokers that have requested a controlled shutdown.
+        leaving: Vec<i32>,
     },
     Groups {
         groups: Vec<GroupWithLag>,
@@ -80,6 +82,7 @@ impl Subject {
             Self::Heartbeats => SubjectState::Heartbeats {
                 timeout_ms: world.broker_session_timeout().map(|timeout| timeout.as_millis()),
                 sessions: sessions(world),
+                leaving: leaving(world),
             },
             Self::Groups => {
                 SubjectState::Groups { groups: groups_with_lag(world), positions: positions(world) }
@@ -111,6 +114,17 @@ fn sessions(world: &World) -> Vec<BrokerSession> {
         }
     }
     sessions
+}
+
+fn leaving(world: &World) -> Vec<i32> {
+    let mut brokers = Vec::new();
+    for node in world.nodes() {
+        let registration = world.metadata().and_then(|image| image.cluster.broker(node.node));
+        if registration.is_some_and(|registration| registration.in_controlled_shutdown) {
+            brokers.push(node.node.0);
+        }
+    }
+    brokers
 }
 
 fn positions(world: &World) -> Vec<Position> {

@@ -5,20 +5,22 @@
 use std::collections::BTreeMap;
 
 use klamm_common::state::RecordState;
+use klamm_common::trace::cause::ShareRecordCause;
 use klamm_common::{ShareEvent, TopicPartition, TraceKind};
 use klamm_world::World;
 use serde::Serialize;
 
 /// The latest change of a record that has been delivered.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub(in crate::playback) struct SharedRecord {
     partition: String,
     offset: i64,
     /// Kafka's name of the state.
     state: &'static str,
     deliveries: i16,
-    /// The id of the member that has acquired it.
+    /// The id of the member that has acquired it, or that has acknowledged it last.
     member: Option<String>,
+    expired_locks: u32,
 }
 
 pub(super) fn read(world: &World, partitions: &[TopicPartition]) -> Vec<SharedRecord> {
@@ -30,24 +32,33 @@ pub(super) fn read(world: &World, partitions: &[TopicPartition]) -> Vec<SharedRe
             if event.partition() != Some(name) {
                 continue;
             }
-            let (offsets, state, deliveries, member) = match event {
+            match event {
                 ShareEvent::ShareRecordsAcquired { first, last, deliveries, member, .. } => {
-                    (*first..=*last, RecordState::Acquired.name(), *deliveries, Some(member))
+                    for offset in *first..=*last {
+                        let record = latest.entry(offset).or_default();
+                        record.state = RecordState::Acquired.name();
+                        record.deliveries = *deliveries;
+                        record.member = Some(member.to_string());
+                    }
                 }
-                ShareEvent::ShareRecordsChanged { first, last, state, deliveries, .. } => {
-                    (*first..=*last, *state, *deliveries, None)
+                ShareEvent::ShareRecordsChanged { first, last, state, deliveries, cause, .. } => {
+                    let has_expired =
+                        ShareRecordCause::from_text(cause) == Some(ShareRecordCause::LockTimedOut);
+                    for (_, record) in latest.range_mut(first..=last) {
+                        record.state = state;
+                        record.deliveries = *deliveries;
+                        if has_expired {
+                            record.expired_locks += 1;
+                            record.member = None;
+                        }
+                    }
                 }
-                _ => continue,
-            };
-            for offset in offsets {
-                let member = member.map(ToString::to_string);
-                latest.insert(
-                    offset,
-                    SharedRecord { partition: name.to_string(), offset, state, deliveries, member },
-                );
+                _ => {}
             }
         }
-        records.extend(latest.into_values());
+        for (offset, record) in latest {
+            records.push(SharedRecord { partition: name.to_string(), offset, ..record });
+        }
     }
     records
 }

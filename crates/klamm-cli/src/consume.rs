@@ -1,10 +1,11 @@
 //! `klamm consume`: prints a topic's records.
 
-use std::io::Write as _;
+use std::io::{IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, bail};
 use clap::Args;
 use kafka_protocol::protocol::StrBytes;
+use klamm_common::{printable, printable_lines};
 use klamm_server::records::record::to_json;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
@@ -304,6 +305,10 @@ impl OutputFormat {
                 let fields = Vec::from_iter(fields.iter().map(|(name, value)| format!("\"{name}\":{value}")));
                 writeln!(stdout, "{{{}}}", fields.join(","))?;
             }
+            Self::Raw if stdout.is_terminal() => {
+                let value = String::from_utf8_lossy(record.value.unwrap_or_default());
+                writeln!(stdout, "{}", printable_lines(&value))?;
+            }
             Self::Raw => {
                 stdout.write_all(record.value.unwrap_or_default())?;
                 stdout.write_all(b"\n")?;
@@ -315,7 +320,12 @@ impl OutputFormat {
                 let value = value
                     .or_else(|| record.value.map(String::from_utf8_lossy))
                     .unwrap_or_else(|| "(tombstone)".into());
-                writeln!(stdout, "{partition}:{offset}\t{key}\t{value}")?;
+                // A pipe gets the exact text.
+                if stdout.is_terminal() {
+                    writeln!(stdout, "{partition}:{offset}\t{}\t{}", printable(&key), printable(&value))?;
+                } else {
+                    writeln!(stdout, "{partition}:{offset}\t{key}\t{value}")?;
+                }
             }
         }
         Ok(())

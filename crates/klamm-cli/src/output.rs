@@ -2,6 +2,7 @@
 
 use std::io::{IsTerminal, Write as _};
 
+pub(crate) use klamm_common::printable;
 use serde_json::{Map, Value};
 
 /// Rows of typed cells with named columns, printed as a table or as JSON objects.
@@ -36,7 +37,7 @@ impl Table {
 fn cell(value: &Value) -> String {
     match value {
         Value::Null => "-".to_owned(),
-        Value::String(text) => sanitize(text),
+        Value::String(text) => printable(text),
         Value::Array(values) => values.iter().map(cell).collect::<Vec<_>>().join(","),
         other => other.to_string(),
     }
@@ -56,23 +57,9 @@ fn print_aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Escapes control characters, as in `\n` and `\u{1b}`, so that client-chosen names such as group
-/// ids cannot inject terminal escape sequences or reverse the direction of the text.
-pub(crate) fn sanitize(text: &str) -> String {
-    let mut escaped = String::new();
-    for c in text.chars() {
-        if c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
-            escaped.extend(c.escape_default());
-        } else {
-            escaped.push(c);
-        }
-    }
-    escaped
-}
-
 /// Prints a warning on standard error.
 pub(crate) fn warn(text: &str) {
-    eprintln!("klamm: {}", sanitize(text));
+    eprintln!("klamm: {}", printable(text));
 }
 
 /// Prints one line.
@@ -94,7 +81,7 @@ pub(crate) fn report_deletion(
         let error = result.as_ref().err().map(|error| format!("{error:#}"));
         line(&serde_json::json!({ kind: name, "deleted": error.is_none(), "error": error }).to_string())?;
     } else if result.is_ok() {
-        line(&format!("deleted {}", sanitize(name)))?;
+        line(&format!("deleted {}", printable(name)))?;
     }
     result.map_err(|error| error.context(format!("{kind} {name}")))
 }

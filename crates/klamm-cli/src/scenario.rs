@@ -5,6 +5,7 @@ mod html_report;
 pub(crate) mod included;
 mod live_cluster;
 mod new;
+mod progress;
 
 use std::fs;
 use std::io::{BufWriter, Read as _, Write as _};
@@ -15,21 +16,21 @@ use clap::Subcommand;
 use klamm_common::trace::phrases::count;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
-use klamm_scenario::{Options, ScenarioErrors, StateDetail};
+use klamm_scenario::{Options, ScenarioErrors, StateDetail, run_with_progress};
 use klamm_server::RemoteControlClient;
 use klamm_sorted::DynSort as _;
 
 use klamm_scenario_live::{LockstepBackend, RemoteBackend};
 
+use self::html_report::HtmlReport;
 use crate::client::{ClientSecurityConfig, security};
-use crate::errors::UsageError;
 use crate::help::{Group, HelpLayout as _};
 use crate::output;
 
 /// Exit code for an invalid file, in which case nothing was run.
 pub(crate) const EXIT_INVALID: u8 = 2;
 /// The limit on the cluster states of one run in a JSON or HTML report.
-const MAX_REPORT_MIB: usize = 256;
+pub(crate) const MAX_REPORT_MIB: usize = 256;
 
 #[derive(clap::Args)]
 #[command(about = "Run, check and create scenario files, which script a cluster and its expected behavior")]
@@ -318,7 +319,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
     let is_single_run = files.len() == 1 && run.repeat == 1;
     let mut failed = 0_usize;
     let mut runs = 0_usize;
-    let mut all_reports = Vec::new();
+    let mut html = run.html.as_deref().map(|path| HtmlReport::start(path, run, &files)).transpose()?;
     let states: StateDetail = match run.json || run.html.is_some() {
         true => StateDetail::FullUpTo { mib: MAX_REPORT_MIB },
         false => StateDetail::Abbreviated,
@@ -332,18 +333,20 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                 None => (round > 0).then_some(round),
             };
             let options = Options { seed, vary: seed.is_some(), states };
-            let reports = match (&run.bootstrap, &run.control) {
-                (Some(_), Some(scenario_server)) => klamm_scenario::run_in(name, text, options, |setting| {
-                    LockstepBackend::connect(scenario_server, setting)
-                }),
-                (Some(bootstrap), None) => klamm_scenario::run_in(name, text, options, |_| {
+            let reports = progress::shown(|progress| match (&run.bootstrap, &run.control) {
+                (Some(_), Some(scenario_server)) => {
+                    run_with_progress(name, text, options, progress, |setting| {
+                        LockstepBackend::connect(scenario_server, setting)
+                    })
+                }
+                (Some(bootstrap), None) => run_with_progress(name, text, options, progress, |_| {
                     RemoteBackend::open(&crate::client::without_listener_names(bootstrap), &security)
                 }),
                 (None, _) if run.live => {
-                    klamm_scenario::run_in(name, text, options, LockstepBackend::in_process)
+                    run_with_progress(name, text, options, progress, LockstepBackend::in_process)
                 }
-                (None, _) => klamm_scenario::run(name, text, options),
-            };
+                (None, _) => run_with_progress(name, text, options, progress, |setup| Ok(setup.simulate())),
+            });
             let reports = match reports {
                 Ok(reports) => reports,
                 Err(diagnostics) => {
@@ -371,18 +374,16 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                     print_line(&text::summary(report, style))?;
                 }
             }
-            if run.html.is_some() {
-                all_reports.extend(reports);
+            if let Some(html) = &mut html {
+                html.add(&reports)?;
             }
         }
     }
     if let Some(stream) = stream {
         stream.finish(None)?;
     }
-    if let Some(path) = &run.html {
-        fs::write(path, html_report::render(run, &files, &all_reports)?).map_err(|error| {
-            UsageError(format!("cannot write the HTML report to {}: {error}", path.display()))
-        })?;
+    if let Some(html) = html {
+        html.finish()?;
     }
     if !run.json && !is_single_run {
         print_line(&format!("{}: {} passed, {failed} failed", count(runs, "run"), runs - failed))?;

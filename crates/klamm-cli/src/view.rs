@@ -11,12 +11,13 @@ use std::process::ExitCode;
 
 use klamm_report::{Page, PageError, StartData, TestReport};
 use klamm_scenario::report::json;
-use klamm_scenario::{Options, ScenarioErrors};
+use klamm_scenario::{Options, ScenarioErrors, StateDetail};
 use klamm_world::recording::RecordingReader;
 use serde_json::Value;
 
 use crate::errors::UsageError;
 use crate::help::HelpLayout as _;
+use crate::scenario::MAX_REPORT_MIB;
 use crate::trace::file::{self, is_recording, is_trace};
 use crate::{browser, output, scenario};
 
@@ -120,13 +121,21 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
 }
 
 /// Embeds a scenario for the engine to run or, without the engine, the results of running it here.
-fn render_scenario(web_ui: &Page, name: &str, text: &str) -> Result<String, UsageError> {
+fn render_scenario(web_ui: &Page, name: &str, text: &str) -> anyhow::Result<String> {
     if web_ui.has_engine() {
         return Ok(web_ui.render(&StartData::Text { name, text }));
     }
-    let runs = klamm_scenario::run(name, text, Options::default());
-    let runs = runs.map_err(|diagnostics| UsageError(diagnostics.to_string()))?;
-    Ok(web_ui.render(&StartData::Reports { reports: &json::render(&runs) }))
+    let options = Options { states: StateDetail::FullUpTo { mib: MAX_REPORT_MIB }, ..Options::default() };
+    let runs = klamm_scenario::run(name, text, options).map_err(|errors| UsageError(errors.to_string()))?;
+    let mut reports: Vec<u8> = Vec::new();
+    let mut stream = json::Stream::start(&mut reports)?;
+    for run in runs {
+        stream.write_run(&run)?;
+    }
+    stream.finish(None)?;
+    let mut html: Vec<u8> = Vec::new();
+    web_ui.write_reports(&reports[..], &mut html)?;
+    Ok(String::from_utf8(html)?)
 }
 
 /// Writes the HTML to a temporary file that is not deleted, because the browser reads it after

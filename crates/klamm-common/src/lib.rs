@@ -22,6 +22,7 @@ pub mod legacy_behavior;
 mod nearest;
 mod opaque_box;
 mod principal;
+mod printable;
 mod rate;
 mod request;
 pub mod rng;
@@ -46,6 +47,8 @@ pub use java_hash::java_hash_code;
 pub use legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 pub use nearest::{describe_unknown_name, nearest};
 pub use principal::Principal;
+#[doc(hidden)]
+pub use printable::{printable, printable_lines};
 pub use rate::Rate;
 pub use request::RequestContext;
 pub use rng::Rng;

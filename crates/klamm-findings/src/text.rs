@@ -1,5 +1,6 @@
 //! Formatting of records, offsets and counts.
 
+pub(crate) use klamm_common::printable;
 use klamm_common::trace::phrases::List;
 pub(crate) use klamm_common::trace::phrases::count;
 
@@ -11,19 +12,6 @@ const MAX_CHARS: usize = 80;
 const MAX_BYTES: usize = 16;
 /// The maximum number of offset ranges in a message.
 const MAX_RANGES: usize = 4;
-
-/// Escapes control characters, so that user text cannot add lines or terminal commands.
-pub(crate) fn printable(text: &str) -> String {
-    let mut escaped = String::with_capacity(text.len());
-    for character in text.chars() {
-        if character.is_control() || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
-            escaped.extend(character.escape_default());
-        } else {
-            escaped.push(character);
-        }
-    }
-    escaped
-}
 
 /// The part of a record that a finding shows. Every record has one and few are ever shown, so it
 /// is formatted only on demand.

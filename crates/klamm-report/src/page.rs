@@ -1,6 +1,6 @@
 //! Loads the web UI's HTML file, and fills its placeholders.
 
-use std::io::{Read as _, Write as _};
+use std::io::{BufRead as _, Read as _, Write as _};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::{env, fmt, fs, io};
@@ -25,6 +25,9 @@ const PAGE_VAR: &str = "KLAMM_PAGE";
 
 /// The start of the element that has the start data. It contains `null` until it is filled.
 pub(crate) const START_TAG: &str = r#"<script type="application/json" id="start">"#;
+/// `</script` would end that element, and `<!--` start a comment in it. In JSON, `<` can only occur
+/// inside strings, where it can be escaped.
+const ESCAPED_BRACKET: &str = "\\u003c";
 /// The comments before and after the engine's elements.
 const ENGINE_MARKERS: [&str; 2] = ["<!--engine-->", "<!--/engine-->"];
 
@@ -125,6 +128,32 @@ impl Page {
         self.fill(start, "")
     }
 
+    /// Writes the HTML of [`StartData::Reports`], without holding the JSON of `reports` in memory.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the reader or the writer.
+    #[doc(hidden)]
+    pub fn write_reports(&self, reports: impl io::Read, out: &mut impl io::Write) -> io::Result<()> {
+        let (before, after) = self.0.split_once(&start_element("null")).unwrap_or((&self.0, ""));
+        write!(out, r#"{before}{START_TAG}{{"engine":"reports","reports":"#)?;
+        let mut reports = io::BufReader::new(reports);
+        loop {
+            let chunk = reports.fill_buf()?;
+            if chunk.is_empty() {
+                return write!(out, "}}</script>{after}");
+            }
+            for (index, part) in chunk.split(|byte| *byte == b'<').enumerate() {
+                if index > 0 {
+                    out.write_all(ESCAPED_BRACKET.as_bytes())?;
+                }
+                out.write_all(part)?;
+            }
+            let length = chunk.len();
+            reports.consume(length);
+        }
+    }
+
     /// Replays a test's recording, and returns its HTML report.
     ///
     /// # Errors
@@ -140,9 +169,7 @@ impl Page {
     /// shows the start data before it has parsed them.
     fn fill(&self, start: &impl Serialize, parts: &str) -> String {
         let json = serde_json::to_string(start).expect("the start data has only maps with string keys");
-        // `</script` would end the element, and `<!--` start a comment in it. In JSON, `<` can only
-        // occur inside strings, where it can be escaped.
-        let element = start_element(&json.replace('<', "\\u003c"));
+        let element = start_element(&json.replace('<', ESCAPED_BRACKET));
         let (body, end) = self.0.split_at(self.0.rfind("</body>").unwrap_or(self.0.len()));
         [&body.replacen(&start_element("null"), &element, 1), parts, end].concat()
     }
@@ -190,6 +217,14 @@ mod tests {
         let html = page("").render(&StartData::Text { name: "a \"b\"", text: "</script>\n<!--engine-->" });
         let json = r#"{"engine":"text","name":"a \"b\"","text":"\u003c/script>\n\u003c!--engine-->"}"#;
         assert_eq!(html, format!("{START_TAG}{json}</script><!--engine--><!--/engine--></body>"));
+    }
+
+    #[test]
+    fn streamed_reports_are_the_rendered_ones() {
+        let reports = serde_json::json!({ "runs": ["</script><!--".repeat(2_000)] });
+        let mut html = Vec::new();
+        page("").write_reports(reports.to_string().as_bytes(), &mut html).unwrap();
+        assert!(html == page("").render(&StartData::Reports { reports: &reports }).as_bytes());
     }
 
     #[test]

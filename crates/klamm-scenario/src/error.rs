@@ -140,6 +140,10 @@ impl ScenarioErrors {
 
     /// Renders all errors with their source lines, in color if `colour` is set.
     pub fn render(&self, colour: bool) -> String {
+        crate::report::text::escaped(colour, |colour| self.render_unescaped(colour))
+    }
+
+    fn render_unescaped(&self, colour: bool) -> String {
         let theme = if colour {
             miette::GraphicalTheme::unicode()
         } else {

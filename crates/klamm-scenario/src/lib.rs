@@ -25,6 +25,8 @@ pub use error::{ScenarioError, ScenarioErrors};
 pub use line::{Line, Scenario, Span, Spanned, Value};
 pub use plan::{ApplicationSpec, ClusterSpec};
 pub use report::Report;
+#[doc(hidden)]
+pub use run::Progress;
 pub use run::analyzed::{AnalyzedRun, FailedStep, run_analyzed};
 pub use run::{
     Ending, IncrementalRunner, OpenError, OpenOptions, Options, PartialReports, Played, Requirement,
@@ -67,9 +69,25 @@ pub fn run_in<T: backend::Backend>(
     options: Options,
     open: impl FnMut(&RunSetup<'_>) -> Result<T, String>,
 ) -> Result<Vec<Report>, ScenarioErrors> {
+    run_with_progress(name, text, options, &std::sync::Arc::default(), open)
+}
+
+/// Like [`run_in`], and keeps `progress` up to date.
+///
+/// # Errors
+///
+/// Returns the errors of [`run_in`].
+#[doc(hidden)]
+pub fn run_with_progress<T: backend::Backend>(
+    name: &str,
+    text: &str,
+    options: Options,
+    progress: &std::sync::Arc<Progress>,
+    open: impl FnMut(&RunSetup<'_>) -> Result<T, String>,
+) -> Result<Vec<Report>, ScenarioErrors> {
     let scenario = parse(name, text)?;
     let plan = plan::plan(name, text, &scenario)?;
-    run::run_in(name, text, &plan, options, open)
+    run::run_in(name, text, &plan, options, progress, open)
 }
 
 /// Runs a scenario once for each Kafka version and variant that it lists.
@@ -79,7 +97,5 @@ pub fn run_in<T: backend::Backend>(
 /// Returns all errors in the scenario. In that case nothing was run. Also returns an error if a
 /// run exceeds [`StateDetail::FullUpTo`].
 pub fn run(name: &str, text: &str, options: Options) -> Result<Vec<Report>, ScenarioErrors> {
-    let scenario = parse(name, text)?;
-    let plan = plan::plan(name, text, &scenario)?;
-    run::run(name, text, &plan, options)
+    run_in(name, text, options, |setup| Ok(setup.simulate()))
 }

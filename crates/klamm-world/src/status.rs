@@ -525,7 +525,7 @@ impl fmt::Display for ClusterStatus {
             writeln!(f, "{partition}: {status}")?;
         }
         for (id, status) in &self.groups {
-            writeln!(f, "group {id}: {status}")?;
+            writeln!(f, "{}", klamm_common::printable(&format!("group {id}: {status}")))?;
         }
         Ok(())
     }

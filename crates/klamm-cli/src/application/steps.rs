@@ -12,7 +12,6 @@ use klamm_server::Server;
 use klamm_world::wait::partitions_of;
 use klamm_world::{Command, World};
 
-use crate::output::sanitize;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The time in which the controller replaces a crashed leader, and a follower rejoins its ISR.
@@ -101,5 +100,5 @@ pub(crate) fn outage(world: &World) -> Option<String> {
 
 /// Returns the lines for a step, which are safe to print.
 pub(crate) fn format_step(entry: TimelineEntry) -> String {
-    text::entries(&[entry]).lines().map(|line| sanitize(line) + "\n").collect()
+    text::entries(&[entry])
 }

@@ -9,7 +9,7 @@ use minreq::{Method, Request};
 use serde_json::Value;
 
 use crate::errors::UsageError;
-use crate::output::{self, sanitize};
+use crate::output::{self, printable};
 
 const URL_VARIABLE: &str = "KLAMM_HTTP_URL";
 
@@ -92,7 +92,7 @@ impl Response {
 /// Prints a string of a response, or the `text` of an object.
 fn print_text(indent: &str, value: &Value) -> anyhow::Result<()> {
     let text = value.as_str().or_else(|| value["text"].as_str()).unwrap_or_default();
-    text.lines().try_for_each(|line| output::line(&format!("{indent}{}", sanitize(line))))
+    text.lines().try_for_each(|line| output::line(&format!("{indent}{}", printable(line))))
 }
 
 fn elements(array: &Value) -> &[Value] {

@@ -9,7 +9,7 @@ use minreq::Method;
 use super::{ControlApi, Response, elements, print_text};
 use crate::errors::UsageError;
 use crate::help::HelpLayout as _;
-use crate::output::{self, sanitize};
+use crate::output::{self, printable};
 
 /// Run steps of the scenario language on a running cluster
 ///
@@ -32,7 +32,7 @@ pub(crate) fn run(Arguments { steps, api }: &Arguments) -> anyhow::Result<ExitCo
     // A step can wait for any time.
     let outcome = match api.send(Method::Post, "/v1/steps", &steps.join("\n"), None)? {
         Response::Error { code, message } if code == "INVALID_STEPS" => {
-            message.lines().for_each(|line| eprintln!("{}", sanitize(line)));
+            message.lines().for_each(|line| eprintln!("{}", printable(line)));
             return Err(invalid_steps(steps, api).into());
         }
         response => response.into_result()?,
@@ -61,7 +61,7 @@ fn invalid_steps(arguments: &[String], api: &ControlApi) -> UsageError {
         command.extend(api.json.then(|| "--json".to_owned()));
         command.extend(steps.iter().map(|step| quote(step)));
         message +=
-            &format!("; each argument is one step, so put it in quotes: {}", sanitize(&command.join(" ")));
+            &format!("; each argument is one step, so put it in quotes: {}", printable(&command.join(" ")));
     }
     UsageError(message)
 }

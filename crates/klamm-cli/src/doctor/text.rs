@@ -8,7 +8,7 @@ use klamm_doctor::{Finding, Level, Severity};
 use klamm_sorted::SortedMap;
 
 use super::Diagnosis;
-use crate::output::sanitize;
+use crate::output::printable;
 
 /// Maximum number of partitions, brokers or groups listed per finding. `--json` lists all of them.
 const MAX_SUBJECTS: usize = 5;
@@ -47,10 +47,10 @@ fn write_finding(text: &mut String, finding: &Finding, paint: Paint) {
     let since = finding.since.and_then(age).map_or_else(String::new, |age| format!(", for {age}"));
     let _ = writeln!(text, "{}  {}{since}", paint.bold(Some(finding.severity), &severity), finding.title);
     let shown = finding.subjects.iter().take(MAX_SUBJECTS);
-    let width = shown.clone().map(|subject| sanitize(&subject.name).chars().count()).max().unwrap_or(0);
+    let width = shown.clone().map(|subject| printable(&subject.name).chars().count()).max().unwrap_or(0);
     for subject in shown {
-        let name = sanitize(&subject.name);
-        let _ = writeln!(text, "  {name:width$}  {}", sanitize(&subject.detail));
+        let name = printable(&subject.name);
+        let _ = writeln!(text, "  {name:width$}  {}", printable(&subject.detail));
     }
     if let Some(more @ 1..) = finding.subjects.len().checked_sub(MAX_SUBJECTS) {
         let _ = writeln!(text, "  and {more} more (use --json to list all)");
@@ -79,7 +79,7 @@ fn write_gaps(text: &mut String, gaps: &[Gap]) {
         let more = what.len().saturating_sub(MAX_SUBJECTS);
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
         let shown = what[..what.len().min(MAX_SUBJECTS)].join(", ");
-        write_wrapped(text, &sanitize(&format!("{shown}{more}: {reason}")));
+        write_wrapped(text, &printable(&format!("{shown}{more}: {reason}")));
     }
 }
 

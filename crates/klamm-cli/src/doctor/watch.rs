@@ -10,7 +10,7 @@ use klamm_doctor::findings::Area;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::{Diagnosis, text};
-use crate::output::{line, sanitize, warn};
+use crate::output::{line, printable, warn};
 
 /// Moves the cursor to the top left and clears the screen.
 const CLEAR: &str = "\x1b[H\x1b[J";
@@ -76,7 +76,7 @@ fn summarize(diagnosis: &Diagnosis, previous: &Summary) -> Summary {
         summary.insert((area, "incomplete"), format!("incomplete: some checks of {area} could not run"));
     }
     for finding in &diagnosis.findings {
-        let subjects: Vec<_> = finding.subjects.iter().map(|subject| sanitize(&subject.name)).collect();
+        let subjects: Vec<_> = finding.subjects.iter().map(|subject| printable(&subject.name)).collect();
         let text = format!("{}: {}: {}", finding.severity, finding.title, subjects.join(", "));
         summary.insert((finding.area, finding.kind), text);
     }

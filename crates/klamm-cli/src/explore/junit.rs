@@ -2,7 +2,7 @@
 
 use klamm_explore::{Summary, Test, Trial, Verdict, text};
 
-use crate::output::sanitize;
+use crate::output::printable;
 
 pub(super) fn render(summary: &Summary<'_>) -> String {
     let tried = summary.trials().map(|(test, trial)| {
@@ -84,6 +84,6 @@ fn skip(reason: &str) -> String {
 /// Escapes text for an element or an attribute. XML allows neither control characters nor U+FFFE
 /// and U+FFFF.
 fn escape(text: &str) -> String {
-    let text = sanitize(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
+    let text = printable(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

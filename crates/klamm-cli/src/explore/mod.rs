@@ -15,7 +15,7 @@ use klamm_explore_plan::Plan;
 use serde_json::{Value, json};
 
 use crate::errors;
-use crate::output::{self, sanitize};
+use crate::output::{self, printable};
 
 mod arguments;
 mod checks;
@@ -216,5 +216,5 @@ fn replay(
 
 /// Joins lines that contain names and messages from the test, so that they are safe to print.
 fn join(lines: &[impl ToString]) -> String {
-    lines.iter().map(|line| sanitize(&line.to_string())).collect::<Vec<_>>().join("\n")
+    lines.iter().map(|line| printable(&line.to_string())).collect::<Vec<_>>().join("\n")
 }

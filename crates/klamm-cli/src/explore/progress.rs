@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use klamm_explore::{Event, Line, Style, text};
 
 use super::terminal::{NOTE, Terminal, shorten_names};
-use crate::output::sanitize;
+use crate::output::printable;
 
 const BAR_WIDTH: usize = 16;
 /// The time between two updates of the bar's elapsed time.
@@ -149,7 +149,7 @@ impl State {
             let rest = format!(
                 " [{:BAR_WIDTH$}] {}",
                 "=".repeat(BAR_WIDTH * done / total),
-                shorten_names(&sanitize(&status))
+                shorten_names(&printable(&status))
             );
             // The last column stays free, and the ellipsis takes one.
             let width = terminal.width - label.len() - 2;
@@ -179,5 +179,5 @@ fn write(text: &str) {
 
 /// Prints a line to stderr, ignoring a closed pipe.
 pub(super) fn note(text: &str) {
-    write(&format!("klamm: {}\n", sanitize(text)));
+    write(&format!("klamm: {}\n", printable(text)));
 }

@@ -7,7 +7,7 @@ use anstyle::{AnsiColor, Style as Ansi};
 use klamm_explore::{Line, Style};
 use regex::Regex;
 
-use crate::output::{has_colours, sanitize};
+use crate::output::{has_colours, printable};
 
 /// The width of a terminal that does not report one, and the least that text is wrapped to.
 const DEFAULT_WIDTH: usize = 80;
@@ -56,7 +56,7 @@ impl Terminal {
     }
 
     fn rows(self, line: &Line) -> Vec<String> {
-        let (label, text) = (sanitize(&line.label), sanitize(&line.text));
+        let (label, text) = (printable(&line.label), printable(&line.text));
         let label_width = label.chars().count();
         let hanging = line.indent + if label_width <= MAX_HANGING_LABEL { label_width } else { 2 };
         let mut rows = match line.style {
@@ -94,7 +94,7 @@ impl Terminal {
 pub(super) fn plain(lines: &[Line]) -> String {
     let mut rows = Vec::new();
     for line in lines {
-        let row = sanitize(&line.to_string());
+        let row = printable(&line.to_string());
         rows.push(if line.style == Style::Verbatim { row } else { shorten_names(&row) });
     }
     rows.join("\n")

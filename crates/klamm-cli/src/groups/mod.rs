@@ -141,7 +141,7 @@ fn describe(cluster: &mut Cluster, name: &str, json: bool) -> anyhow::Result<()>
         format!(", group epoch {epoch}, assignment epoch {target}, {}", group.assignor_name)
     });
     let summary = format!("{name}: {kind}, {state}, {members} members{epochs}, coordinator {coordinator}");
-    output::line(&output::sanitize(&summary))?;
+    output::line(&output::printable(&summary))?;
     table.print(false)
 }
 

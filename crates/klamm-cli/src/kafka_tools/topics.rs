@@ -100,7 +100,7 @@ pub(super) fn run(arguments: Arguments, session: &mut Session<'_>) -> anyhow::Re
         // Scripts look for the broker's message in the standard output.
         let message = describe_without_code(error);
         let _ =
-            session.line(&format!("Error while executing topic command : {}", output::sanitize(&message)));
+            session.line(&format!("Error while executing topic command : {}", output::printable(&message)));
     })
 }
 

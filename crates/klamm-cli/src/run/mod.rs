@@ -137,5 +137,5 @@ fn run_command(job: &Job, execution: &mut Execution, first_seed: u64) -> anyhow:
 /// Prints a line to stderr. A closed pipe or terminal must not change the exit code, so errors are
 /// ignored.
 fn note(text: &str) {
-    let _ = writeln!(std::io::stderr(), "klamm: {}", output::sanitize(text));
+    let _ = writeln!(std::io::stderr(), "klamm: {}", output::printable(text));
 }

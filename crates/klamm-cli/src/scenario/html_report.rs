@@ -1,5 +1,9 @@
 //! The HTML report of `klamm scenario run --html`.
 
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Seek as _, Write as _};
+use std::path::Path;
+
 use klamm_report::{Page, StartData};
 use klamm_scenario::report::json;
 use klamm_scenario::{Report, syntax};
@@ -7,18 +11,79 @@ use klamm_scenario::{Report, syntax};
 use super::{NamedText, Run};
 use crate::errors::UsageError;
 
-/// Renders the HTML report for the runs of `files`.
-pub(super) fn render(run: &Run, files: &[NamedText], reports: &[Report]) -> Result<String, UsageError> {
-    let page = Page::load().map_err(|error| UsageError(error.to_string()))?;
-    Ok(match files {
-        // The engine runs the source again. It is embedded only if it contains no passwords.
-        [(name, text)]
-            if page.has_engine() && run.is_reproducible_from_source() && !syntax::has_secrets(text) =>
-        {
-            page.render(&StartData::Text { name, text })
+/// A report whose runs are added one at a time.
+pub(super) struct HtmlReport<'a> {
+    path: &'a Path,
+    page: Page,
+    content: Content<'a>,
+}
+
+enum Content<'a> {
+    /// A scenario that the page's engine runs again.
+    Source(&'a NamedText),
+    /// The runs wait in a temporary file, so that an error leaves an earlier report unchanged.
+    Runs { stream: json::Stream<BufWriter<File>>, file: File },
+}
+
+impl<'a> HtmlReport<'a> {
+    pub(super) fn start(path: &'a Path, run: &Run, files: &'a [NamedText]) -> Result<Self, UsageError> {
+        let page = Page::load().map_err(|error| UsageError(error.to_string()))?;
+        let content = match files {
+            // The source is embedded only if it contains no passwords.
+            [file]
+                if page.has_engine()
+                    && run.is_reproducible_from_source()
+                    && !syntax::has_secrets(&file.1) =>
+            {
+                Content::Source(file)
+            }
+            _ => Content::for_runs().map_err(|error| temporary_file_error(&error))?,
+        };
+        Ok(Self { path, page, content })
+    }
+
+    pub(super) fn add(&mut self, reports: &[Report]) -> Result<(), UsageError> {
+        if let Content::Runs { stream, .. } = &mut self.content {
+            for report in reports {
+                stream.write_run(report).map_err(|error| temporary_file_error(&error))?;
+            }
         }
-        _ => page.render(&StartData::Reports { reports: &json::render(reports) }),
-    })
+        Ok(())
+    }
+
+    pub(super) fn finish(self) -> Result<(), UsageError> {
+        let Self { path, page, content } = self;
+        let written = match content {
+            Content::Source((name, text)) => fs::write(path, page.render(&StartData::Text { name, text })),
+            Content::Runs { stream, mut file } => {
+                stream
+                    .finish(None)
+                    .and_then(|()| file.rewind())
+                    .map_err(|error| temporary_file_error(&error))?;
+                File::create(path).map(BufWriter::new).and_then(|mut out| {
+                    page.write_reports(&mut file, &mut out)?;
+                    out.flush()
+                })
+            }
+        };
+        written.map_err(|error| {
+            UsageError(format!("cannot write the HTML report to {}: {error}", path.display()))
+        })
+    }
+}
+
+impl Content<'_> {
+    fn for_runs() -> io::Result<Self> {
+        let file = tempfile::tempfile()?;
+        Ok(Self::Runs { stream: json::Stream::start(BufWriter::new(file.try_clone()?))?, file })
+    }
+}
+
+fn temporary_file_error(error: &io::Error) -> UsageError {
+    UsageError(format!(
+        "cannot write the runs of the HTML report to a file in {}: {error}; set TMPDIR to another directory",
+        std::env::temp_dir().display()
+    ))
 }
 
 impl Run {

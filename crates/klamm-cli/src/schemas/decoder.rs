@@ -47,7 +47,7 @@ impl fmt::Display for Decoded<'_> {
             Err(reason) => {
                 f.write_str("0x")?;
                 self.bytes.iter().try_for_each(|byte| write!(f, "{byte:02x}"))?;
-                write!(f, " ({})", output::sanitize(reason))
+                write!(f, " ({})", output::printable(reason))
             }
         }
     }

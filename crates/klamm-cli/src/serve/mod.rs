@@ -94,7 +94,7 @@ fn spawn_trace_writer(
                 }
             };
             if print {
-                writeln!(std::io::stderr(), "{event:#}")?;
+                writeln!(std::io::stderr(), "{}", klamm_common::printable(&format!("{event:#}")))?;
             }
             if let Some(file) = &mut file {
                 file.event(&event)?;

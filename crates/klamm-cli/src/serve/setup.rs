@@ -9,7 +9,7 @@ use klamm_server::{Setup, TopicSpec};
 use klamm_wire::ErrorCode;
 
 use crate::kafka_tools::{MissingTopic, run_in_process};
-use crate::output::sanitize;
+use crate::output::printable;
 
 /// Returns the setting that runs `scripts`, and then creates those of `topics` that are missing.
 /// `source` names the compose file in warnings.
@@ -43,7 +43,7 @@ pub(super) fn from_scripts(source: String, scripts: Vec<Script>, topics: Vec<Top
         }
         // A reset would repeat them.
         if !has_warned.swap(true, Ordering::Relaxed) {
-            warnings.iter().for_each(|warning| tracing::warn!("{source}: {}", sanitize(warning)));
+            warnings.iter().for_each(|warning| tracing::warn!("{source}: {}", printable(warning)));
         }
         Ok(())
     }))

@@ -16,7 +16,7 @@ impl StartupWarnings {
     pub(super) fn install(notes: Vec<String>) -> Arc<Self> {
         for note in &notes {
             // Ignore errors: stderr may be closed.
-            let _ = writeln!(io::stderr(), "klamm: {note}");
+            let _ = writeln!(io::stderr(), "klamm: {}", klamm_common::printable_lines(&note.to_string()));
         }
         let warnings = Arc::new(Self(Mutex::new(Some(notes))));
         let messages = tracing_subscriber::fmt::layer().without_time().with_level(false).with_target(false);

@@ -5,6 +5,7 @@ pub(crate) mod file;
 use std::io::Write as _;
 use std::path::PathBuf;
 
+use klamm_common::printable;
 use klamm_common::{Timestamp, narrate};
 use klamm_sorted::DynSort as _;
 
@@ -93,7 +94,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.why.is_some() && !arguments.json {
         let scenes: Option<Vec<_>> = shown.iter().map(Entry::scene).collect();
         for sentence in scenes.iter().flat_map(|scenes| narrate(scenes)) {
-            writeln!(stdout, "{sentence}")?;
+            writeln!(stdout, "{}", printable(&sentence))?;
         }
         if scenes.is_some() {
             writeln!(stdout)?;
@@ -103,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         if arguments.json {
             writeln!(stdout, "{}", entry.json())?;
         } else {
-            writeln!(stdout, "{}", entry.line())?;
+            writeln!(stdout, "{}", printable(&entry.line()))?;
         }
     }
     drop(stdout);

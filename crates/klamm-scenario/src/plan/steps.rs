@@ -11,7 +11,7 @@ use crate::error::ScenarioError;
 use crate::line::{Line, Value};
 use crate::step::{AdminOp, Consume, ListOffsets, OffsetSpec, Send, Step, Wait, When};
 use crate::syntax::grammar::{self, Scope};
-use crate::syntax::time::show;
+use crate::syntax::time::{MAX_ELAPSED, show};
 
 const MAX_RECORDS: i64 = 100_000;
 
@@ -44,6 +44,16 @@ impl Planner<'_> {
         };
         let text: String = line.redacted() + &self.repeats.comment();
         self.run.steps.push(PlannedStep { step, text, block, span: line.span });
+    }
+
+    /// Notes the time after a step, and rejects the first step that passes the end of the clock.
+    fn advance_to(&mut self, elapsed: Duration, line: &Line) {
+        if elapsed > MAX_ELAPSED && self.elapsed <= MAX_ELAPSED {
+            let message = format!("the scenario advances beyond the clock's range of {}", show(MAX_ELAPSED));
+            let error = ScenarioError::new(message, line.span, "this step passes it");
+            self.diagnostics.push(error.help("advance by less, or split the scenario into several files"));
+        }
+        self.elapsed = elapsed;
     }
 
     /// Checks that header lines come before the first step.
@@ -113,7 +123,7 @@ impl Planner<'_> {
             "load" => self.load(line)?,
             "end-load" => self.end_load(line)?,
             "advance" => {
-                self.elapsed = self.elapsed.saturating_add(time(line));
+                self.advance_to(self.elapsed.saturating_add(time(line)), line);
                 Step::Advance(time(line))
             }
             "at" => {
@@ -122,7 +132,7 @@ impl Planner<'_> {
                         format!("at least {} has already elapsed at this point", show(self.elapsed));
                     self.report_error(message, line.args.first()?.span, "this time is in the past");
                 }
-                self.elapsed = self.elapsed.max(time(line));
+                self.advance_to(self.elapsed.max(time(line)), line);
                 self.push(line, Step::AdvanceTo(time(line)));
                 self.steps(&line.block);
                 return None;

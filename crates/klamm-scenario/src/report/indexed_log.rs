@@ -73,6 +73,13 @@ impl IndexedLog {
         self.lengths.drain(..count);
     }
 
+    /// Deletes the records from an offset on.
+    pub(crate) fn truncate(&mut self, offset: i64) {
+        let count: usize = self.count_before(offset);
+        self.records.truncate(count);
+        self.lengths.truncate(count);
+    }
+
     /// Renders the log as `offset:value` pairs, for example `0..9:r0..r9 10:a ┊ [epoch 1] 11:b`.
     /// The `┊` marks the high watermark. A label precedes the first record of each leader epoch
     /// after 0. The start of a long log is abbreviated to offsets: `0..99:…`.
@@ -102,7 +109,7 @@ impl IndexedLog {
         if committed == self.records.len() {
             out.push_str("┊ ");
         }
-        out
+        klamm_common::printable(&out)
     }
 
     /// Returns the items of the outline, latest first. The first `committed` records are below the

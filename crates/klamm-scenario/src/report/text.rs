@@ -6,8 +6,8 @@ mod summary;
 
 use std::fmt::Write as _;
 
-use klamm_common::TopicPartition;
 use klamm_common::trace::importance::importance;
+use klamm_common::{TopicPartition, printable, printable_lines};
 use klamm_sorted::DynSort as _;
 
 use self::state::KnownState;
@@ -40,8 +40,20 @@ impl Style {
     }
 }
 
+/// Renders a text with its control characters escaped. A text that has any gets no colors, whose
+/// codes could not be told apart from them.
+pub(crate) fn escaped(colour: bool, render: impl Fn(bool) -> String) -> String {
+    let plain: String = render(false);
+    let escaped: String = printable_lines(&plain);
+    if colour && escaped == plain { render(true) } else { escaped }
+}
+
 /// Renders a whole run.
 pub fn render(report: &Report, style: Style) -> String {
+    escaped(style.colour, |colour| render_all(report, Style { colour, ..style }))
+}
+
+fn render_all(report: &Report, style: Style) -> String {
     let mut out: String = heading(report, style);
     let mut before = KnownState::default();
     for entry in &report.entries {
@@ -54,6 +66,10 @@ pub fn render(report: &Report, style: Style) -> String {
 
 /// Renders only the failures and the summary of a run.
 pub fn render_quiet(report: &Report, style: Style) -> String {
+    escaped(style.colour, |colour| render_failed(report, Style { colour, ..style }))
+}
+
+fn render_failed(report: &Report, style: Style) -> String {
     let mut out: String = heading(report, style);
     for entry in report.entries.iter().filter(|entry| !entry.failures.is_empty()) {
         render_step(entry, style, &mut out);
@@ -83,7 +99,7 @@ pub fn entries(entries: &[TimelineEntry]) -> String {
         before.update(&entry.state);
         render_entry(entry, &before, Style::default(), &mut out);
     }
-    out
+    printable_lines(&out)
 }
 
 /// Returns the first line of a run: the scenario's id and title, and the run's name.
@@ -91,7 +107,7 @@ fn heading(report: &Report, style: Style) -> String {
     let title = if report.title.is_empty() { String::new() } else { format!(": {}", report.title) };
     let name = report.name();
     let name = if name.is_empty() { String::new() } else { format!(" ({name})") };
-    format!("{}{name}\n", Paint(style.colour).bold(&format!("{}{title}", report.id)))
+    format!("{}{name}\n", Paint(style.colour).bold(&printable(&format!("{}{title}", report.id))))
 }
 
 /// Renders a one-line summary with the verdict.
@@ -99,7 +115,7 @@ pub fn summary(report: &Report, style: Style) -> String {
     let name = report.name();
     let name = if name.is_empty() { String::new() } else { format!(" ({name})") };
     let title = if report.title.is_empty() { String::new() } else { format!(": {}", report.title) };
-    format!("{} {}{name}{title}", verdict(report, Paint(style.colour)), report.id)
+    format!("{} {}", verdict(report, Paint(style.colour)), printable(&format!("{}{name}{title}", report.id)))
 }
 
 fn verdict(report: &Report, paint: Paint) -> String {

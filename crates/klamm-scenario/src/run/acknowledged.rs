@@ -12,6 +12,8 @@ use klamm_world::fault::DiskFault;
 use klamm_world::{Fault, LogRecord, PartitionStatus, ReplicaStatus, World};
 
 use super::fates::NamedRecord;
+use super::rewrites::Rewrites;
+use crate::backend::Backend;
 use crate::report::{AffectedRecords, ChangedRecord, RecordChange, RecordStatus};
 
 /// A record that a producer has sent.
@@ -52,22 +54,37 @@ pub(super) struct AcknowledgedRecords {
 #[derive(Debug, Clone, Default)]
 struct TrackedPartition {
     records: Vec<TrackedRecord>,
-    /// The number of records that were sent with each content.
-    sends: BTreeMap<Content, u32>,
+    sends: BTreeMap<Content, Sends>,
     /// The index in `records` of the latest retried record with each content.
     retried: BTreeMap<Content, usize>,
     /// The number of records that have been checked for a missing topic id.
     identified: usize,
-    compared: Option<Comparison>,
+    /// The latest comparison with each broker that has been the leader.
+    compared: SortedMap<NodeId, Comparison>,
+    /// The number of [`Comparison::log_id`]s that have been assigned.
+    log_ids: u64,
 }
 
-/// The latest comparison of a partition's records with its leader's log.
+/// The records that were sent with one content.
+#[derive(Debug, Clone)]
+struct Sends {
+    count: u32,
+    /// The end offsets before the first send, by [`Comparison::log_id`]. No copy is below them.
+    log_ends: SortedMap<u64, i64>,
+}
+
+/// A comparison of a partition's records with a leader's log.
 #[derive(Debug, Clone, Copy)]
 struct Comparison {
     version: LogVersion,
+    /// An id that stays the same while the log only grows.
+    log_id: u64,
     /// The number of records at that time.
     records: usize,
     log_end: i64,
+    /// The offset below which the log had all these records, or `None` if it lacked one. As long as
+    /// that part is unchanged, the comparison also holds when the broker leads again.
+    has_all_below: Option<i64>,
 }
 
 #[derive(Debug, Clone)]
@@ -113,12 +130,35 @@ pub(super) fn topic_id(world: &World, partition: &TopicPartition) -> Option<Uuid
 }
 
 impl AcknowledgedRecords {
-    /// Tracks an event. An acknowledgement must be passed as soon as its producer has received it.
-    pub(super) fn on_event(&mut self, world: &World, event: RecordEvent) {
+    /// Tracks events. An acknowledgement must be passed as soon as its producer has received it.
+    pub(super) fn on_events(&mut self, backend: &impl Backend, events: Vec<RecordEvent>) {
+        for event in events {
+            backend.with_world(|world| self.on_event(world, event));
+        }
+    }
+
+    /// Drops the comparisons with the parts of logs that a step has rewritten.
+    pub(super) fn forget(&mut self, rewrites: &Rewrites) {
+        for (partition, tracked) in &mut self.partitions {
+            tracked.compared.retain(|broker, compared| {
+                let unchanged: i64 = rewrites.unchanged_below(partition, *broker);
+                if unchanged >= compared.log_end {
+                    return true;
+                }
+                tracked.log_ids += 1;
+                compared.log_id = tracked.log_ids;
+                compared.log_end = unchanged;
+                compared.has_all_below.is_some_and(|end| end <= unchanged)
+            });
+        }
+    }
+
+    fn on_event(&mut self, world: &World, event: RecordEvent) {
         match event {
             RecordEvent::Sent(record) => {
                 let tracked = self.partitions.entry(record.partition).or_default();
-                *tracked.sends.entry(record.content).or_default() += 1;
+                let log_ends = tracked.compared.values().map(|log| (log.log_id, log.log_end)).collect();
+                tracked.sends.entry(record.content).or_insert(Sends { count: 0, log_ends }).count += 1;
             }
             RecordEvent::Acknowledged { record: mut sent, offset } => {
                 sent.topic_id = sent.topic_id.or_else(|| topic_id(world, &sent.partition));
@@ -146,7 +186,7 @@ impl AcknowledgedRecords {
         let Some(tracked) = self.partitions.get(partition) else { return named };
         let log = current_leader(world, partition).map(|(version, status)| LeaderLog {
             status,
-            records: tracked.read_log(world, partition, version.leader, 0),
+            records: tracked.read_log(world, partition, version.leader, 0, None),
         });
         let topic_id = topic_id(world, partition);
         for record in tracked.records.iter().filter(|record| record.sent.topic_id == topic_id) {
@@ -207,25 +247,48 @@ impl TrackedPartition {
             self.identified = self.records.len();
         }
         let Some((version, status)) = current_leader(world, partition) else { return changes };
-        let first: usize = self.first_to_compare(world, partition, version, status.log_end);
-        let comparison = Comparison { version, records: self.records.len(), log_end: status.log_end };
+        let leader = version.leader;
+        let previous: Option<Comparison> =
+            self.compared.remove(&leader).filter(|compared| compared.holds_for(version, status.log_end));
+        let first: usize =
+            previous.map_or(0, |previous| self.first_to_compare(world, partition, previous, status.log_end));
+        self.log_ids += 1;
+        let mut comparison = Comparison {
+            version,
+            log_id: previous.map_or(self.log_ids, |previous| previous.log_id),
+            records: self.records.len(),
+            log_end: status.log_end,
+            has_all_below: previous.map_or(Some(0), |previous| previous.has_all_below),
+        };
         if first == self.records.len() {
-            self.compared = Some(comparison);
+            self.compared.insert(leader, comparison);
             return changes;
         }
-        let leader = version.leader;
-        let log = LeaderLog { status, records: self.read_log(world, partition, leader, first) };
-        self.compared = log.records.is_some().then_some(comparison);
+        let mut log = LeaderLog {
+            status,
+            records: self.read_log(world, partition, leader, first, Some(comparison.log_id)),
+        };
+        let lacks = |record: &TrackedRecord| record.presence_at_offset(&log) == Presence::Missing;
+        if self.records[first..].iter().any(|record| record.was_retried() && lacks(record)) {
+            log.records = self.read_log(world, partition, leader, first, None);
+        }
+        let mut is_final: bool = log.records.is_some();
         for record in
             self.records[first..].iter_mut().filter(|record| record.sent.topic_id == version.topic_id)
         {
             // The copies of records with the same content cannot be attributed.
-            let is_unique = self.sends.get(&record.sent.content) == Some(&1);
+            let is_unique = self.sends.get(&record.sent.content).is_some_and(|sends| sends.count == 1);
+            let is_missing: bool = record.presence_at_offset(&log) == Presence::Missing;
+            let is_settled: bool = !is_missing && !record.is_newer_than(&log);
+            comparison.has_all_below =
+                comparison.has_all_below.filter(|_| is_settled).map(|end| end.max(record.offset + 1));
             let Some((status, changed)) = record.update(&log, is_unique) else { continue };
-            if status == RecordStatus::Restored {
-                // The next comparison looks for the record's copies.
-                self.compared = None;
+            if status != RecordStatus::Duplicated {
+                // The comparisons with other brokers have assumed the former status.
+                self.compared.clear();
             }
+            // The next comparison looks for the copies of a restored record.
+            is_final &= status != RecordStatus::Restored;
             let producer = &record.sent.producer;
             match changes.iter_mut().find(|change| change.status == status && change.producer == *producer) {
                 Some(change) => change.records.push(changed),
@@ -238,6 +301,9 @@ impl TrackedPartition {
                 }),
             }
         }
+        if is_final {
+            self.compared.insert(leader, comparison);
+        }
         changes
     }
 
@@ -247,14 +313,10 @@ impl TrackedPartition {
         &self,
         world: &World,
         partition: &TopicPartition,
-        version: LogVersion,
+        compared: Comparison,
         log_end: i64,
     ) -> usize {
-        let Some(compared) =
-            self.compared.filter(|compared| compared.version == version && compared.log_end <= log_end)
-        else {
-            return 0;
-        };
+        let version: LogVersion = compared.version;
         let mut first: usize = compared.records;
         if self.retried.is_empty() || compared.log_end == log_end {
             return first;
@@ -279,30 +341,49 @@ impl TrackedPartition {
         first
     }
 
-    /// Reads the part of a leader's log that can contain the records from index `first` on.
+    /// Reads the part of a leader's log that can contain the records from index `first` on. With
+    /// a `log_id`, it leaves out what that log already had when the records were sent.
     fn read_log(
         &self,
         world: &World,
         partition: &TopicPartition,
         leader: NodeId,
         first: usize,
+        log_id: Option<u64>,
     ) -> Option<Vec<LogRecord>> {
         if has_disk_fault(world, leader) {
             return None;
         }
         let TopicPartition { topic, partition } = partition;
-        // The copies of a retried record can be at any offset.
         let records: &[TrackedRecord] = &self.records[first..];
-        if records.iter().any(TrackedRecord::was_retried) {
-            return world.records(leader, topic, *partition, 0, usize::MAX);
-        }
         let offsets = || records.iter().map(|record| record.offset);
         let (first, last) = (offsets().min()?, offsets().max()?);
+        // The copies of a retried record can be at any offset that was written after its first send.
+        let first_copy = |record: &TrackedRecord| -> Option<i64> {
+            self.sends.get(&record.sent.content)?.log_ends.get(&log_id?).copied()
+        };
+        let retried = records.iter().filter(|record| record.was_retried());
+        if let Some(from) = retried.map(|record| first_copy(record).unwrap_or(0)).min() {
+            return world.records(leader, topic, *partition, from.min(first), usize::MAX);
+        }
         world.records(leader, topic, *partition, first, usize::try_from(last - first + 1).ok()?)
     }
 }
 
+impl Comparison {
+    /// Returns whether the compared records have the same status in a later version of the log.
+    fn holds_for(&self, version: LogVersion, log_end: i64) -> bool {
+        let is_complete: bool = self.has_all_below.is_some() && self.version.topic_id == version.topic_id;
+        (is_complete || self.version == version) && self.log_end <= log_end
+    }
+}
+
 impl TrackedRecord {
+    /// Returns whether a deposed controller has named a leader from before the acknowledgement.
+    fn is_newer_than(&self, log: &LeaderLog) -> bool {
+        Some(log.status.leader_epoch) < self.max_leader_epoch
+    }
+
     const fn was_retried(&self) -> bool {
         self.sent.attempts.len() > 1
     }
@@ -340,8 +421,7 @@ impl TrackedRecord {
     }
 
     fn presence_at_offset(&self, log: &LeaderLog) -> Presence {
-        // A deposed controller can name a leader from before the acknowledgement.
-        if Some(log.status.leader_epoch) < self.max_leader_epoch {
+        if self.is_newer_than(log) {
             return Presence::Unknown;
         }
         if self.offset >= log.status.log_end {
@@ -424,16 +504,12 @@ fn has_disk_fault(world: &World, broker: NodeId) -> bool {
 
 /// Returns the brokers on which reading the disk could fire a fault, or return corrupt records.
 pub(super) fn brokers_with_disk_faults(world: &World) -> SortedSet<NodeId> {
-    let mut brokers: SortedSet<NodeId> = SortedSet::new();
-    for status in world.faults() {
-        let Fault::Disk { node, fault } = status.fault else { continue };
-        let affects_reads: bool = match fault {
-            DiskFault::BitRot { .. } => true,
-            DiskFault::AtPowerLoss { .. } | DiskFault::Full { .. } => false,
-            _ => status.armed,
-        };
-        if affects_reads {
-            brokers.insert(node);
+    let mut brokers: SortedSet<NodeId> = world.corrupted_nodes().collect();
+    for (_, spec) in world.armed_faults() {
+        if let Some(Fault::Disk { node, fault }) = spec.as_basic()
+            && !matches!(fault, DiskFault::AtPowerLoss { .. } | DiskFault::Full { .. })
+        {
+            brokers.insert(*node);
         }
     }
     brokers

@@ -131,6 +131,7 @@ impl Runner<SimulatedBackend> {
             max_records: self.max_records,
             states: self.states,
             tracked: self.tracked.clone(),
+            progress: std::sync::Arc::default(),
             changes: self.changes.clone(),
         })
     }

@@ -1,5 +1,6 @@
 //! Runs one step, or passes it to the module for its kind.
 
+use klamm_common::Timestamp;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -127,6 +128,12 @@ impl<T: Backend> Runner<T> {
                 }
             }
             Step::KillMember(client) => self.end_member(client),
+            // The planner does not know how much time a session's earlier steps have taken.
+            Step::Advance(time) if now + *time == Timestamp::MAX => {
+                let left = Timestamp::MAX.since(now).as_secs() / 86_400;
+                let actual = format!("only {left} days are left; advance by less, or start a new cluster");
+                return vec![Failure::new("time", "a time within the clock's range", actual)];
+            }
             Step::Advance(time) if self.jump_clock(*time) => {}
             Step::Advance(time) if *time >= SKIP_IDLE_THRESHOLD => self.skip_time(*time),
             Step::Advance(time) => self.run_for(*time),

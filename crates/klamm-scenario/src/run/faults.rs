@@ -16,6 +16,7 @@ pub(super) struct InjectedFault {
     pub(super) id: FaultId,
     name: Option<String>,
     may_not_fire: bool,
+    is_network: bool,
     /// For a link of a `cut` step, the id of the step's first link.
     cut: Option<FaultId>,
     /// The line number of the step.
@@ -75,6 +76,7 @@ impl<T: Backend> Runner<T> {
                 id,
                 name: inject.name.clone(),
                 may_not_fire: inject.may_not_fire,
+                is_network: matches!(basic, Some(Fault::Network(_))),
                 cut: first_id.filter(|_| is_cut),
                 line: self.line,
             });
@@ -104,7 +106,9 @@ impl<T: Backend> Runner<T> {
     fn end_silence(&mut self, node: NodeId) {
         let silence = FaultSpec::from(NetworkFault::silence(node));
         let is_silence = |id: &FaultId| self.status(*id).is_some_and(|it| it.armed && it.spec == silence);
-        if let Some(id) = self.faults.iter().map(|fault| fault.id).find(is_silence) {
+        if let Some(id) =
+            self.faults.iter().filter(|fault| fault.is_network).map(|fault| fault.id).find(is_silence)
+        {
             self.backend.command(Command::Heal(id));
         }
     }

@@ -9,6 +9,7 @@ mod checkpoints;
 mod clock_jump;
 mod consumer;
 mod coordinators;
+mod current_step;
 mod dispatch;
 mod epochs;
 mod fates;
@@ -36,6 +37,7 @@ mod producer;
 mod quorum;
 mod recipes;
 mod result_lines;
+mod rewrites;
 mod session;
 mod settle;
 mod share;
@@ -64,6 +66,7 @@ use self::faults::InjectedFault;
 use self::line_index::LineIndex;
 use self::member::Members;
 use self::producer::Producer;
+use self::rewrites::Rewrites;
 use self::sasl::SaslBackend;
 use self::tracked_state::TrackedState;
 use crate::SuppliedRecords;
@@ -73,6 +76,7 @@ use crate::plan::{ClusterSpec, Plan, PlannedStep, Run};
 use crate::report::{ClientResult, Failure, Report, RequestResult, Summary, TimelineEntry, json};
 use crate::step::{AdminOp, Step, When};
 
+pub use self::current_step::Progress;
 pub use self::incremental::{IncrementalRunner, PartialReports};
 pub use self::open::{OpenError, OpenOptions};
 pub use self::play::{Ending, Played, ShortLoad};
@@ -159,16 +163,12 @@ fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
     }
 }
 
-/// Runs every Kafka version and variant of a plan in simulated time.
-pub(crate) fn run(
-    file: &str,
-    text: &str,
-    plan: &Plan,
-    options: Options,
-) -> Result<Vec<Report>, ScenarioErrors> {
-    run_in(file, text, plan, options, |setup| {
-        Ok(SimulatedBackend::new(setup.cluster, setup.seed, setup.link_delay))
-    })
+impl RunSetup<'_> {
+    /// Creates the cluster in simulated time.
+    #[doc(hidden)]
+    pub fn simulate(&self) -> SimulatedBackend {
+        SimulatedBackend::new(self.cluster, self.seed, self.link_delay)
+    }
 }
 
 /// Runs every Kafka version and variant of a plan, each on a backend created by `open`.
@@ -177,6 +177,7 @@ pub(crate) fn run_in<T: Backend>(
     text: &str,
     plan: &Plan,
     options: Options,
+    progress: &Arc<Progress>,
     mut open: impl FnMut(&RunSetup<'_>) -> Result<T, String>,
 ) -> Result<Vec<Report>, ScenarioErrors> {
     let mut reports = Vec::new();
@@ -197,7 +198,8 @@ pub(crate) fn run_in<T: Backend>(
             requirements: requirements.collect(),
         }) {
             Ok(backend) => {
-                let runner = Runner { states: options.states, ..Runner::new(backend) };
+                let runner =
+                    Runner { states: options.states, progress: Arc::clone(progress), ..Runner::new(backend) };
                 execute_run(&lines, run, runner, &mut report)
                     .map_err(|error| ScenarioErrors::new(file, text, vec![error]))?;
             }
@@ -289,6 +291,7 @@ struct Runner<T> {
     max_records: usize,
     states: StateDetail,
     tracked: TrackedState,
+    progress: Arc<Progress>,
     changes: ChangeReader,
     /// The contents of the records that are sent to an application.
     supplied: Arc<SuppliedRecords>,
@@ -357,6 +360,7 @@ impl<T: Backend> Runner<T> {
             max_records: usize::MAX,
             states: StateDetail::Full,
             tracked: TrackedState::default(),
+            progress: Arc::default(),
             changes: ChangeReader::default(),
             supplied: Arc::default(),
             fetched_topics: None,
@@ -393,6 +397,7 @@ impl<T: Backend> Runner<T> {
     /// Runs a step and returns its timeline entry.
     fn run_planned(&mut self, lines: &LineIndex, planned: &PlannedStep) -> TimelineEntry {
         self.line = lines.line_of(planned);
+        self.progress.start_step(self.line);
         let failures: Vec<Failure> = self.run_step(&planned.step);
         self.create_entry(Some(planned), failures)
     }
@@ -483,7 +488,18 @@ impl<T: Backend> Runner<T> {
         }
         let explained = self.backend.with_world(|world| self.changes.read(world, EventId(self.traced)));
         let has_all_events: bool = self.traced + trace.len() as u64 == self.recorded();
-        let state = self.state_after_step(has_all_events.then_some(&trace[..]), !failures.is_empty());
+        let events: Option<&[TraceEvent]> = has_all_events.then_some(&trace[..]);
+        self.backend.with_world(|world| {
+            let rewrites = Rewrites::of(world, events);
+            if !rewrites.is_empty() {
+                self.tracked.forget(&rewrites);
+                self.acknowledged.forget(&rewrites);
+            }
+        });
+        for producer in self.producers.values_mut() {
+            self.acknowledged.on_events(&*self.backend, producer.take_record_events());
+        }
+        let state = self.state_after_step(!failures.is_empty());
         self.traced = self.recorded();
         let is_note = planned.is_some_and(|planned| matches!(planned.step, Step::Note(_)));
         // Reports show only the text of a note, so the next step gets the changes.

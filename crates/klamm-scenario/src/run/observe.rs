@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, TopicPartition, TraceEvent, is_internal_topic};
+use klamm_common::{NodeId, TopicPartition, is_internal_topic};
 use klamm_wire::Uuid;
 
 use super::{Runner, StateDetail, acknowledged};
@@ -23,14 +23,13 @@ impl<T: Backend> Runner<T> {
         self.backend.with_world(|world| acknowledged::topic_id(world, partition)).flatten()
     }
 
-    /// Returns the state for a step's timeline entry. `events` are the step's trace events, or
-    /// `None` if the trace has dropped some.
-    pub(super) fn state_after_step(&mut self, events: Option<&[TraceEvent]>, has_failed: bool) -> State {
+    /// Returns the state for a step's timeline entry.
+    pub(super) fn state_after_step(&mut self, has_failed: bool) -> State {
         if self.is_live {
             return self.snapshot();
         }
         let state: Option<State> = self.backend.with_world(|world| {
-            self.tracked.update(world, events);
+            self.tracked.update(world);
             match self.states {
                 StateDetail::Full | StateDetail::FullUpTo { .. } => self.tracked.full(world),
                 StateDetail::Abbreviated => self.tracked.abbreviated(world, has_failed),

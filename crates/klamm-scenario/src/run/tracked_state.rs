@@ -1,10 +1,13 @@
 //! Keeps a copy of the partitions and their logs, so that a step reads only what it has changed.
 
-use klamm_common::{NodeId, TopicPartition, TraceEvent, TraceKind};
+use std::ops::Range;
+
+use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_world::{PartitionStatus, World};
+use klamm_world::{PartitionStatus, ReplicaStatus, World};
 
 use super::acknowledged::brokers_with_disk_faults;
+use super::rewrites::Rewrites;
 use crate::report::indexed_log::IndexedLog;
 use crate::report::state::{offline_replicas, records_from};
 use crate::report::{
@@ -23,10 +26,10 @@ pub(super) struct TrackedState {
 struct TrackedPartition {
     status: PartitionStatus,
     offline: Vec<NodeId>,
-    /// The copies of the logs. A log without a copy is read from its start.
+    /// The copies of the logs, also of stopped brokers. A log without a copy is read from its start.
     logs: SortedMap<NodeId, LogCopy>,
-    /// The offset below which the logs of the in-sync replicas are known to be equal.
-    equal_below: i64,
+    /// The offsets at which the copies of two logs are known to be equal.
+    equal: SortedMap<[NodeId; 2], Range<i64>>,
     difference: Option<LogDifference>,
     /// Whether the latest update may have changed the partition.
     is_changed: bool,
@@ -35,20 +38,26 @@ struct TrackedPartition {
 #[derive(Debug, Clone)]
 struct LogCopy {
     log: IndexedLog,
-    /// The log end offset at the latest read.
+    /// The log start offset at the latest read.
+    start: i64,
+    /// The offset at which the next read continues.
     end: i64,
     /// Whether the broker's disk had a fault, so that the copy can be wrong.
     is_unreliable: bool,
 }
 
 impl TrackedState {
-    /// Reads the changes since the last update. `events` are all trace events since then, or `None`
-    /// if the trace has dropped some.
-    pub(super) fn update(&mut self, world: &World, events: Option<&[TraceEvent]>) {
-        match events {
-            Some(events) => events.iter().for_each(|event| self.on_event(event)),
-            None => self.partitions.values_mut().for_each(|partition| partition.logs.clear()),
+    /// Drops the parts of the copies that a step has rewritten.
+    pub(super) fn forget(&mut self, rewrites: &Rewrites) {
+        for (name, partition) in &mut self.partitions {
+            for broker in Vec::from_iter(partition.logs.keys().copied()) {
+                partition.truncate(broker, rewrites.unchanged_below(name, broker));
+            }
         }
+    }
+
+    /// Reads the changes since the last update.
+    pub(super) fn update(&mut self, world: &World) {
         let faulty: SortedSet<NodeId> = brokers_with_disk_faults(world);
         let mut existing: Vec<TopicPartition> = Vec::new();
         for name in PartitionSelection::default().partitions(world) {
@@ -67,28 +76,6 @@ impl TrackedState {
         self.has_lost_partition = existing.len() < self.partitions.len();
         if self.has_lost_partition {
             self.partitions.retain(|name, _| existing.binary_search(name).is_ok());
-        }
-    }
-
-    /// Drops the copy of each log that may have changed other than at its start or its end.
-    fn on_event(&mut self, event: &TraceEvent) {
-        let Some(node) = event.node else { return };
-        match &event.kind {
-            TraceKind::NodeStarted => {
-                for partition in self.partitions.values_mut() {
-                    partition.logs.remove(&node);
-                }
-            }
-            // A new role can belong to a new topic or replica with the same name.
-            TraceKind::LogTruncated { partition, .. }
-            | TraceKind::LogCompacted { partition, .. }
-            | TraceKind::BecameLeader { partition, .. }
-            | TraceKind::BecameFollower { partition, .. } => {
-                if let Some(partition) = self.partitions.get_mut(partition) {
-                    partition.logs.remove(&node);
-                }
-            }
-            _ => {}
         }
     }
 
@@ -138,17 +125,30 @@ impl TrackedPartition {
             status,
             offline: Vec::new(),
             logs: SortedMap::new(),
-            equal_below: 0,
+            equal: SortedMap::new(),
             difference: None,
             is_changed: true,
         }
     }
 
     fn is_current(&self, status: &PartitionStatus, offline: &[NodeId], faulty: &SortedSet<NodeId>) -> bool {
-        let has_copy = |broker: &NodeId| {
-            !faulty.contains(broker) && self.logs.get(broker).is_some_and(|copy| !copy.is_unreliable)
+        let has_copy = |(broker, log): (&NodeId, &ReplicaStatus)| {
+            let is_complete = |copy: &LogCopy| !copy.is_unreliable && copy.end == log.log_end;
+            !faulty.contains(broker) && self.logs.get(broker).is_some_and(is_complete)
         };
-        self.status == *status && self.offline == offline && status.logs.keys().all(has_copy)
+        self.status == *status && self.offline == offline && status.logs.iter().all(has_copy)
+    }
+
+    /// Drops the records of a copy from an offset on.
+    fn truncate(&mut self, broker: NodeId, offset: i64) {
+        let Some(copy) = self.logs.get_mut(&broker).filter(|copy| offset < copy.end) else { return };
+        copy.log.truncate(offset);
+        copy.end = offset;
+        for (brokers, equal) in &mut self.equal {
+            if brokers.contains(&broker) {
+                equal.end = equal.end.min(offset);
+            }
+        }
     }
 
     /// Brings the copies of the logs up to date.
@@ -159,19 +159,22 @@ impl TrackedPartition {
         status: PartitionStatus,
         faulty: &SortedSet<NodeId>,
     ) {
-        self.logs.retain(|broker, copy| {
-            let has_only_grown: bool = status.logs.get(broker).is_some_and(|log| log.log_end >= copy.end);
-            has_only_grown && !copy.is_unreliable && !faulty.contains(broker)
-        });
-        if self.logs.len() < status.logs.len() || self.status.isr != status.isr {
-            self.equal_below = 0;
+        for (broker, log) in &status.logs {
+            let Some(copy) = self.logs.get(broker) else { continue };
+            // A crash can restore deleted records.
+            let is_valid: bool =
+                log.log_start >= copy.start && !copy.is_unreliable && !faulty.contains(broker);
+            self.truncate(*broker, if is_valid { log.log_end } else { i64::MIN });
         }
         for (broker, log) in &status.logs {
             let copy: &mut LogCopy = self.logs.entry(*broker).or_insert_with(|| LogCopy {
                 log: IndexedLog::default(),
+                start: log.log_start,
                 end: i64::MIN,
-                is_unreliable: faulty.contains(broker),
+                is_unreliable: false,
             });
+            copy.is_unreliable = faulty.contains(broker);
+            copy.start = log.log_start;
             copy.log.delete_before(log.log_start);
             if copy.end < log.log_end {
                 copy.log.extend(records_from(world, *broker, name, copy.end));
@@ -185,7 +188,7 @@ impl TrackedPartition {
     /// Finds the first committed offset at which the logs of two in-sync replicas differ.
     fn compare_logs(&mut self) {
         let mut in_sync: Vec<(NodeId, &IndexedLog)> = Vec::new();
-        let (mut from, mut end): (i64, i64) = (self.equal_below, 0);
+        let (mut from, mut end): (i64, i64) = (0, 0);
         for (broker, copy) in &self.logs {
             if let Some(log) = self.status.logs.get(broker)
                 && self.status.isr.contains(broker)
@@ -199,13 +202,17 @@ impl TrackedPartition {
         self.difference = None;
         let Some(((first, first_log), others)) = in_sync.split_first() else { return };
         for (other, other_log) in others {
-            let logs: [&[Record]; 2] = [first_log.records_from(from), other_log.records_from(from)];
+            let equal: &mut Range<i64> = self.equal.entry([*first, *other]).or_insert(from..from);
+            if from < equal.start || from > equal.end {
+                *equal = from..from;
+            }
+            let logs: [&[Record]; 2] = [first_log.records_from(equal.end), other_log.records_from(equal.end)];
             if let Some(difference) = first_difference([*first, *other], logs, end) {
                 end = difference.offset;
                 self.difference = Some(difference);
             }
+            equal.end = equal.end.max(end);
         }
-        self.equal_below = end;
     }
 
     fn without_records(&self) -> PartitionState {

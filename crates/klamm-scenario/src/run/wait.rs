@@ -101,6 +101,7 @@ impl<T: Backend> Runner<T> {
         let until_client = self.next_client(until);
         let happened = self.backend.step(until_client.unwrap_or(until)) || until_client.is_some();
         self.poll_clients();
+        self.progress.set_elapsed(self.backend.now().since(self.started_at));
         happened
     }
 
@@ -108,9 +109,7 @@ impl<T: Backend> Runner<T> {
     pub(super) fn poll_clients(&mut self) {
         for producer in self.producers.values_mut() {
             producer.poll(&mut self.backend);
-            for event in producer.take_record_events() {
-                self.backend.with_world(|world| self.acknowledged.on_event(world, event));
-            }
+            self.acknowledged.on_events(&*self.backend, producer.take_record_events());
         }
         for consumer in self.consumers.values_mut() {
             consumer.poll(&mut self.backend);

@@ -13,6 +13,9 @@ const UNITS: &[(&str, u64)] = &[
     ("d", 86_400_000_000_000),
 ];
 
+/// The latest time that a step can advance to. The clock ends about 500 days later.
+pub(crate) const MAX_ELAPSED: Duration = Duration::from_secs(213_000 * 86_400);
+
 /// Parses a duration such as `30s`, `1.5s` or `250ms`.
 pub fn parse(text: &str) -> Option<Duration> {
     let digits = text.find(|c: char| c != '.' && !c.is_ascii_digit())?;

@@ -6,6 +6,9 @@ use std::cell::Cell;
 use klamm_scenario::report::json::{self, Stream};
 use klamm_scenario::report::text::{Style, render};
 use klamm_scenario::{Options, StateDetail, run};
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::select;
 use serde_json::Value;
 
 /// An allocator that counts the bytes that each thread has requested.
@@ -50,8 +53,12 @@ fn later_steps_cost_no_more_than_earlier_ones() {
     for steps in [
         "produce p a to=t-0",
         "produce p count=3 to=t-1; consume c t-1; advance 100ms; expect { partition t-1 leader=1; }",
+        "reassign t-0 to=\"2,1,3\"; settle; elect preferred t-0; settle; produce p a to=t-0; \
+         reassign t-0 to=\"1,2,3\"; settle; elect preferred t-0; settle; produce p b to=t-0",
+        "fault Produce nth=1 do=drop-response; produce retrying a to=t-0",
     ] {
-        let head = "scenario A\ntopic t partitions=4 replicas=\"1,2,3\"\nproducer p\nconsumer c";
+        let head = "scenario A\ntopic t partitions=4 replicas=\"1,2,3\"\nproducer p\nconsumer c\n\
+            producer retrying idempotence=#false retries=5 request-timeout=100ms";
         let [short, medium, long] =
             [1, 101, 401].map(|times| cost(&format!("{head}\nrepeat {times} {{ {steps}; }}")));
         for measure in 0..2 {
@@ -80,16 +87,48 @@ fn abbreviated_states_give_the_same_text() {
     assert_eq!(full, abbreviated);
 }
 
-#[test]
-fn tracked_logs_equal_the_logs_on_the_brokers() {
+fn assert_tracked_logs_equal_the_logs_on_the_brokers(text: &str) {
     let mut runner = klamm_scenario::IncrementalRunner::default();
-    let entries = run("a.kdl", CHANGES, Options::default()).unwrap().remove(0).entries;
-    for (index, entry) in entries.iter().enumerate() {
+    let entries = run("a.kdl", text, Options::default()).unwrap().remove(0).entries;
+    for (index, entry) in entries.iter().enumerate().filter(|(_, entry)| entry.line > 0) {
         let opening = klamm_scenario::OpenOptions { steps: index + 1, skip: index, ..Default::default() };
-        let (session, _) = runner.open("a.kdl", CHANGES, opening).unwrap();
+        let (session, _) = runner.open("a.kdl", text, opening).unwrap();
         let mut tracked = entry.state.clone();
         tracked.partitions.values_mut().for_each(|partition| partition.log_difference = None);
-        assert_eq!(tracked, session.state(), "{}", entry.text);
+        assert_eq!(tracked, session.state(), "{} in\n{text}", entry.text);
+    }
+}
+
+#[test]
+fn tracked_logs_equal_the_logs_on_the_brokers() {
+    assert_tracked_logs_equal_the_logs_on_the_brokers(CHANGES);
+}
+
+/// Outages after which a broker's log has other records than before. `N` is the broker, and `R`
+/// a prefix for new records.
+const OUTAGES: [&str; 7] = [
+    "restart N",
+    "crash N; advance 12s; send p count=3 prefix=R key=k; advance 1s; start N",
+    "power-loss N survives=nothing; advance 12s; send p count=3 prefix=R key=k; advance 1s; start N",
+    "isolate N may-not-fire=#true; send p count=2 prefix=Ra key=k; advance 12s; \
+     send p count=3 prefix=Rb key=k; advance 1s; heal",
+    "roll t-0; send p R key=k; settle; compact t-0",
+    "stop N; settle; delete-records t-0 before=-1; start N",
+    "stop N; recreate-topic t; send p count=6 prefix=R key=k; advance 1s; start N",
+];
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn tracked_logs_follow_any_outages(outages in vec((select(&OUTAGES[..]), 1..=3), 1..5)) {
+        let mut text = "scenario A\ntopic t replicas=\"1,2,3\" cleanup.policy=\"compact,delete\"\n\
+            producer p acks=1\nproduce p count=4 key=k\nsettle\n".to_owned();
+        for (index, (outage, broker)) in outages.into_iter().enumerate() {
+            text += &outage.replace('N', &broker.to_string()).replace('R', &format!("o{index}-"));
+            text += "\nadvance 15s\n";
+        }
+        assert_tracked_logs_equal_the_logs_on_the_brokers(&text);
     }
 }
 

@@ -6,13 +6,15 @@ use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::fault::faulted_request::FaultedRequest;
-use crate::fault::{Fault, FaultId, FaultInfo, FaultSpec};
+use crate::fault::{DiskFault, Fault, FaultId, FaultInfo, FaultSpec};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Registry {
     all: SortedMap<FaultId, Entry>,
     armed: SortedSet<FaultId>,
+    /// The nodes that have had bit rot, which outlasts its fault.
+    corrupted_nodes: SortedSet<NodeId>,
     /// The requests of the `FaultFired` events that the trace still has, in order.
     fired_requests: VecDeque<(EventId, FaultedRequest)>,
 }
@@ -26,6 +28,9 @@ struct Entry {
 impl Registry {
     /// Registers a fault as armed.
     pub(crate) fn arm(&mut self, id: FaultId, spec: FaultSpec) {
+        if let Some(Fault::Disk { node, fault: DiskFault::BitRot { .. } }) = spec.as_basic() {
+            self.corrupted_nodes.insert(*node);
+        }
         self.all.insert(id, Entry { spec, fired: 0 });
         self.armed.insert(id);
     }
@@ -100,13 +105,16 @@ impl Registry {
         FaultId(self.all.last_key_value().map_or(0, |(id, _)| id.0.saturating_add(1)))
     }
 
+    pub(crate) fn info(&self, id: FaultId) -> Option<FaultInfo> {
+        let Entry { spec, fired } = self.all.get(&id)?;
+        Some(FaultInfo { id, spec: spec.clone(), armed: self.is_armed(id), fired: *fired, held: 0 })
+    }
+
     pub(crate) fn infos(&self) -> impl Iterator<Item = FaultInfo> {
-        self.all.iter().map(|(id, Entry { spec, fired })| FaultInfo {
-            id: *id,
-            spec: spec.clone(),
-            armed: self.is_armed(*id),
-            fired: *fired,
-            held: 0,
-        })
+        self.all.keys().filter_map(|id| self.info(*id))
+    }
+
+    pub(crate) const fn corrupted_nodes(&self) -> &SortedSet<NodeId> {
+        &self.corrupted_nodes
     }
 }

@@ -77,9 +77,15 @@ impl World {
         self.faults.registry.armed_specs()
     }
 
+    /// Returns the nodes whose disks have ever had bit rot.
+    #[doc(hidden)]
+    pub fn corrupted_nodes(&self) -> impl Iterator<Item = klamm_common::NodeId> {
+        self.faults.registry.corrupted_nodes().iter().copied()
+    }
+
     /// Returns the status of one fault.
     pub fn fault_info(&self, id: FaultId) -> Option<FaultInfo> {
-        let info = self.faults.registry.infos().find(|info| info.id == id)?;
+        let info = self.faults.registry.info(id)?;
         Some(self.with_held(info))
     }
 

@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { build } from "esbuild";
 import { gzipped, packed } from "./pack.js";
-import { course } from "./text/course.js";
+import { course, summary } from "./text/course.js";
 import { data } from "./text/data.js";
 
 const { values, positionals } = parseArgs({ options: { course: { type: "string" } }, allowPositionals: true });
@@ -58,7 +58,9 @@ function content() {
   // With one item per line, git merges changes to different items.
   const element = (id, items) =>
     `<script type="application/json" id="${id}">[\n${items.map(data).join("\n,\n")}\n]</script>\n`;
-  return element("lessons", lessons()) + element("course", course(join(here, "..")));
+  const root = join(here, "..");
+  const lastPage = `<script type="application/json" id="course-summary">${data(summary(root))}</script>\n`;
+  return element("lessons", lessons()) + element("course", course(root)) + lastPage;
 }
 
 /** Returns the elements with the WebAssembly engine and its content. */

@@ -10,7 +10,7 @@ import { dirname, join } from "node:path";
 import { build } from "esbuild";
 import { frame } from "./site/frame.js";
 import { collect, STUDIO, to, url } from "./site/pages.js";
-import { course } from "./text/course.js";
+import { course, summary } from "./text/course.js";
 import { data } from "./text/data.js";
 
 const [studio, folder] = process.argv.slice(2);
@@ -49,11 +49,12 @@ const sections = [...pages.values()].flatMap(({ path, title, sections }) =>
 write("words.js", `klammWords(${JSON.stringify(sections)});\n`);
 
 // Rebuild the course data, because on the site it can link to the documentation.
-const chapters = data(course(root, (path, part) => to(STUDIO, path) + (part ? `#${part}` : "")));
-const place = /(<script type="application\/json" id="course">).*?(<\/script>)/s;
-const page = readFileSync(studio, "utf8");
-if (!place.test(page)) throw new Error(`${studio} is not the output of build.js: it has no course element`);
-write(
-  STUDIO,
-  page.replace(place, (_, begin, end) => begin + chapters + end),
-);
+const outside = (path, part) => to(STUDIO, path) + (part ? `#${part}` : "");
+const elements = { course: course(root, outside), "course-summary": summary(root, outside) };
+let page = readFileSync(studio, "utf8");
+for (const [id, content] of Object.entries(elements)) {
+  const place = new RegExp(`(<script type="application/json" id="${id}">).*?(</script>)`, "s");
+  if (!place.test(page)) throw new Error(`${studio} is not the output of build.js: it has no ${id} element`);
+  page = page.replace(place, (_, begin, end) => begin + data(content) + end);
+}
+write(STUDIO, page);

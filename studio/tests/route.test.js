@@ -55,3 +55,19 @@ test("links of earlier releases count the text before each scene", () => {
     [0, 1, 1, 2],
   );
 });
+
+test("links to the former chapter on time lead to the scenes that replace it", () => {
+  const same = (earlier, current) => assert.deepEqual(parseRoute(earlier), parseRoute(current));
+  same("#chapter=time&step=3", "#chapter=isr&part=5&step=3");
+  same("#chapter=time&part=2&step=2", "#chapter=isr&part=6&step=2");
+  same("#chapter=time&scene=3", "#chapter=isr&part=6");
+  same("#chapter=time&part=3&actions=1-2", "#chapter=log&part=2");
+});
+
+test("the summary has its own page", () => {
+  assert.deepEqual(parseRoute("#chapter=summary"), { page: "summary" });
+});
+
+test("a link to a scene keeps the message", () => {
+  assert.equal(parseRoute(chapterLink("isr", 0, { step: 2, message: 0 })).position.message, 0);
+});

@@ -13,6 +13,7 @@ import { parseTask } from "./task.js";
 import { checkTerms } from "./terms.js";
 
 export const FOLDER = "docs/concepts";
+const SUMMARY = "summary";
 export const SCENE = /^<!-- scene -->\s*$/;
 export const TASK = /^<!-- task -->\s*$/;
 
@@ -22,20 +23,37 @@ function contents(root) {
   return new Map([...text.matchAll(/^\d+\. \[.*?\]\(([\w-]+)\.md\): (.*)$/gm)].map(([, name, about]) => [name, about]));
 }
 
+/** Returns a function that resolves the links of the course's pages. */
+function linkResolver(about, outside) {
+  return (href) => {
+    if (/^[a-z]+:/.test(href)) return href;
+    const [path, part] = href.split("#");
+    const file = posix.join(FOLDER, path);
+    if (file.endsWith(".kdl")) return `#lesson=${file}`;
+    const name = posix.basename(file, ".md");
+    const isInCourse = posix.dirname(file) === FOLDER && (about.has(name) || name === SUMMARY);
+    return isInCourse ? `#chapter=${name}` : outside(file, part);
+  };
+}
+
+/** Builds the course's last page. `outside` is the same as for `course`. */
+export function summary(root, outside = () => null) {
+  const file = `${FOLDER}/${SUMMARY}.md`;
+  const { blocks, headings, html } = markdown(
+    readFileSync(join(root, file), "utf8"),
+    linkResolver(contents(root), outside),
+  );
+  if (blocks[0]?.depth !== 1) throw new Error(`${file}: the page must start with a level-1 title`);
+  return { title: headings[0].words, html: html(blocks.slice(1)) };
+}
+
 /**
  * Builds the chapters. `outside` resolves a link to another repository page, or returns null if
  * there is none.
  */
 export function course(root, outside = () => null) {
   const about = contents(root);
-  const link = (href) => {
-    if (/^[a-z]+:/.test(href)) return href;
-    const [path, part] = href.split("#");
-    const file = posix.join(FOLDER, path);
-    if (file.endsWith(".kdl")) return `#lesson=${file}`;
-    const name = posix.basename(file, ".md");
-    return posix.dirname(file) === FOLDER && about.has(name) ? `#chapter=${name}` : outside(file, part);
-  };
+  const link = linkResolver(about, outside);
   const chapters = [...about].map(([name, about]) => {
     const file = `${FOLDER}/${name}.md`;
     try {

@@ -2,7 +2,7 @@
 
 import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Engine } from "../engine/engine";
-import { chapterLink, type Position, parseRoute } from "../model/route";
+import { chapterLink, type Position, parseRoute, SUMMARY_LINK } from "../model/route";
 import { Dialog, EmptyState, Icon } from "../ui";
 import { chapters, termsBefore } from "./chapters";
 import { complete, progress } from "./progress";
@@ -44,7 +44,7 @@ export function ChapterPage({ engine, name, part: linked, position, navigations 
   const done = progress(chapter);
   const afterTask = following
     ? { href: chapterLink(following.name), label: "Next chapter" }
-    : { href: "#course", label: "All chapters" };
+    : { href: SUMMARY_LINK, label: "Summary" };
   const shared = {
     engine,
     terms: termsBefore(all.slice(0, index + 1), part),

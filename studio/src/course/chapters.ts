@@ -11,6 +11,10 @@ export interface Choice {
 export interface Question {
   text: string;
   choices: Choice[];
+  /** What is about to happen, if the caption does not state it. */
+  situation?: string;
+  /** Whether the learner can skip the question. */
+  isOptional?: boolean;
 }
 
 /** One screen of a scene. */
@@ -82,6 +86,16 @@ export interface Chapter {
 
 export function chapters(): Chapter[] {
   return JSON.parse(document.getElementById("course")?.textContent ?? "[]");
+}
+
+/** The course's last page. */
+export interface Summary {
+  title: string;
+  html: string;
+}
+
+export function summary(): Summary {
+  return JSON.parse(document.getElementById("course-summary")?.textContent ?? '{"title":"","html":""}');
 }
 
 /** Returns the terms that the chapters introduce, up to but excluding the given part of the last one. */

@@ -2,7 +2,7 @@
 
 import { useMemo } from "preact/hooks";
 import type { Engine } from "../engine/engine";
-import { chapterLink } from "../model/route";
+import { chapterLink, SUMMARY_LINK } from "../model/route";
 import { Badge, Icon } from "../ui";
 import { type Chapter, chapters } from "./chapters";
 import { Demo } from "./demo";
@@ -42,6 +42,9 @@ export function Contents({ engine }: { engine: Engine }) {
             <Tile key={chapter.name} chapter={chapter} number={index + 1} />
           ))}
         </ol>
+        <p>
+          The <a href={SUMMARY_LINK}>summary</a> has the whole course on one page.
+        </p>
       </div>
     </main>
   );

@@ -4,9 +4,16 @@ import type { Chapter } from "./chapters";
 
 const KEY = "klamm.course.completed";
 
+/** The scenes of the former chapter on time, and their keys now. */
+const MOVED = new Map([
+  ["time/0", "isr/4"],
+  ["time/1", "isr/5"],
+]);
+
 function load(): Set<string> {
   try {
-    return new Set<string>(JSON.parse(localStorage.getItem(KEY) ?? "[]"));
+    const keys: string[] = JSON.parse(localStorage.getItem(KEY) ?? "[]");
+    return new Set(keys.map((key) => MOVED.get(key) ?? key));
   } catch {
     return new Set();
   }

@@ -6,28 +6,31 @@ export interface Position {
   step: number;
   /** The actions taken in a task, as indexes into its table. An invalid number in a link becomes -1. */
   actions: number[];
+  /** The message of the step that is selected on the stage. */
+  message?: number;
 }
 
 export type Route =
   | { page: "contents" }
   /** `part` is the zero-based number of a scene or the task, as in the chapter's `parts`. */
   | { page: "chapter"; chapter: string; part: number; position: Position }
+  | { page: "summary" }
   | { page: "gallery"; query: string }
   | { page: "cluster"; isFreePlay: boolean };
+
+export const SUMMARY_LINK = "#chapter=summary";
 
 /** Returns the page that a fragment links to, or null if it names none. */
 export function parseRoute(fragment: string): Route | null {
   const parts = new URLSearchParams(fragment.replace(/^#/, ""));
   const chapter = parts.get("chapter");
+  if (chapter === "summary") return { page: "summary" };
   if (chapter) {
     // In links from earlier releases, `scene` also counts the text before each scene.
-    const part = parts.has("part") ? Number(parts.get("part")) - 1 : Math.floor(Number(parts.get("scene")) / 2);
-    return {
-      page: "chapter",
-      chapter,
-      part: Number.isSafeInteger(part) && part > 0 ? part : 0,
-      position: parsePosition(parts),
-    };
+    const linked = parts.has("part") ? Number(parts.get("part")) - 1 : Math.floor(Number(parts.get("scene")) / 2);
+    const part = Number.isSafeInteger(linked) && linked > 0 ? linked : 0;
+    const position = parsePosition(parts);
+    return chapter === "time" ? movedFromTime(part, position) : { page: "chapter", chapter, part, position };
   }
   if (parts.has("course") || chapter === "") return { page: "contents" };
   if (parts.has("scenarios")) return { page: "gallery", query: parts.get("scenarios") ?? "" };
@@ -35,21 +38,32 @@ export function parseRoute(fragment: string): Route | null {
   return ["lesson", "text", "cluster"].some((key) => parts.has(key)) ? { page: "cluster", isFreePlay: false } : null;
 }
 
+/** Returns the current place of a part of the chapter on time, which earlier releases had. */
+function movedFromTime(part: number, position: Position): Route {
+  if (part < 2) return { page: "chapter", chapter: "isr", part: part + 4, position };
+  // Its task was about retention.
+  return { page: "chapter", chapter: "log", part: 1, position: { step: 0, actions: [] } };
+}
+
 function parsePosition(parts: URLSearchParams): Position {
   const index = (number: string) => (/^\d{1,9}$/.test(number) ? Number(number) - 1 : -1);
   // In links from earlier releases, `step` counts the steps of a scenario.
   const isEarlierLink = ["scene", "lesson", "text"].some((key) => parts.has(key));
   const actions = parts.get("actions");
-  return {
+  const position: Position = {
     step: isEarlierLink ? 0 : Math.max(0, index(parts.get("step") ?? "")),
     actions: actions ? actions.split("-").map(index) : [],
   };
+  const message = parts.get("message") ?? "";
+  if (/^\d{1,9}$/.test(message)) position.message = Number(message);
+  return position;
 }
 
-export function chapterLink(chapter: string, part = 0, { step, actions }: Partial<Position> = {}): string {
+export function chapterLink(chapter: string, part = 0, { step, actions, message }: Partial<Position> = {}): string {
   const parts = new URLSearchParams({ chapter });
   if (part) parts.set("part", String(part + 1));
   if (step) parts.set("step", String(step + 1));
+  if (message !== undefined) parts.set("message", String(message));
   if (actions?.length) parts.set("actions", actions.map((index) => index + 1).join("-"));
   return `#${parts}`;
 }

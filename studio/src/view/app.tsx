@@ -3,6 +3,7 @@
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { ChapterPage } from "../course/chapter";
 import { Contents } from "../course/contents";
+import { SummaryPage } from "../course/summary";
 import { hasEngine } from "../engine/engine";
 import { start } from "../engine/start";
 import { hash } from "../model/link";
@@ -58,6 +59,7 @@ export function App() {
       <Header current={route.page === "gallery" ? "gallery" : "course"} openFile={openFile} />
       {route.page === "gallery" && <Gallery key={route.query} lessons={store.lessons} query={route.query} />}
       {route.page === "contents" && <Contents engine={store.engine} />}
+      {route.page === "summary" && <SummaryPage />}
       {route.page === "chapter" && (
         <ChapterPage
           engine={store.engine}

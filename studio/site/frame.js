@@ -4,7 +4,6 @@ import { posix } from "node:path";
 import { escaped } from "../text/markdown.js";
 import { relativeUrl, STUDIO, to, url } from "./pages.js";
 
-const COURSE = "docs/concepts/README.md";
 const MANUAL = "docs/README.md";
 
 /** The sidebar's sections, and the directory of each. */
@@ -94,8 +93,8 @@ export function frame(page, pages) {
 <header>
 <a class="name" href="${relativeUrl(here, "index.html")}">klamm</a>
 <nav aria-label="Site">
-<a href="${to(here, COURSE)}">Course</a>
-<a href="${relativeUrl(here, STUDIO)}">Studio</a>
+<a href="${relativeUrl(here, STUDIO)}#course">Course</a>
+<a href="${relativeUrl(here, STUDIO)}#play">Studio</a>
 <a href="${to(here, MANUAL)}">Docs</a>
 <a class="small" href="#pages">Pages</a>
 </nav>

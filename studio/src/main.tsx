@@ -23,4 +23,8 @@ function root() {
 }
 
 const container = document.getElementById("studio");
-if (container) render(root(), container);
+if (container) {
+  // Remove the loading message.
+  container.replaceChildren();
+  render(root(), container);
+}

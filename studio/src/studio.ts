@@ -13,12 +13,17 @@ import { start } from "./engine/start";
 import { type ExplainQuery, type Explanation, NO_DETAILS, type StepDetails } from "./engine/step_details";
 import { type Branch, clampSelection, createStudio, type Studio, select } from "./model/branches";
 import { type Lesson, lessons } from "./model/lessons";
-import { hash, type LinkState, read, write } from "./model/link";
+import { hash, type LinkState, read, readSelection, type Selection, STEPS_VIEW, type View, write } from "./model/link";
+import { END, opening } from "./model/opening";
 import type { Diagnostic, Run, TimelineEntry } from "./model/report";
 import { parseRoute } from "./model/route";
 import { NEW_CLUSTER } from "./model/text";
 
-const END = Number.MAX_SAFE_INTEGER;
+/** A studio that was just opened, and the view in which it is shown. */
+interface Opened {
+  studio: Studio;
+  view: View;
+}
 
 /** An error to display. */
 export interface DisplayError {
@@ -32,11 +37,12 @@ export interface Store {
   studio: Studio | null;
   branch: Branch | null;
   run: Run | null;
+  view: View;
+  setView: (changes: Partial<View>) => void;
   busy: boolean;
   error: DisplayError | null;
   dismissError: () => void;
-  openLesson: (file: string) => void;
-  /** Opens a scenario at a step, or else at its end. */
+  /** Opens a scenario in free play at a step. Without a step, a scenario with notes opens as a lesson. */
   openText: (text: string, at?: number) => Promise<boolean>;
   /** Opens a recording or a scenario. */
   openFile: (file: File) => Promise<boolean>;
@@ -61,6 +67,7 @@ export function useStore(): Store {
   const all = useMemo(lessons, []);
   const first = useMemo(start, []);
   const [studio, setStudio] = useState<Studio | null>(null);
+  const [view, setView] = useState<View>(STEPS_VIEW);
   /** The latest state, which is also current between renders. */
   const now = useRef<Studio | null>(null);
   /** The queue that serializes tasks. */
@@ -79,20 +86,25 @@ export function useStore(): Store {
     });
   }, []);
 
-  const change = useCallback((to: (studio: Studio | null) => Studio | null) => {
-    now.current = to(now.current);
+  const change = useCallback((to: (studio: Studio | null) => Studio | null, view?: View) => {
+    const before = now.current;
+    now.current = to(before);
     setStudio(now.current);
+    if (view) setView(view);
+    // A message belongs to its step.
+    else if (now.current !== before) setView((view) => (view.message ? { ...view, message: null } : view));
   }, []);
 
   /** Queues a task, and displays its error if it fails. */
   const work = useCallback(
-    (task: (studio: Studio | null) => Promise<Studio>): Promise<boolean> => {
+    (task: (studio: Studio | null) => Promise<Studio | Opened>): Promise<boolean> => {
       setBusy(true);
       const done = queue.current.then(async () => {
         setError(null);
         try {
           const found = await task(now.current);
-          change(() => found);
+          if ("studio" in found) change(() => found.studio, found.view);
+          else change(() => found);
           return true;
         } catch (error) {
           fail(error);
@@ -107,44 +119,46 @@ export function useStore(): Store {
     [change, fail],
   );
 
-  const open = useCallback(
-    (text: string, file: string | null, linkState: Partial<LinkState> = {}) =>
-      work(async () => {
-        const { others = [], branch = 0, run = 0, at = 0 } = linkState;
-        const first = createStudio({ source: texts, file }, { text, reports: await texts.run(text) }, run, at);
-        const branches = [...first.branches];
-        for (const other of others) branches.push({ ...other, reports: await texts.run(other.text) });
-        return others.length
-          ? clampSelection({ ...first, branches, branch: Math.min(branch, others.length), at })
-          : first;
-      }),
-    [texts, work],
-  );
-
-  const openLesson = useCallback(
-    async (file: string, linkState?: Partial<LinkState>) => {
-      const lesson = all.find((lesson) => lesson.file === file);
-      if (lesson) return open(lesson.text, file, linkState);
-      fail(new Error(`Lesson ${file} not found.`));
-      return false;
+  const load = useCallback(
+    async (text: string, file: string | null, selection: Selection | null, link?: LinkState): Promise<Opened> => {
+      const { others = [], branch = 0 } = link ?? {};
+      const reports = await texts.run(text);
+      const { run, at, view } = selection ?? opening(reports);
+      const first = createStudio({ source: texts, file }, { text, reports }, run, at);
+      if (!others.length) return { studio: first, view };
+      const branches = [...first.branches];
+      for (const other of others) branches.push({ ...other, reports: await texts.run(other.text) });
+      return { studio: clampSelection({ ...first, branches, branch: Math.min(branch, others.length), at }), view };
     },
-    [all, open, fail],
+    [texts],
   );
 
-  const openStart = useCallback(async () => {
-    if (first?.engine === "text") await open(first.text, null, { at: END });
-    if (first?.engine === "reports") {
-      home.current = openFinishedRuns(first.reports, first.exported);
-      change(() => home.current);
-    }
-    if (first?.engine === "recorded") {
-      await work(async () => {
-        const recording = await partText("recording");
-        home.current = await Recorded.open(engine, { name: first.name, recording }, first.said);
-        return home.current;
-      });
-    }
-  }, [engine, first, open, work, change]);
+  const openText = useCallback(
+    (text: string, at?: number) =>
+      work(() => load(text, null, at === undefined ? null : { run: 0, at, view: STEPS_VIEW })),
+    [load, work],
+  );
+
+  const openStart = useCallback(
+    async (linked: Selection | null) => {
+      if (first?.engine === "text") await work(() => load(first.text, null, linked));
+      if (first?.engine === "reports") {
+        const { reports, exported } = first;
+        const saved = exported && { run: 0, at: exported.at, view: exported.view ?? STEPS_VIEW };
+        const { run, at, view } = linked ?? saved ?? opening(reports);
+        home.current = select(openFinishedRuns(reports, exported), { run, at });
+        change(() => home.current, view);
+      }
+      if (first?.engine === "recorded") {
+        await work(async () => {
+          const recording = await partText("recording");
+          home.current = await Recorded.open(engine, { name: first.name, recording }, first.said);
+          return { studio: home.current, view: STEPS_VIEW };
+        });
+      }
+    },
+    [engine, first, load, work, change],
+  );
 
   const openLink = useCallback(
     async (change?: HashChangeEvent) => {
@@ -153,19 +167,24 @@ export function useStore(): Store {
       if (route && route.page !== "cluster") return;
       try {
         const linkState = await read(link);
-        if (route?.isFreePlay) await open(NEW_CLUSTER, null, { at: END });
-        else if (linkState?.text) await open(linkState.text, null, linkState);
-        else if (linkState?.file) {
-          const isOpen = await openLesson(linkState.file, linkState);
+        const selection = readSelection(link);
+        const { file = null } = linkState ?? {};
+        const text = linkState?.text ?? all.find((lesson) => lesson.file === file)?.text;
+        if (route?.isFreePlay) await openText(NEW_CLUSTER, END);
+        else if (linkState) {
+          const isOpen = await work(async () => {
+            if (text === undefined) throw new Error(`Lesson ${file} not found.`);
+            return load(text, file, selection, linkState);
+          });
           // Browsers fire no event for a link to the current URL. Appending `&` keeps the meaning
           // and makes the link clickable again.
-          if (!isOpen && location.hash === link) history.replaceState(null, "", `${link}&`);
-        } else if (first) await openStart();
+          if (file && !isOpen && location.hash === link) history.replaceState(null, "", `${link}&`);
+        } else if (first) await openStart(selection);
       } catch (error) {
         fail(new Error(`Invalid link. ${(error as Error).message}`));
       }
     },
-    [first, open, openLesson, openStart, fail],
+    [all, first, load, work, openText, openStart, fail],
   );
 
   useEffect(() => {
@@ -183,11 +202,13 @@ export function useStore(): Store {
   const shown = studio?.moment?.run ?? (studio && branch?.reports.runs[studio.run]) ?? null;
 
   useEffect(() => {
-    if (!studio?.source.isText) return;
+    // A file with finished runs has its content, so its links have only the selection.
+    const isFinished = first?.engine === "reports" && studio?.source === home.current?.source;
+    if (!studio || !(studio.source.isText || isFinished)) return;
     const { file, branches, branch, run, at } = studio;
     const others = branches.flatMap(({ text, from }) => (from ? [{ text, from }] : []));
     let isStale = false;
-    write({ file: file ?? undefined, text: branches[0]?.text, others, branch, run, at }).then((fragment) => {
+    write({ file: file ?? undefined, text: branches[0]?.text, others, branch, run, at }, view).then((fragment) => {
       // The user may have left for the course or the gallery.
       const { page = "cluster" } = parseRoute(location.hash) ?? {};
       if (!isStale && page === "cluster") history.replaceState(null, "", fragment);
@@ -195,13 +216,13 @@ export function useStore(): Store {
     return () => {
       isStale = true;
     };
-  }, [studio]);
+  }, [studio, view]);
 
   const openFile = (file: File): Promise<boolean> =>
     work(async () => {
       const found = await readOpenedFile(file);
-      if ("recording" in found) return Recorded.open(engine, found);
-      return createStudio({ source: texts }, { text: found.text, reports: await texts.run(found.text) }, 0, END);
+      if ("recording" in found) return { studio: await Recorded.open(engine, found), view: STEPS_VIEW };
+      return load(found.text, null, null);
     });
 
   const workOnCluster = (task: (studio: Studio) => Promise<Studio>): Promise<boolean> =>
@@ -229,11 +250,12 @@ export function useStore(): Store {
     studio,
     branch,
     run: shown,
+    view,
+    setView: (changes) => setView((view) => ({ ...view, ...changes })),
     busy,
     error,
     dismissError: () => setError(null),
-    openLesson,
-    openText: (text, at = END) => open(text, null, { at }),
+    openText,
     openFile,
     show: (to) => change((studio) => studio && select(studio, to)),
     showMoment: (atMs) => workOnCluster((studio) => atMoment(studio, atMs)),
@@ -243,7 +265,7 @@ export function useStore(): Store {
     why: async (queries) => studio?.source.why(studio, queries) ?? [],
     home:
       studio && before && before.source !== studio.source
-        ? { name: before.name ?? "", open: () => change(() => home.current) }
+        ? { name: before.name ?? "", open: () => change(() => home.current, STEPS_VIEW) }
         : null,
   };
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
 import { createDeflateRaw, createInflateRaw, deflateRawSync } from "node:zlib";
-import { hash, read, write } from "../src/model/link.ts";
+import { hash, read, readSelection, STEPS_VIEW, write } from "../src/model/link.ts";
 import { setGlobal } from "./builders.js";
 
 // Node.js supports the `deflate-raw` format only since 20.12.
@@ -96,4 +96,15 @@ test("the fragment of a navigation takes precedence over the current location", 
   setGlobal(context, "location", { hash: "#current" });
   assert.equal(hash({ newURL: "file:///index.html#play" }), "#play");
   assert.equal(hash(), "#current");
+});
+
+test("a link keeps the view, the message and Predict", async () => {
+  const view = { isLesson: true, predicts: true, message: { position: 0, from: 2, partition: "t-1" } };
+  const fragment = await write({ others: [], branch: 0, run: 1, at: 4 }, view);
+  assert.deepEqual(readSelection(fragment), { run: 1, at: 4, view });
+});
+
+test("a released link to a step opens that step, and a link without one leaves the choice to the scenario", () => {
+  assert.deepEqual(readSelection("#lesson=a.kdl&step=10"), { run: 0, at: 9, view: STEPS_VIEW });
+  assert.equal(readSelection("#lesson=a.kdl"), null);
 });

@@ -12,18 +12,24 @@ const questions = (block, results) => quiz(run([start(results), "crash 1", expec
 const answers = (block, results) => questions(block, results).map(({ answer }) => answer);
 const ELECTION = ["partition t-0 leader=2"];
 
-test("a quiz lists the coming steps and takes its answers from the next expectation", () => {
+test("a quiz takes its answers from the next expectation", () => {
   assert.deepEqual(quiz(run([start(), "crash 1", "settle", expect(ELECTION)]), 0), {
-    steps: ["crash 1", "settle"],
+    wait: null,
     entry: 3,
-    questions: [
-      { text: "Which broker is the leader of t-0?", kind: "one", choices: ["1", "2", "3", "none"], answer: "2" },
-    ],
+    questions: [{ text: "Which broker is the leader of t-0?", choices: ["1", "2", "3", "none"], answer: "2" }],
   });
 });
 
-test("the time that an expectation waits is listed as a step", () => {
-  assert.deepEqual(quiz(run([start(), expect(ELECTION, 9000)]), 0).steps, ["(9 s later)"]);
+test("a quiz has the time that its expectation waits", () => {
+  assert.equal(quiz(run([start(), expect(ELECTION, 9000)]), 0).wait, "9 s");
+});
+
+test("the choices for a number include the answer and the earlier value", () => {
+  for (const end of [0, 2, 3, 4, 100]) {
+    const [{ choices }] = questions([`replica 1 log-end=${end}`]);
+    assert.equal(new Set(choices).size, 4);
+    assert.ok(choices.includes(String(end)) && choices.includes("1") && choices.every((choice) => choice >= 0));
+  }
 });
 
 test("there is no quiz before a note, at the end, or if nothing happens first", () => {
@@ -43,16 +49,16 @@ test("a leader or ISR that stays the same is not asked for", () => {
   assert.deepEqual(answers(['partition t-0 leader=1 isr="3,1,2"']), []);
 });
 
-test("an ISR is a multiple choice whose answer is in numeric order", () => {
-  const [{ kind, choices, answer }] = questions(['partition t-0 isr="3,2"']);
-  assert.deepEqual([kind, choices, answer], ["some", ["1", "2", "3"], "2,3"]);
+test("an ISR is chosen among sets of replicas in numeric order", () => {
+  const [{ choices, answer }] = questions(['partition t-0 isr="3,2"']);
+  assert.deepEqual([choices, answer], [["1", "1, 2, 3", "2", "2, 3"], "2, 3"]);
   assert.deepEqual(answers(["partition t-0 leader=none isr=none"]), ["none", "none"]);
-  assert.equal(sorted(["10", "9"]), "9,10");
+  assert.equal(sorted(["10", "9"]), "9, 10");
 });
 
-test("a quiz has the three most important questions, each once", () => {
+test("a quiz has its questions in the order of importance, each once", () => {
   const block = ["replica 1 log-end=8", "partition t-0 high-watermark=7 isr=3", ...ELECTION, ...ELECTION];
-  assert.deepEqual(answers(block), ["2", "3", "7"]);
+  assert.deepEqual(answers(block), ["2", "3", "7", "8"]);
 });
 
 test("a replica's offsets are asked for if they move", () => {

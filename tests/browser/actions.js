@@ -72,12 +72,12 @@ export function hidden(page, selector) {
   }, selector);
 }
 
-// Waits until a scene's step is shown, and its animation has finished.
+// Waits until a step of a scene or a lesson is shown, with its verdict, and its animation has finished.
 export const reaches_step = (page, number) =>
-  page.locator(`.course-player:has(.course-progress i.seen:nth-of-type(${number})) .stage[aria-busy=false]`).waitFor();
+  page.locator(`.course-player:has(.course-progress i.seen:nth-of-type(${number})):not(:has(.course-pending)) .stage[aria-busy=false]`).waitFor();
 
-// Waits until free play has run its actions, and the stage has finished its animation.
-export const stage_settled = page => page.locator(".play[aria-busy=false] .stage[aria-busy=false]").waitFor();
+// Waits until free play or a lesson has run its actions, and the stage has finished its animation.
+export const stage_settled = page => page.locator(":is(.play, .lesson)[aria-busy=false] .stage[aria-busy=false]").waitFor();
 
 // Returns a broker on the stage as a screen reader sees it: badges, records, log end offset, high
 // watermark, and a follower's fetch and lag.

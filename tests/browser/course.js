@@ -161,6 +161,11 @@ async function takes_the_course(page) {
   }
   assert.deepEqual(unseen, []);
 
+  await page.locator(".course-summary h2").first().waitFor();
+  await assertQuality(page, "summary");
+  await page.getByRole("link", { name: "All chapters" }).click();
+  await page.getByRole("link", { name: "summary", exact: true }).waitFor();
+
   // Progress survives a reload.
   await page.reload();
   const tiles = page.getByRole("list", { name: "Chapters" }).getByRole("listitem");
@@ -212,8 +217,11 @@ async function link_returns_to_the_step(page) {
   await reaches_step(page, 1);
   await page.keyboard.press("ArrowRight");
   await reaches_step(page, 2);
+  await button(page, "Messages").click();
+  await page.waitForURL(/step=2&message=0$/);
   await page.reload();
   await reaches_step(page, 2);
+  await page.getByText("Before the first message").waitFor();
   await go(page, "#chapter=isr&step=999");
   await story(page).getByRole("link", { name: "Next scene" }).waitFor();
   await page.goBack();
@@ -256,6 +264,11 @@ async function opens_earlier_links(page) {
   await story(page).getByRole("heading", { name: "How small can the ISR get?" }).waitFor();
   await page.getByRole("button", { name: "Reference notes" }).click();
   await assertQuality(page, "reference notes");
+  await go(page, "#chapter=time&part=2&step=2");
+  await story(page).getByRole("heading", { name: "A long silence" }).waitFor();
+  await reaches_step(page, 2);
+  await go(page, "#chapter=time&part=3&actions=1");
+  await story(page).getByRole("heading", { name: "Old records expire" }).waitFor();
   await go(page, "#chapter=<b>unknown</b>");
   await page.getByText("The course has no chapter named “<b>unknown</b>”.").waitFor();
   await go(page, "#lesson=scenarios/acks/ACK-02-acks-1-lost-on-failover.kdl&step=10");

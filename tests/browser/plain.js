@@ -102,6 +102,7 @@ start 1; advance 5s; advance 5s
   for (const address of [url(file), await serve_file(klamm, scenario)]) {
     const page = await open(address, { reducedMotion: "reduce" });
     await page.locator(".steps [aria-current]").waitFor();
+    assert.equal(await step(page), 1, "a scenario that passes opens at its first step");
     await page.keyboard.press("End");
     const producer = page.getByRole("listitem", { name: "shop", exact: true });
     await producer.getByText('"gone" acknowledged, then lost').waitFor();

@@ -1,4 +1,4 @@
-// Plays messages, opens the experiments and exports a run, with the binary as the engine.
+// Plays messages, experiments and a lesson, and exports them, with the binary as the engine.
 //
 //   node playback.js CHROMIUM KLAMM
 //
@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { browse } from "./actions.js";
 import { serve_course } from "./console_actions.js";
+import { check_lesson } from "./lesson_checks.js";
 import { check_playback } from "./playback_checks.js";
 
 const [chromium, klamm] = process.argv.slice(2);
@@ -14,6 +15,7 @@ const [chromium, klamm] = process.argv.slice(2);
 await browse(chromium, /^(file:|blob:|http:\/\/127\.0\.0\.1:)/, async open => {
   const studio = await serve_course(klamm);
   await check_playback(open, studio);
+  await check_lesson(open, studio);
   const { headers } = await fetch(`${studio}&embed`);
   assert.match(headers.get("content-security-policy"), /frame-ancestors 'none'/);
 });

@@ -136,12 +136,19 @@ async function starting_broker_is_no_leader(page) {
   assert.equal(await page.locator(".stage-broker.leader").count(), 0);
 }
 
-// Waits until an experiment has played its last step.
+// Plays an experiment to its end, and continues in free play.
 async function experiment(page, label, title) {
   await button(page, label).click();
-  await page.getByRole("heading", { name: title }).waitFor();
-  await stage_settled(page);
-  await page.keyboard.press("End");
+  await page.getByRole("heading", { name: title, level: 2 }).waitFor();
+  await reaches_step(page, 1);
+  assert.match(await page.locator(".course-note").innerText(), /Watch /);
+  for (let step = 2; await button(page, "Next").count(); step += 1) {
+    await button(page, "Next").click();
+    await reaches_step(page, step);
+    assert.deepEqual(await page.locator(".failed-expectation").allInnerTexts(), []);
+  }
+  assert.match(await page.locator(".course-note").innerText(), /^What happened:/);
+  await button(page, "Free play").click();
   await page.locator(".course-controls .primary:disabled").waitFor();
   await stage_settled(page);
 }
@@ -154,6 +161,7 @@ async function both_leaders_are_drawn(page) {
   assert.match((await broker(page, 2)).who, /^Leader,/);
   assert.equal(await page.locator(".mark-label").count(), 2);
 
+  await page.locator(".steps button", { hasText: "Heal all faults" }).click();
   await open_details(page, "Events");
   const why = page.getByRole("button", { name: /^Why: Node 1 truncated/ });
   await click(page, "Next");

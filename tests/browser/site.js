@@ -10,7 +10,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { browse, reaches_step } from "./actions.js";
+import { browse, hidden, reaches_step } from "./actions.js";
+import { check_lesson } from "./lesson_checks.js";
 import { check_playback } from "./playback_checks.js";
 import { SCREENS } from "./quality.js";
 
@@ -21,12 +22,17 @@ await browse(chromium, /^(file:|blob:|http:\/\/127\.0\.0\.1:)/, async open => {
   links_resolve();
   await reads_without_scripts(await open(home, { javaScriptEnabled: false, viewport: { width: 360, height: 700 } }));
   const page = await open(home, { viewport: SCREENS.laptop });
+  await page.getByRole("navigation", { name: "Site" }).getByRole("link", { name: "Course" }).click();
+  await page.getByRole("link", { name: "Start the course" }).waitFor();
+  await page.goBack();
   await searches(page);
   await runs_the_engine(page);
   await page.close();
 
   const origin = await serve_from_a_subdirectory();
   await check_playback(open, `${origin}/klamm/studio.html`);
+  await check_lesson(open, `${origin}/klamm/studio.html`);
+  await shows_a_message_while_loading(await open(`${origin}/lecture.html`), origin);
   await plays_in_an_iframe(await open(`${origin}/lecture.html`, { viewport: SCREENS.laptop }));
 });
 
@@ -34,9 +40,16 @@ await browse(chromium, /^(file:|blob:|http:\/\/127\.0\.0\.1:)/, async open => {
 async function serve_from_a_subdirectory() {
   const pages = {
     "/klamm/studio.html": readFileSync(join(site, "studio.html")),
-    "/lecture.html": '<!doctype html><iframe src="klamm/studio.html?embed#chapter=isr" width="1100" height="680"></iframe>',
+    "/lecture.html": `<!doctype html><input autofocus><div style="height: 3000px"></div>
+      <iframe src="klamm/studio.html?embed#chapter=isr" width="960" height="700"></iframe>`,
   };
   const server = createServer(({ url }, response) => {
+    if (url === "/stalled.html") {
+      // The rest of the download never arrives.
+      const studio = pages["/klamm/studio.html"];
+      response.writeHead(200, { "content-type": "text/html; charset=utf-8" });
+      return response.write(studio.subarray(0, studio.indexOf("<!--engine-->")));
+    }
     const page = pages[url.split("?")[0]];
     response.writeHead(page ? 200 : 204, { "content-type": "text/html; charset=utf-8" }).end(page);
   });
@@ -44,12 +57,20 @@ async function serve_from_a_subdirectory() {
   return `http://127.0.0.1:${server.address().port}`;
 }
 
+async function shows_a_message_while_loading(page, origin) {
+  await page.goto(`${origin}/stalled.html`, { waitUntil: "commit" });
+  await page.getByRole("status").getByText("Loading klamm…").waitFor();
+  await page.close();
+}
+
 async function plays_in_an_iframe(page) {
   const frame = page.frameLocator("iframe");
   await reaches_step(frame, 1);
+  assert.deepEqual(await page.evaluate(() => [scrollY, document.activeElement.localName]), [0, "input"]);
   await frame.getByRole("button", { name: "Next", exact: true }).click();
   await reaches_step(frame, 2);
   assert.equal(await frame.getByRole("banner").count(), 0);
+  assert.deepEqual(await hidden(page.frames()[1], ".stage-broker, .stage-tools button, .course-prose, .course-controls button"), []);
 }
 
 // Checks that every internal link and anchor exists, independently of the site builder's own check.
@@ -77,7 +98,7 @@ async function reads_without_scripts(page) {
   for (const path of ["guides/quickstart", "concepts/index", "reference/command-line", "internals/decisions/index"]) {
     assert.equal(await sidebar.locator(`a[href="docs/${path}.html"]`).count(), 1, `the sidebar must list ${path}`);
   }
-  await page.getByRole("navigation", { name: "Site" }).getByRole("link", { name: "Course" }).click();
+  await sidebar.locator('a[href="docs/concepts/index.html"]').click();
   await page.getByRole("main").getByRole("link", { name: "Acknowledgements" }).click();
   await page.getByRole("heading", { name: "Acknowledgements" }).waitFor();
   assert.match(await page.getByRole("main").innerText(), /The leader crashes, and broker 2 takes over/);

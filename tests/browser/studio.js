@@ -7,7 +7,7 @@
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
-import { broker, browse, open_details, SERVED, stage_settled, step } from "./actions.js";
+import { broker, browse, open_details, reaches_step, SERVED, stage_settled, step } from "./actions.js";
 import { serve_course } from "./console_actions.js";
 import { assertQuality } from "./quality.js";
 
@@ -48,31 +48,20 @@ async function follows_a_lesson(page) {
   const title = "acks=1: an acknowledged record is lost on failover";
   await page.getByRole("link", { name: title }).press("Enter");
   await page.locator(".course-bar h2", { hasText: title }).waitFor();
+  await reaches_step(page, 1);
   await page.getByRole("button", { name: "Predict" }).click();
-  const form = page.getByRole("form", { name: "Predict" });
-  while (!(await form.isVisible())) await page.keyboard.press("ArrowRight");
+  const question = page.getByRole("group", { name: /^Predict/ });
+  let lesson_step = 1;
+  for (; !(await question.isVisible()); await reaches_step(page, ++lesson_step)) await page.keyboard.press("ArrowRight");
 
   // The outcome is hidden until it is reached.
-  const notes = page.locator(".steps .note button");
-  assert.equal(await notes.filter({ hasText: "truncates its log" }).count(), 0);
+  assert.doesNotMatch(await page.getByRole("main").textContent(), /truncates its log/);
 
-  // Ten records were sent. One guess is correct and one is not.
-  const question_step = await step(page);
-  const questions = form.getByRole("spinbutton");
-  assert.ok((await form.innerText()).includes("produce p count=10"), "the upcoming steps are listed");
-  assert.equal(await questions.count(), 2);
-  await questions.nth(0).fill("10");
-  await questions.nth(1).fill("9");
-  await page.keyboard.press("Enter");
-  // Every step before the result is shown.
-  assert.equal(await step(page), question_step + 1);
-  await page.getByText("Your prediction is checked in 2 steps.").waitFor();
-  await page.keyboard.press("ArrowRight");
-  await page.keyboard.press("ArrowRight");
-  const verdict = page.locator(".verdict");
-  assert.match(await verdict.innerText(), /1 of 2 correct/);
-  assert.match(await verdict.innerText(), /10, not 9/);
-  assert.equal(await step(page), question_step + 3, "the result is shown at the expectation");
+  // Ten records were sent.
+  assert.ok((await question.innerText()).includes("produce p count=10"), "the upcoming steps are listed");
+  await question.getByRole("button", { name: "0", exact: true }).press("Enter");
+  await reaches_step(page, lesson_step + 1);
+  assert.match(await page.locator(".course-verdict").innerText(), /^Not quite. You chose: 0.*The answer: 10/s);
   assert.deepEqual(await broker(page, 1), {
     who: "Leader, In ISR",
     log: `epoch 0: ${Array.from({ length: 10 }, (_, n) => `r${n}`).join(", ")}`,
@@ -82,11 +71,15 @@ async function follows_a_lesson(page) {
   });
   assert.match(await page.getByRole("listitem", { name: "p", exact: true }).innerText(), /Sent\s+2 records and\s+r2\s.*r9/s);
 
+  await page.getByRole("button", { name: "Show steps" }).click();
+  await page.locator(".steps .expectation [aria-current]").waitFor();
+  const result_step = await step(page);
+  await page.getByRole("button", { name: "Step back" }).click();
+  assert.equal(await step(page), result_step - 1);
   await page.keyboard.press("ArrowLeft");
-  assert.equal(await step(page), question_step + 2);
+  assert.equal(await step(page), result_step - 2);
   await page.keyboard.press("Home");
   assert.equal(await step(page), 1);
-  await page.getByRole("button", { name: "Predict" }).click();
   await page.keyboard.press("End");
   assert.equal(await step(page), 25);
   assert.equal((await broker(page, 2)).who, "Leader, In ISR");

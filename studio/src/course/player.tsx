@@ -6,6 +6,7 @@ import { write } from "../model/link";
 import type { Position } from "../model/route";
 import { SavePictureButton } from "../share/buttons";
 import { Callout, CopyButton, Dialog, Icon } from "../ui";
+import { isEmbedded } from "../view/embed";
 import type { Inspector } from "./stage";
 
 export interface PlayerProps {
@@ -33,7 +34,9 @@ export function inspector(engine: Engine, text: string, at: number): Inspector {
 
 /** Scrolls a small screen past the header, so that it shows the stage and the start of the text. */
 export function useScrollToStage(dependencies: unknown[]): void {
-  useLayoutEffect(() => void document.querySelector(".stage-clients")?.scrollIntoView(), dependencies);
+  useLayoutEffect(() => {
+    if (!isEmbedded()) document.querySelector(".stage-clients")?.scrollIntoView();
+  }, dependencies);
 }
 
 /** Takes the place of the stage until the cluster is running. */

@@ -3,6 +3,7 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { ScenarioSource } from "../engine/scenario_source";
 import { Callout, Icon } from "../ui";
+import { isEmbedded } from "../view/embed";
 import { type Attempt, attempt, isPossible, rejection, replay } from "./attempt";
 import type { Action, Task } from "./chapters";
 import { inspector, type PlayerProps, ScenarioButton, StagePlaceholder, useScrollToStage } from "./player";
@@ -58,7 +59,9 @@ export function TaskPlayer({ task, engine, terms, next, start, onMove, onComplet
   }, [current]);
   useScrollToStage([Boolean(current)]);
   // On a phone, the actions and their feedback are more important than the clients.
-  useLayoutEffect(() => feedback.current?.scrollIntoView({ block: "nearest" }), [Boolean(current)]);
+  useLayoutEffect(() => {
+    if (!isEmbedded()) feedback.current?.scrollIntoView({ block: "nearest" });
+  }, [Boolean(current)]);
   const goBack = (to: Attempt | null | undefined) => {
     if (!to || isBusy) return;
     setError(null);

@@ -34,14 +34,8 @@ class FinishedRun implements Source {
   }
 }
 
-/** Opens the runs at the end of the first failed run, or of the first run if all passed. */
+/** Opens the runs at the first step of the first run. */
 export function openFinishedRuns(reports: Reports, exported?: Exported): Studio {
-  const failed = reports.runs.findIndex(({ passed }) => !passed);
   const name = reports.runs.length === 1 ? reports.runs[0]?.id : "scenario runs";
-  return createStudio(
-    { source: new FinishedRun(exported), name },
-    { text: "", reports },
-    Math.max(0, failed),
-    exported?.at ?? Number.MAX_SAFE_INTEGER,
-  );
+  return createStudio({ source: new FinishedRun(exported), name }, { text: "", reports });
 }

@@ -1,5 +1,6 @@
 /** The initial content, embedded by the program that wrote the HTML file. */
 
+import type { View } from "../model/link";
 import type { Reports } from "../model/report";
 import type { ExplorationData } from "../report/exploration";
 import type { Overview } from "../report/history";
@@ -50,6 +51,8 @@ export interface RecordedStart {
 export interface Exported {
   /** The selected step. */
   at: number;
+  /** Absent in the files of earlier releases. */
+  view?: View;
   /** The partition whose messages the steps have. */
   partition: string | null;
   steps: { playback: Playback; groups: Group[] }[];

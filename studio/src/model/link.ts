@@ -1,6 +1,6 @@
 /**
- * Encodes the UI state in the URL fragment: the scenario, its branches, and the selected run and
- * step.
+ * Encodes the UI state in the URL fragment: the scenario, its branches, and the selected run,
+ * step and view.
  */
 
 /** A branch, with the index of its parent and their last common step. */
@@ -13,6 +13,32 @@ export interface LinkedBranch {
 interface StoredBranch {
   text: string;
   from: { way: number; at: number };
+}
+
+/** A message that is selected on the stage. */
+export interface SelectedMessage {
+  /** Its number among the messages of `partition` after step `from`. Zero is before the first one. */
+  position: number;
+  from: number;
+  partition: string | null;
+}
+
+/** How a run is displayed. */
+export interface View {
+  /** Whether the course's player shows the run. Otherwise free play does. */
+  isLesson: boolean;
+  /** Whether a lesson asks for the result of its expectations. */
+  predicts: boolean;
+  message: SelectedMessage | null;
+}
+
+export const STEPS_VIEW: View = { isLesson: false, predicts: false, message: null };
+
+/** The run, the step and the view that are shown. */
+export interface Selection {
+  run: number;
+  at: number;
+  view: View;
 }
 
 export interface LinkState {
@@ -32,7 +58,7 @@ export interface LinkState {
  */
 export const hash = (change?: HashChangeEvent): string => (change ? new URL(change.newURL) : location).hash;
 
-export async function write(linkState: LinkState): Promise<string> {
+export async function write(linkState: LinkState, view: View = STEPS_VIEW): Promise<string> {
   const parts = new URLSearchParams();
   if (linkState.file) parts.set("lesson", linkState.file);
   else if (linkState.text) parts.set("text", await packed(linkState.text));
@@ -45,6 +71,13 @@ export async function write(linkState: LinkState): Promise<string> {
     if (linkState.branch) parts.set("way", String(linkState.branch + 1));
   }
   if (linkState.run) parts.set("run", String(linkState.run));
+  if (view.isLesson) parts.set("view", "lesson");
+  if (view.predicts) parts.set("predict", "1");
+  if (view.message) {
+    parts.set("message", String(view.message.position));
+    parts.set("after", String(view.message.from + 1));
+    if (view.message.partition) parts.set("partition", view.message.partition);
+  }
   parts.set("step", String(linkState.at + 1));
   return `#${parts}`;
 }
@@ -60,6 +93,25 @@ export async function read(fragment: string): Promise<LinkState | null> {
   };
   if (file) return { ...linkState, file };
   return text ? { ...linkState, text: await unpacked(text) } : null;
+}
+
+/** Returns what a link selects, or null if it leaves that to the scenario. */
+export function readSelection(fragment: string): Selection | null {
+  const parts = new URLSearchParams(fragment.replace(/^#/, ""));
+  if (!["step", "run", "way", "view", "predict"].some((key) => parts.has(key))) return null;
+  const at = count(parts.get("step"), 1) - 1;
+  const predicts = parts.has("predict") && parts.get("predict") !== "0";
+  const message: SelectedMessage = {
+    position: count(parts.get("message"), 0),
+    from: parts.has("after") ? count(parts.get("after"), 1) - 1 : at - 1,
+    partition: parts.get("partition"),
+  };
+  const isLesson = predicts || parts.get("view") === "lesson";
+  return {
+    run: count(parts.get("run"), 0),
+    at,
+    view: { isLesson, predicts, message: parts.has("message") ? message : null },
+  };
 }
 
 /** An empty list, compressed. */

@@ -6,22 +6,21 @@ import { type Partition, type Run, type State, type TimelineEntry, time } from "
 
 export interface Question {
   text: string;
-  /** The input type: a number, single choice or multiple choice. */
-  kind: "number" | "one" | "some";
   choices: string[];
   answer: string;
 }
 
 export interface Quiz {
-  /** The text of the steps that are about to run. */
-  steps: string[];
+  /** The time for which the expectation waits after the steps, such as `9 s`. */
+  wait: string | null;
+  /** The most important question is the first. */
   questions: Question[];
   /** The entry of the expectation that has the answers. */
   entry: number;
 }
 
-/** The maximum number of questions in a quiz. */
-const MAX_QUESTIONS = 3;
+/** The maximum number of choices for a number or an ISR. */
+const MAX_CHOICES = 4;
 
 /** Returns the questions to ask before showing the step after `at`, if any. */
 export function quiz(run: Run, at: number): Quiz | null {
@@ -30,15 +29,14 @@ export function quiz(run: Run, at: number): Quiz | null {
   const then = run.steps[first]?.at_ms;
   // Notes are shown first. If no step runs and no time passes, there is nothing to predict.
   if (!here || run.steps[first]?.kind !== "expectation" || (first === at + 1 && then === here.at_ms)) return null;
-  const steps = run.steps.slice(at + 1, first).map((step) => step.text);
   // An expectation may wait for its condition.
   const waits = (then ?? 0) - (run.steps[first - 1]?.at_ms ?? 0);
-  if (waits > 0) steps.push(`(${time(waits).slice(1)} later)`);
+  const wait = waits > 0 ? time(waits).slice(1) : null;
   // Expectations at the same instant describe the same state.
   for (const [index, step] of run.steps.slice(first).entries()) {
     if (step.kind === "step" || step.at_ms !== then) return null;
     const questions = questionsFor(step, here.state, run.steps.slice(0, at + 1));
-    if (questions.length) return { steps, questions, entry: first + index };
+    if (questions.length) return { wait, questions, entry: first + index };
   }
   return null;
 }
@@ -52,7 +50,6 @@ function questionsFor(expectation: TimelineEntry, before: State, past: TimelineE
     .filter(({ text }) => !known.has(text) && known.add(text))
     .filter(({ weight }) => weight > 0)
     .sort((one, other) => other.weight - one.weight)
-    .slice(0, MAX_QUESTIONS)
     .map(({ weight: _, ...question }) => question);
 }
 
@@ -118,7 +115,6 @@ function ofPartition(was: Partition, props: Map<string, string>): WeightedQuesti
     const weight = leader === String(was.leader ?? "none") ? 0 : 5;
     questions.push({
       text: `Which broker is the leader of ${was.name}?`,
-      kind: "one",
       choices: [...replicas, "none"],
       answer: leader,
       weight,
@@ -129,13 +125,13 @@ function ofPartition(was: Partition, props: Map<string, string>): WeightedQuesti
     const weight = answer === sorted(was.isr.map(String)) ? 0 : 4;
     questions.push({
       text: `Which replicas are in the ISR of ${was.name}?`,
-      kind: "some",
-      choices: replicas,
+      choices: isrChoices(answer, was),
       answer,
       weight,
     });
   }
-  if (mark) questions.push(number(`What is the high watermark of ${was.name}?`, mark, 3));
+  const leaderLog = was.replicas.find(({ broker }) => broker === was.leader)?.log;
+  if (mark) questions.push(number(`What is the high watermark of ${was.name}?`, mark, 3, leaderLog?.high_watermark));
   return questions;
 }
 
@@ -147,10 +143,11 @@ function ofReplicas(was: Partition, brokers: string[], props: Map<string, string
   // Also ask when the high watermark stays the same while the log grows.
   const moves = (value: string, before?: number) => value !== String(before);
   if (mark && (moves(mark, log?.high_watermark) || (end && moves(end, log?.end)))) {
-    questions.push(number(`What is the high watermark of ${client}?`, mark, 3));
+    questions.push(number(`What is the high watermark of ${client}?`, mark, 3, log?.high_watermark));
   }
-  if (start && moves(start, log?.start)) questions.push(number(`What is the log start offset of ${client}?`, start, 4));
-  if (end && moves(end, log?.end)) questions.push(number(`What is the log end offset of ${client}?`, end, 2));
+  if (start && moves(start, log?.start))
+    questions.push(number(`What is the log start offset of ${client}?`, start, 4, log?.start));
+  if (end && moves(end, log?.end)) questions.push(number(`What is the log end offset of ${client}?`, end, 2, log?.end));
   return questions;
 }
 
@@ -165,18 +162,47 @@ function isResultShown([client, record = ""]: string[], past: TimelineEntry[]): 
 
 const ERRORS = ["NONE", "PENDING", "NOT_ENOUGH_REPLICAS", "NOT_LEADER_OR_FOLLOWER", "REQUEST_TIMED_OUT"];
 
-function ofResult([producer, ...records]: string[], props: Map<string, string>): WeightedQuestion[] {
-  const answer = props.get("error");
-  if (!answer) return [];
-  const choices = ERRORS.includes(answer) ? ERRORS : [...ERRORS, answer];
-  const text = `What result does producer ${producer} get for ${records.join(", ")}? (NONE: success, PENDING: no response yet)`;
-  return [{ text, kind: "one", choices, answer, weight: 1 }];
+function resultLabel(error: string): string {
+  if (error === "NONE") return "Success";
+  return error === "PENDING" ? "No response yet" : error;
 }
 
-function number(text: string, answer: string, weight: number): WeightedQuestion {
-  return { text, kind: "number", choices: [], answer, weight };
+function ofResult([producer, ...records]: string[], props: Map<string, string>): WeightedQuestion[] {
+  const error = props.get("error");
+  if (!error) return [];
+  const errors = ERRORS.includes(error) ? ERRORS : [...ERRORS.slice(0, -1), error];
+  const text = `What result does producer ${producer} get for ${records.join(", ")}?`;
+  return [{ text, choices: errors.map(resultLabel), answer: resultLabel(error), weight: 1 }];
+}
+
+/** Builds a question whose choices are the answer, the value before the steps, and numbers near the answer. */
+function number(text: string, answer: string, weight: number, before = 0): WeightedQuestion {
+  const value = Number(answer);
+  // An expectation can also state a range.
+  if (!/^\d+$/.test(answer)) return { text, choices: [], answer, weight: 0 };
+  // The answer's position among the choices varies.
+  const distances =
+    [
+      [1, 2, 3],
+      [-1, 1, 2, 3],
+      [-1, -2, -3, 1, 2, 3],
+    ][(value + text.length) % 3] ?? [];
+  const candidates = new Set([value, before, ...distances.map((distance) => value + distance)]);
+  const choices = [...candidates].filter((choice) => choice >= 0).slice(0, MAX_CHOICES);
+  return { text, choices: choices.sort((one, other) => one - other).map(String), answer, weight };
+}
+
+/** Returns the answer, the ISR before the steps, and other sets of replicas. */
+function isrChoices(answer: string, was: Partition): string[] {
+  const replicas = was.replicas.map(({ broker }) => String(broker));
+  const candidates = new Set([answer, sorted(was.isr.map(String)), sorted(replicas)]);
+  for (const replica of replicas) {
+    candidates.add(replica);
+    candidates.add(sorted(replicas.filter((other) => other !== replica)));
+  }
+  return [...candidates].slice(0, MAX_CHOICES).sort();
 }
 
 export function sorted(values: string[]): string {
-  return values.length ? values.toSorted((one, other) => Number(one) - Number(other)).join(",") : "none";
+  return values.length ? values.toSorted((one, other) => Number(one) - Number(other)).join(", ") : "none";
 }

@@ -27,8 +27,6 @@ interface Props {
   run: Run;
   /** The partition on the stage. */
   partition: string | null;
-  /** Whether the outcome of later steps is hidden. */
-  isHiding: boolean;
   describe: ((text: string) => string | null) | undefined;
   loadDetails: () => Promise<StepDetails>;
   /** The content of the Chart tab, if there is one. */
@@ -36,7 +34,7 @@ interface Props {
   onGo: (to: number) => void;
 }
 
-export function Details({ store, studio, run, partition: name, isHiding, describe, loadDetails, chart, onGo }: Props) {
+export function Details({ store, studio, run, partition: name, describe, loadDetails, chart, onGo }: Props) {
   const [chosen, setChosen] = useState("steps");
   const [compared, setCompared] = useState<number | null>(null);
   const { at } = studio;
@@ -68,7 +66,7 @@ export function Details({ store, studio, run, partition: name, isHiding, describ
         {selected === "steps" ? (
           <>
             <Failures entry={entry} />
-            <Steps run={run} at={at} hidden={isHiding} isTitled={false} describe={describe} onGo={onGo} />
+            <Steps run={run} at={at} isTitled={false} describe={describe} onGo={onGo} />
           </>
         ) : (
           // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll the panel

@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { Studio } from "../model/branches";
+import type { View } from "../model/link";
 import { offlinePage } from "./offline_page";
 import { stagePicture } from "./picture";
 
@@ -28,19 +29,20 @@ export function SavePictureButton({ size = "small" }: { size?: "small" | "normal
 
 interface Props {
   studio: Studio;
+  view: View;
   /** The partition on the stage. */
   partition: string | null;
   onStatus: (text: string) => void;
 }
 
-export function SavePageButton({ studio, partition, onStatus }: Props) {
+export function SavePageButton({ studio, view, partition, onStatus }: Props) {
   const [isBusy, setBusy] = useState(false);
   const save = async () => {
     if (isBusy) return;
     setBusy(true);
     onStatus("Collecting the messages…");
     try {
-      download("klamm.html", "text/html", await offlinePage(studio, partition));
+      download("klamm.html", "text/html", await offlinePage(studio, view, partition));
       onStatus("Saved klamm.html.");
     } catch (error) {
       onStatus(`Cannot save the run. ${(error as Error).message}`);

@@ -2,12 +2,13 @@
 
 import type { Exported, Start } from "../engine/start";
 import { type Studio, shown } from "../model/branches";
+import type { View } from "../model/link";
 
 /** The elements that only a page with an engine or a recording needs. */
-const UNUSED = "#engine, #engine-url, #lessons, #course, [id^=part-]";
+const UNUSED = "#engine, #engine-url, #lessons, #course, #course-summary, [id^=part-]";
 
 /** Returns the current run, with the messages of one partition. */
-export async function offlinePage(studio: Studio, partition: string | null): Promise<string> {
+export async function offlinePage(studio: Studio, view: View, partition: string | null): Promise<string> {
   // The file has whole steps.
   const whole = { ...studio, moment: undefined };
   const { run } = shown(whole);
@@ -18,7 +19,7 @@ export async function offlinePage(studio: Studio, partition: string | null): Pro
     if (playback) steps.push({ playback, groups: (await source.stepDetails(whole, at)).groups });
   }
   const reports = { passed: run.passed, runs: [run] };
-  const start: Start = { engine: "reports", reports, exported: { at: studio.at, partition, steps } };
+  const start: Start = { engine: "reports", reports, exported: { at: studio.at, view, partition, steps } };
 
   const page = document.documentElement.cloneNode(true) as HTMLElement;
   page.removeAttribute("data-theme");

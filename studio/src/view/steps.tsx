@@ -2,22 +2,20 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { MARKS, marks } from "../model/marks";
-import { visibleText } from "../model/prose";
+import { withoutChoices } from "../model/notes";
 import { type Run, type TimelineEntry, time } from "../model/report";
-import { InlineCode } from "./inline_code";
+import { NoteText, paragraphs } from "./note_text";
 
 interface Props {
   run: Run;
   at: number;
-  /** Whether expectations and notes are hidden until they are reached. */
-  hidden: boolean;
   isTitled?: boolean;
   /** Returns the text to show in place of a step's line, if there is one. */
   describe?: (text: string) => string | null;
   onGo: (to: number) => void;
 }
 
-export function Steps({ run, at, hidden, isTitled = true, describe, onGo }: Props) {
+export function Steps({ run, at, isTitled = true, describe, onGo }: Props) {
   const current = useRef<HTMLButtonElement>(null);
   useEffect(() => {
     const button = current.current;
@@ -42,9 +40,9 @@ export function Steps({ run, at, hidden, isTitled = true, describe, onGo }: Prop
               onClick={() => onGo(index)}
             >
               {entry.kind === "note" ? (
-                <Prose text={hidden ? visibleText(run, index, at) : entry.text} />
+                <Prose text={withoutChoices(entry.text)} />
               ) : (
-                <Line entry={entry} isHidden={hidden && index > at} describe={describe} />
+                <Line entry={entry} describe={describe} />
               )}
             </button>
           </li>
@@ -58,17 +56,17 @@ export function Steps({ run, at, hidden, isTitled = true, describe, onGo }: Prop
 function Prose({ text }: { text: string }) {
   return (
     <>
-      {text.split(/\n\s*\n/).map((paragraph) => (
+      {paragraphs(text).map((paragraph) => (
         <span key={paragraph} class="prose">
-          <InlineCode text={paragraph} />
+          <NoteText text={paragraph} />
         </span>
       ))}
     </>
   );
 }
 
-function Line({ entry, isHidden, describe }: { entry: TimelineEntry; isHidden: boolean } & Pick<Props, "describe">) {
-  const found = isHidden ? [] : marks(entry);
+function Line({ entry, describe }: { entry: TimelineEntry } & Pick<Props, "describe">) {
+  const found = marks(entry);
   return (
     <>
       {entry.kind === "event" ? entry.text : (describe?.(entry.text) ?? <code>{entry.text}</code>)}
@@ -83,8 +81,8 @@ function Line({ entry, isHidden, describe }: { entry: TimelineEntry; isHidden: b
           {MARKS[mark].sign}
         </span>
       ))}
-      {!isHidden && <small>{time(entry.at_ms)}</small>}
-      {entry.block.length > 0 && <pre>{isHidden ? "?" : entry.block.join("\n")}</pre>}
+      <small>{time(entry.at_ms)}</small>
+      {entry.block.length > 0 && <pre>{entry.block.join("\n")}</pre>}
     </>
   );
 }

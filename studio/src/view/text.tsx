@@ -1,6 +1,7 @@
 /** The dialog to copy, edit and run the scenario, and to save its picture or its run. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
+import { END } from "../model/opening";
 import { SavePageButton, SavePictureButton } from "../share/buttons";
 import type { Store } from "../studio";
 import { ErrorBanner } from "./errors";
@@ -53,7 +54,7 @@ export function TextDialog({ store, text, partition, onClose }: Props) {
           type="button"
           disabled={draft === text}
           onClick={async () => {
-            if (await store.openText(draft)) dialog.current?.close();
+            if (await store.openText(draft, store.view.isLesson ? undefined : END)) dialog.current?.close();
           }}
         >
           Run scenario
@@ -64,7 +65,9 @@ export function TextDialog({ store, text, partition, onClose }: Props) {
       </p>
       <p class="quick">
         <SavePictureButton size="normal" />
-        {store.studio && <SavePageButton studio={store.studio} partition={partition} onStatus={setStatus} />}
+        {store.studio && (
+          <SavePageButton studio={store.studio} view={store.view} partition={partition} onStatus={setStatus} />
+        )}
         <span role="status">{status}</span>
       </p>
     </dialog>

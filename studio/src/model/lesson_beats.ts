@@ -1,0 +1,142 @@
+/** Divides a run into the beats of a lesson. Each note is the caption of the steps that follow it. */
+
+import type { Question } from "../course/chapters";
+import { stepText } from "../play/steps";
+import { parseNote, withoutOutcome } from "./notes";
+import { quiz } from "./questions";
+import type { Run } from "./report";
+
+/** One screen of a lesson. Its texts come from the user, and are not HTML. */
+export interface LessonBeat {
+  /** The first and the last of its timeline entries. */
+  first: number;
+  last: number;
+  caption: string;
+  /** The question that the learner answers before the beat is shown. */
+  question: Question | null;
+}
+
+export interface LessonPlan {
+  beats: LessonBeat[];
+  /** A description of each invalid question. */
+  errors: string[];
+}
+
+/** A range of entries that ends before a note, or after the expectations of one instant. */
+interface Section {
+  first: number;
+  last: number;
+  /** Null if the section continues the previous note. */
+  note: string | null;
+  authored: Question | null;
+  generated: Question | null;
+}
+
+/** The maximum number of steps that a caption or a question lists. */
+const MAX_LISTED_STEPS = 6;
+
+export const hasNotes = (run: Run): boolean => run.steps.some(({ kind }) => kind === "note");
+
+/** Returns the index of the beat that includes a timeline entry. */
+export function beatAt(beats: LessonBeat[], entry: number): number {
+  return Math.max(
+    0,
+    beats.findLastIndex(({ first }) => first <= entry),
+  );
+}
+
+/** Returns the beats of a run. `predicts` adds the questions about its expectations, and moves no beat. */
+export function lessonPlan(run: Run, predicts: boolean): LessonPlan {
+  const errors: string[] = [];
+  const sections = merge(run, split(run, errors));
+  const beats: LessonBeat[] = [];
+  let note = "";
+  for (const [index, section] of sections.entries()) {
+    const { first, last, authored, generated } = section;
+    note = section.note ?? note;
+    const following = sections.slice(index + 1);
+    const nextNote = following.findIndex((one) => one.note !== null);
+    const rest = nextNote < 0 ? following : following.slice(0, nextNote);
+    const isSpoiler = predicts && index > 0 && rest.some((one) => one.generated);
+    const paragraphs = [isSpoiler ? withoutOutcome(note) : note];
+    if (!section.note) paragraphs.push(describeSteps(run, first, last));
+    const caption = paragraphs.filter(Boolean).join("\n\n");
+    beats.push({ first, last, caption, question: authored ?? (predicts ? generated : null) });
+  }
+  return { beats, errors };
+}
+
+function split({ steps }: Run, errors: string[]): Section[] {
+  const sections: Section[] = [];
+  const start = (first: number, note: string | null, authored: Question | null = null) => {
+    // The steps before the first note prepare the cluster.
+    const isSetup = note !== null && sections.length === 1 && sections[0]?.note === null && !authored;
+    if (isSetup) sections.pop();
+    sections.push({ first: isSetup ? 0 : first, last: first, note, authored, generated: null });
+  };
+  /** A question that waits for the entry after its note. */
+  let pending: { question: Question; after: string; line: number } | null = null;
+  for (const [index, entry] of steps.entries()) {
+    const previous = steps[index - 1];
+    const report = (line: number, error: string) => errors.push(`The note on line ${line}: ${error}`);
+    if (entry.kind === "note") {
+      const { before, question, after, error } = parseNote(entry.text);
+      if (error) report(entry.line, error);
+      if (pending) start(index, [pending.after, before].filter(Boolean).join("\n\n"), pending.question);
+      else if (before || !question || !sections.length) start(index, before);
+      pending = question && { question, after, line: entry.line };
+      if (pending && index === steps.length - 1) {
+        report(pending.line, "Nothing follows its question. Add the steps that show the answer.");
+      }
+    } else if (pending) {
+      start(index, pending.after, pending.question);
+      pending = null;
+    } else if (
+      !previous ||
+      (previous.kind === "expectation" && (entry.kind === "step" || entry.at_ms > previous.at_ms))
+    ) {
+      start(index, null);
+    }
+    const current = sections.at(-1);
+    if (current) current.last = index;
+  }
+  return sections;
+}
+
+/** Adds the generated questions, and joins the sections of a note that no question separates. */
+function merge(run: Run, sections: Section[]): Section[] {
+  const merged: Section[] = [];
+  for (const section of sections) {
+    const previous = merged.at(-1);
+    const generated = previous && !section.authored ? generatedQuestion(run, section) : null;
+    if (previous?.note && section.note === null && !generated && !previous.generated) previous.last = section.last;
+    else merged.push({ ...section, generated });
+  }
+  return merged;
+}
+
+function generatedQuestion(run: Run, { first, last }: Section): Question | null {
+  const found = quiz(run, run.steps[first]?.kind === "note" ? first : first - 1);
+  const [question] = found?.questions ?? [];
+  if (!found || !question || found.entry > last) return null;
+  const steps = describeSteps(run, first, found.entry);
+  return {
+    text: question.text,
+    situation: `Next: ${[steps, found.wait && `${found.wait} pass.`].filter(Boolean).join(" ")}`,
+    isOptional: true,
+    choices: question.choices.map((text) => ({ text, isCorrect: text === question.answer, explanation: "" })),
+  };
+}
+
+/** Describes each step in a sentence, or else quotes it as code. */
+function describeSteps(run: Run, first: number, last: number): string {
+  const sentences: string[] = [];
+  for (const { kind, text, state } of run.steps.slice(first, last + 1)) {
+    if (kind !== "step") continue;
+    const description = text === "settle" ? "The cluster settles" : stepText(text, state);
+    sentences.push(`${description ?? `\`${text}\``}.`);
+  }
+  const omitted = sentences.length - MAX_LISTED_STEPS;
+  if (omitted > 1) sentences.splice(1, omitted, `(${omitted} more steps.)`);
+  return sentences.join(" ");
+}

@@ -74,11 +74,16 @@ export function ChapterPage({ engine, name, part: linked, position, navigations 
         </h2>
         <nav aria-label="Parts of this chapter">
           {titles.map((title, at) => (
-            <a key={title} href={chapterLink(name, chapter.parts[at])} aria-current={at === part ? "step" : undefined}>
+            <a
+              key={title}
+              title={title}
+              href={chapterLink(name, chapter.parts[at])}
+              aria-current={at === part ? "step" : undefined}
+            >
               <span class={done[at] ? "course-part-number done" : "course-part-number"}>
                 {done[at] ? <Icon name="check" /> : at + 1}
               </span>
-              {title}
+              <span class="course-part-title">{title}</span>
               {done[at] && <span class="visually-hidden">, complete</span>}
             </a>
           ))}

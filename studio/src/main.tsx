@@ -8,11 +8,11 @@ import { Report } from "./report/report";
 import { loadFonts } from "./ui/fonts";
 import { restoreTheme } from "./ui/theme";
 import { App } from "./view/app";
+import { isCompact } from "./view/embed";
 
 loadFonts();
 restoreTheme();
-// The compact mode, for an iframe.
-document.documentElement.toggleAttribute("data-embed", new URLSearchParams(location.search).has("embed"));
+document.documentElement.toggleAttribute("data-embed", isCompact());
 
 function root() {
   const first = start();

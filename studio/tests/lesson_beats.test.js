@@ -63,6 +63,13 @@ test("Predict adds questions, and hides a note's outcome until its last question
   assert.deepEqual(outline(entries)[1], [1, 3, text, undefined]);
 });
 
+test("steps without a note are described, with names and unknown steps as code", () => {
+  assert.equal(
+    outline(["send p late", "roll t-0", "settle"])[0][2],
+    "`p` sends `late`. `roll t-0`. The cluster settles.",
+  );
+});
+
 test("a scenario opens at its first step, unless it failed or was observed", () => {
   const passed = (entries) => ({ ...run(entries), passed: true });
   const opened = (...runs) => {

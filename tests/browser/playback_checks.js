@@ -21,6 +21,7 @@ export async function check_playback(open, studio) {
   try {
     await keyboard_plays_messages(page);
     await exports_work_offline(page, open, directory);
+    await link_keeps_the_message(page);
     await distant_offsets_stay_visible(page);
     await starting_broker_is_no_leader(page);
     await both_leaders_are_drawn(page);
@@ -113,6 +114,19 @@ async function exports_work_offline(page, open, directory) {
   await offline.close();
 }
 
+// The click adds two steps, which are played together.
+async function link_keeps_the_message(page) {
+  await new_cluster(page);
+  await click(page, "Start traffic", "Block fetches of broker 3", "Messages", "Next message");
+  await page.waitForURL(/message=1&/);
+  const shown = await bar(page).innerText();
+  await page.reload();
+  await stage_settled(page);
+  assert.equal(await bar(page).innerText(), shown);
+  await page.getByRole("link", { name: "Free play" }).click();
+  await button(page, "Pause time").waitFor();
+}
+
 async function distant_offsets_stay_visible(page) {
   await new_cluster(page);
   assert.doesNotMatch(await legend(page).innerText(), /truncated|marker|further records/);
@@ -163,9 +177,7 @@ async function both_leaders_are_drawn(page) {
 
   await page.locator(".steps button", { hasText: "Heal all faults" }).click();
   await open_details(page, "Events");
-  const why = page.getByRole("button", { name: /^Why: Node 1 truncated/ });
-  await click(page, "Next");
-  await why.click();
+  await page.getByRole("button", { name: /^Why: Node 1 truncated/ }).click();
   await page.getByText("its last record was in epoch 0, and the leader's epoch 0 ends at offset 2").waitFor();
 }
 

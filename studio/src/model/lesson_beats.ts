@@ -2,9 +2,10 @@
 
 import type { Question } from "../course/chapters";
 import { stepText } from "../play/steps";
+import { line } from "./kdl";
 import { parseNote, withoutOutcome } from "./notes";
 import { quiz } from "./questions";
-import type { Run } from "./report";
+import type { Run, State } from "./report";
 
 /** One screen of a lesson. Its texts come from the user, and are not HTML. */
 export interface LessonBeat {
@@ -30,6 +31,12 @@ interface Section {
   note: string | null;
   authored: Question | null;
   generated: Question | null;
+}
+
+/** An author's question that waits for the entry after its note. */
+interface PendingQuestion {
+  question: Question;
+  after: string;
 }
 
 /** The maximum number of steps that a caption or a question lists. */
@@ -74,19 +81,18 @@ function split({ steps }: Run, errors: string[]): Section[] {
     if (isSetup) sections.pop();
     sections.push({ first: isSetup ? 0 : first, last: first, note, authored, generated: null });
   };
-  /** A question that waits for the entry after its note. */
-  let pending: { question: Question; after: string; line: number } | null = null;
+  let pending: PendingQuestion | null = null;
   for (const [index, entry] of steps.entries()) {
     const previous = steps[index - 1];
-    const report = (line: number, error: string) => errors.push(`The note on line ${line}: ${error}`);
+    const report = (error: string) => errors.push(`The note on line ${entry.line}: ${error}`);
     if (entry.kind === "note") {
       const { before, question, after, error } = parseNote(entry.text);
-      if (error) report(entry.line, error);
+      if (error) report(error);
       if (pending) start(index, [pending.after, before].filter(Boolean).join("\n\n"), pending.question);
       else if (before || !question || !sections.length) start(index, before);
-      pending = question && { question, after, line: entry.line };
+      pending = question && { question, after };
       if (pending && index === steps.length - 1) {
-        report(pending.line, "Nothing follows its question. Add the steps that show the answer.");
+        report("Nothing follows its question. Add the steps that show the answer.");
       }
     } else if (pending) {
       start(index, pending.after, pending.question);
@@ -128,13 +134,21 @@ function generatedQuestion(run: Run, { first, last }: Section): Question | null 
   };
 }
 
-/** Describes each step in a sentence, or else quotes it as code. */
+/** Describes a step in plain English, or else quotes it as code. */
+function describeStep(text: string, state: State): string {
+  if (text === "settle") return "The cluster settles";
+  const description = stepText(text, state);
+  if (!description) return `\`${text}\``;
+  const { keyword, args } = line(text);
+  if (!["send", "produce", "consume"].includes(keyword)) return description;
+  // Clients and records often have ordinary words as their names.
+  return description.replace(/[^\s,]+/g, (word) => (args.includes(word) ? `\`${word}\`` : word));
+}
+
 function describeSteps(run: Run, first: number, last: number): string {
   const sentences: string[] = [];
   for (const { kind, text, state } of run.steps.slice(first, last + 1)) {
-    if (kind !== "step") continue;
-    const description = text === "settle" ? "The cluster settles" : stepText(text, state);
-    sentences.push(`${description ?? `\`${text}\``}.`);
+    if (kind === "step") sentences.push(`${describeStep(text, state)}.`);
   }
   const omitted = sentences.length - MAX_LISTED_STEPS;
   if (omitted > 1) sentences.splice(1, omitted, `(${omitted} more steps.)`);

@@ -79,14 +79,16 @@ function ofClients(
   const assigned = props.get("assigned");
   if (keyword === "consumed") {
     const more = Number(count(rest)) - read(client ?? "", past);
-    return more < 0 ? null : number(`How many records does consumer ${client} read in these steps?`, String(more), 3);
+    return more < 0
+      ? null
+      : number(`How many records does consumer \`${client}\` read in these steps?`, String(more), 3);
   }
-  if (keyword === "acquired") return number(`How many records has consumer ${client} acquired?`, count(rest), 3);
+  if (keyword === "acquired") return number(`How many records has consumer \`${client}\` acquired?`, count(rest), 3);
   if (keyword === "committed" && rest[1])
-    return number(`What is the committed offset of group ${client} for ${rest[0]}?`, rest[1], 2);
+    return number(`What is the committed offset of group \`${client}\` for ${rest[0]}?`, rest[1], 2);
   if (keyword !== "member" || !assigned) return null;
   return number(
-    `How many partitions are assigned to consumer ${client}?`,
+    `How many partitions are assigned to consumer \`${client}\`?`,
     count(assigned === "none" ? [] : assigned.split(" ")),
     3,
   );
@@ -171,7 +173,7 @@ function ofResult([producer, ...records]: string[], props: Map<string, string>):
   const error = props.get("error");
   if (!error) return [];
   const errors = ERRORS.includes(error) ? ERRORS : [...ERRORS.slice(0, -1), error];
-  const text = `What result does producer ${producer} get for ${records.join(", ")}?`;
+  const text = `What result does producer \`${producer}\` get for \`${records.join(" ")}\`?`;
   return [{ text, choices: errors.map(resultLabel), answer: resultLabel(error), weight: 1 }];
 }
 

@@ -123,11 +123,11 @@ const DEFINITIONS: Definition[] = [
       "advance 5s",
       "expect { replica 1 log-start=0; }",
       note(
-        "**What happened:** each segment was deleted as a whole, once its newest record had expired. The log now starts at offset 8, and no record has changed its offset.",
+        "**What happened:** each segment was deleted as a whole, once its newest record had expired. The log now starts at offset 9, and no record has changed its offset.",
       ),
       "advance 5s",
       "advance 5s",
-      "expect { replica 1 log-start=8; }",
+      "expect { replica 1 log-start=9; }",
     ],
     showsSegments: true,
   },

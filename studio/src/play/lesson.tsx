@@ -6,6 +6,7 @@ import { Stage } from "../course/stage";
 import { Story } from "../course/story";
 import { beatAt, type LessonBeat, lessonPlan } from "../model/lesson_beats";
 import { Callout, Icon } from "../ui";
+import { isCompact } from "../view/embed";
 import { ErrorBanner } from "../view/errors";
 import { Failures } from "../view/events";
 import { useKeys } from "../view/keys";
@@ -66,13 +67,16 @@ export function LessonPlayer(props: PlayerProps) {
           onGo={go}
           alerts={alerts}
           tools={
-            <button type="button" class="ghost small" onClick={showSteps}>
-              <Icon name="code" />
-              Show steps
-            </button>
+            // The compact mode has no button that returns to the lesson.
+            !isCompact() && (
+              <button type="button" class="ghost small" onClick={showSteps}>
+                <Icon name="code" />
+                Show steps
+              </button>
+            )
           }
           exit={
-            studio.source.canAct ? (
+            studio.source.canAct && !isCompact() ? (
               <button key="exit" type="button" class="primary" onClick={showSteps}>
                 Free play
                 <Icon name="arrow-right" />

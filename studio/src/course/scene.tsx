@@ -53,6 +53,7 @@ export function ScenePlayer({ scene, engine, terms, next, start, onMove, onCompl
           to={to}
           isAnimated={isForward}
           messages={messages}
+          subject={scene.subject}
           initialMessage={message}
           onMessage={(position) => onMove({ step: at, message: position ?? undefined })}
           onSettled={() => setSettled(at)}

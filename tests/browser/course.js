@@ -181,7 +181,7 @@ async function assert_readable(page, where) {
     scrolled: [...document.querySelectorAll("html, .stage, .course-story-text")]
       .filter(part => part.scrollHeight > part.clientHeight + 1)
       .map(part => part.className || part.localName),
-    records: document.querySelectorAll(".log .record").length,
+    records: document.querySelectorAll(".stage-brokers .log .record").length,
     shown: document.querySelector(".stage").innerText,
   }));
   assert.equal(text.match(SYNTAX)?.[0], undefined, `${where} shows scenario syntax`);

@@ -66,7 +66,7 @@ async function keyboard_plays_messages(page) {
   assert.match((await broker(page, 2)).follower, /^Fetch from offset 2.*: waiting at the leader$/);
   const lines = await play_to_the_end(page);
   assert.deepEqual(lines.filter(line => !line.includes("broker 3")), [
-    "shop → broker 1: Produce c, acks=all",
+    "shop → broker 1: Produce c, sequence 2, acks=all",
     "broker 1 → broker 2: c, high watermark 2",
     "broker 2 → broker 1: Fetch from 3, epoch 0",
     "broker 1 → shop: Acknowledged at offset 2",
@@ -108,7 +108,7 @@ async function exports_work_offline(page, open, directory) {
   assert.equal(await offline.getByRole("banner").count(), 0, "the compact mode has no header");
   await button(offline, "Messages").click();
   await bar(offline).waitFor();
-  assert.equal((await play_to_the_end(offline))[0], "shop → broker 1: Produce c, acks=all");
+  assert.equal((await play_to_the_end(offline))[0], "shop → broker 1: Produce c, sequence 2, acks=all");
   await button(offline, "Next").click();
   await offline.locator(".steps [aria-current]", { hasText: "Wait 1 s" }).waitFor();
   await offline.close();

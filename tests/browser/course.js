@@ -132,7 +132,7 @@ async function takes_the_course(page) {
   await page.getByRole("link", { name: "Start the course" }).click();
   const chapters = JSON.parse(await page.locator("#course").textContent());
   /** What the stage must show at some point, each after the term that it depends on. */
-  let unseen = [/Follower/, /Fetch from offset 3.*: blocked/s, /In ISR/, /Lagging for 12 s, leaves the ISR in \d+ s/, /acks=1/, /Fenced/, /Leader epoch 1/, /In ELR/, /Assigned orders-1/, /Committed offset 3/, /last stable offset/, /Wall clock \+60 s/, /"c" acknowledged, then lost/, /"a" duplicated by a retry/];
+  let unseen = [/Follower/, /Fetch from offset 3.*: blocked/s, /In ISR/, /Lagging for 12 s, leaves the ISR in \d+ s/, /acks=1/, /Fenced/, /Leader epoch 1/, /In ELR/, /Assigned orders-1/, /committed offset 3/, /last stable offset/, /Wall clock \+60 s/, /"c" acknowledged, then lost/, /"a" duplicated by a retry/];
   const onward = () => story(page).locator("a.primary").press("Enter");
   for (const { title, scenes, task } of chapters) {
     for (const scene of scenes) {

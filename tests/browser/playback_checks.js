@@ -28,9 +28,36 @@ export async function check_playback(open, studio) {
     await experiments_show_their_effect(page);
     await read_follows_the_index(page);
     await scene_asks_for_the_next_message(page);
+    await scenes_draw_their_subjects(page, studio);
     await phone_has_the_label_and_the_legend(page);
   } finally {
     rmSync(directory, { recursive: true });
+  }
+}
+
+/** What the stage states at a place of the course. */
+const SUBJECTS = {
+  "faults&part=2&step=3": /Request 2: a, sequence 0 seen before: not appended acknowledged at offset 0/,
+  "elections&part=1&step=4": /Heartbeat of broker 1 6.5 s ago, limit 9 s Heartbeat of broker 2 0.5 s ago/,
+  "elections&part=2&step=3": /Broker 1 Shutting down/,
+  "groups&part=1&step=3": /orders-0 Assigned to ann .* orders-1 Assigned to bob/,
+  "groups&part=2&step=4": /committed offset 3 position of bob: 5/,
+  "groups&part=4&step=3": /eve 576221780 0 orders-0 max 123259673 1 orders-1/,
+  "transactions&part=1&step=3": /a open b open x .* last stable offset 0/,
+  "transactions&part=1&step=5": /a committed b committed x commit marker c aborted abort marker/,
+  "share-groups&part=1&step=4": /b archived by ann 1 delivery c acquired by bob 2 deliveries/,
+  "share-groups&part=2&step=4": /bad archived 2 deliveries 2 locks expired/,
+  "controller&part=1&step=3": /Controller 100 standby Epoch 2 Voted for 101 .* epoch 2 begins/,
+  "controller&part=1&step=4": /1 of 3 controllers are running: no majority No active controller/,
+};
+
+async function scenes_draw_their_subjects(page, studio) {
+  for (const [place, expected] of Object.entries(SUBJECTS)) {
+    await page.goto("about:blank");
+    await page.goto(`${studio}#chapter=${place}`);
+    await page.locator(".stage[aria-busy=false]").waitFor();
+    assert.match((await page.locator(".stage").innerText()).replace(/\s+/g, " "), expected);
+    await assertQuality(page, place);
   }
 }
 

@@ -118,8 +118,10 @@ export function Stage(props: Props) {
   const load = wanted !== null || animates || props.subject ? inspector.playback : null;
   const steps = { run, from, to, partitions, subject: props.subject, terms };
   const playback = usePlayback(steps, load);
-  const earlier = usePlayback({ ...steps, from: -1, to: from }, props.subject === "sequences" ? load : null);
-  const isWaiting = load !== null && !playback;
+  // The list of requests also has those of the earlier steps.
+  const loadEarlier = props.subject === "sequences" ? load : null;
+  const earlier = usePlayback({ ...steps, from: -1, to: from }, loadEarlier);
+  const isWaiting = (load !== null && !playback) || (loadEarlier !== null && !earlier);
   const observed = playback ?? NOT_OBSERVED;
   const all = useMemo(() => {
     if (isWaiting) return [];

@@ -21,15 +21,43 @@ export async function check_playback(open, studio) {
   try {
     await keyboard_plays_messages(page);
     await exports_work_offline(page, open, directory);
+    await link_keeps_the_message(page);
     await distant_offsets_stay_visible(page);
     await starting_broker_is_no_leader(page);
     await both_leaders_are_drawn(page);
     await experiments_show_their_effect(page);
     await read_follows_the_index(page);
     await scene_asks_for_the_next_message(page);
+    await scenes_draw_their_subjects(page, studio);
     await phone_has_the_label_and_the_legend(page);
   } finally {
     rmSync(directory, { recursive: true });
+  }
+}
+
+/** What the stage states at a place of the course. */
+const SUBJECTS = {
+  "faults&part=2&step=3": /Request 2: a, sequence 0 seen before: not appended acknowledged at offset 0/,
+  "elections&part=1&step=4": /Heartbeat of broker 1 6.5 s ago, limit 9 s Heartbeat of broker 2 0.5 s ago/,
+  "elections&part=2&step=3": /Broker 1 Shutting down/,
+  "groups&part=1&step=3": /orders-0 Assigned to ann .* orders-1 Assigned to bob/,
+  "groups&part=2&step=4": /committed offset 3 position of bob: 5/,
+  "groups&part=4&step=3": /eve 576221780 0 orders-0 max 123259673 1 orders-1/,
+  "transactions&part=1&step=3": /a open b open x .* last stable offset 0/,
+  "transactions&part=1&step=5": /a committed b committed x commit marker c aborted abort marker/,
+  "share-groups&part=1&step=4": /b archived by ann 1 delivery c acquired by bob 2 deliveries/,
+  "share-groups&part=2&step=4": /bad archived 2 deliveries 2 locks expired/,
+  "controller&part=1&step=3": /Controller 100 standby Epoch 2 Voted for 101 .* epoch 2 begins/,
+  "controller&part=1&step=4": /1 of 3 controllers are running: no majority No active controller/,
+};
+
+async function scenes_draw_their_subjects(page, studio) {
+  for (const [place, expected] of Object.entries(SUBJECTS)) {
+    await page.goto("about:blank");
+    await page.goto(`${studio}#chapter=${place}`);
+    await page.locator(".stage[aria-busy=false]").waitFor();
+    assert.match((await page.locator(".stage").innerText()).replace(/\s+/g, " "), expected);
+    await assertQuality(page, place);
   }
 }
 
@@ -65,7 +93,7 @@ async function keyboard_plays_messages(page) {
   assert.match((await broker(page, 2)).follower, /^Fetch from offset 2.*: waiting at the leader$/);
   const lines = await play_to_the_end(page);
   assert.deepEqual(lines.filter(line => !line.includes("broker 3")), [
-    "shop → broker 1: Produce c, acks=all",
+    "shop → broker 1: Produce c, sequence 2, acks=all",
     "broker 1 → broker 2: c, high watermark 2",
     "broker 2 → broker 1: Fetch from 3, epoch 0",
     "broker 1 → shop: Acknowledged at offset 2",
@@ -107,10 +135,23 @@ async function exports_work_offline(page, open, directory) {
   assert.equal(await offline.getByRole("banner").count(), 0, "the compact mode has no header");
   await button(offline, "Messages").click();
   await bar(offline).waitFor();
-  assert.equal((await play_to_the_end(offline))[0], "shop → broker 1: Produce c, acks=all");
+  assert.equal((await play_to_the_end(offline))[0], "shop → broker 1: Produce c, sequence 2, acks=all");
   await button(offline, "Next").click();
   await offline.locator(".steps [aria-current]", { hasText: "Wait 1 s" }).waitFor();
   await offline.close();
+}
+
+// The click adds two steps, which are played together.
+async function link_keeps_the_message(page) {
+  await new_cluster(page);
+  await click(page, "Start traffic", "Block fetches of broker 3", "Messages", "Next message");
+  await page.waitForURL(/message=1&/);
+  const shown = await bar(page).innerText();
+  await page.reload();
+  await stage_settled(page);
+  assert.equal(await bar(page).innerText(), shown);
+  await page.getByRole("link", { name: "Free play" }).click();
+  await button(page, "Pause time").waitFor();
 }
 
 async function distant_offsets_stay_visible(page) {
@@ -136,12 +177,19 @@ async function starting_broker_is_no_leader(page) {
   assert.equal(await page.locator(".stage-broker.leader").count(), 0);
 }
 
-// Waits until an experiment has played its last step.
+// Plays an experiment to its end, and continues in free play.
 async function experiment(page, label, title) {
   await button(page, label).click();
-  await page.getByRole("heading", { name: title }).waitFor();
-  await stage_settled(page);
-  await page.keyboard.press("End");
+  await page.getByRole("heading", { name: title, level: 2 }).waitFor();
+  await reaches_step(page, 1);
+  assert.match(await page.locator(".course-note").innerText(), /Watch /);
+  for (let step = 2; await button(page, "Next").count(); step += 1) {
+    await button(page, "Next").click();
+    await reaches_step(page, step);
+    assert.deepEqual(await page.locator(".failed-expectation").allInnerTexts(), []);
+  }
+  assert.match(await page.locator(".course-note").innerText(), /^What happened:/);
+  await button(page, "Free play").click();
   await page.locator(".course-controls .primary:disabled").waitFor();
   await stage_settled(page);
 }
@@ -154,10 +202,9 @@ async function both_leaders_are_drawn(page) {
   assert.match((await broker(page, 2)).who, /^Leader,/);
   assert.equal(await page.locator(".mark-label").count(), 2);
 
+  await page.locator(".steps button", { hasText: "Heal all faults" }).click();
   await open_details(page, "Events");
-  const why = page.getByRole("button", { name: /^Why: Node 1 truncated/ });
-  await click(page, "Next");
-  await why.click();
+  await page.getByRole("button", { name: /^Why: Node 1 truncated/ }).click();
   await page.getByText("its last record was in epoch 0, and the leader's epoch 0 ends at offset 2").waitFor();
 }
 

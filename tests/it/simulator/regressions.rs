@@ -121,6 +121,16 @@ fn follower_may_keep_divergent_records_below_log_start_of_leader() {
 }
 
 #[test]
+fn leader_may_lack_consumed_record_that_crash_restored() {
+    assert_passes_with(Exemption::RestoredRecords, include_str!("plans/consumed-record-restored.kdl"));
+}
+
+#[test]
+fn leader_may_lack_acknowledged_record_that_crash_restored() {
+    assert_passes_with(Exemption::RestoredRecords, include_str!("plans/acknowledged-record-restored.kdl"));
+}
+
+#[test]
 fn restarted_coordinator_may_repeat_markers() {
     assert_passes_with(
         Exemption::RepeatedMarkers,

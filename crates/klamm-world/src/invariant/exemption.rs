@@ -192,9 +192,10 @@ exemptions! {
     /// but the leader epoch cache immediately. A follower truncates only to the start of its cache
     /// (`LeaderEpochFileCache.endOffsetFor`), so deleted records of a divergent history can remain.
     /// Offsets below a replica's highest log start offset are not compared. If such a follower is
-    /// elected with an older epoch after a newer one, its own followers may never catch up.
+    /// elected, it can lack a consumed or acknowledged record there (LOG-18). If it has an older
+    /// epoch after a newer one, its own followers may never catch up.
     RestoredRecords: "deleted records that a crash restored",
-        Replica, ["S12", "S1", "S2", "S3", "L2", "L3", "L9"], Excluded,
+        Replica, ["S12", "S1", "S2", "S3", "S6", "L2", "L3", "L9"], Excluded,
         scenario "log/LOG-17-follower-truncates-forever";
     /// A leader that deleted an epoch returns its log start offset as that epoch's end
     /// (`LeaderEpochFileCache.endOffsetFor`). The follower keeps its divergent records, and can

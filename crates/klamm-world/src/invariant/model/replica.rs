@@ -212,6 +212,12 @@ impl Replica {
         self.view.log_start.max(self.epochs.log_start)
     }
 
+    /// Returns `true` if `offset` was deleted and a crash restored it, either on this replica or on
+    /// a leader from which it diverges there (`Partition::track_restored_offsets`).
+    pub(crate) fn is_restored(&self, offset: i64) -> bool {
+        (self.view.log_start..self.start_offset()).contains(&offset)
+    }
+
     /// Returns the log end offset. For an empty log, this is the log start offset.
     pub(crate) fn end_offset(&self) -> i64 {
         self.log.end().max(self.view.log_start)

@@ -1,5 +1,6 @@
 //! S2 and S3: the leader and every leader candidate have all committed records.
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::{Partition, Replica};
 use crate::invariant::report::{Invariant, Report, When};
 use klamm_common::NodeId;
@@ -60,6 +61,10 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
     let Some((id, leader)) = partition.current_leader() else { return };
     for ack in partition.acked.iter().filter(|ack| ack.level == -1) {
         if let Some(detail) = lost(id, leader, ack.entry) {
+            if leader.is_restored(ack.entry.base) {
+                report.exempt(Exemption::RestoredRecords, &partition.name);
+                continue;
+            }
             let detail = format!("{detail} (acknowledged by broker {})", ack.by);
             report.violation_unless(partition.loss_cause(), S2, &partition.name, detail);
         }
@@ -189,7 +194,7 @@ mod tests {
         let leading = replica_mut(&mut partition, LEADER).view.leading.clone();
         replica_mut(&mut partition, FOLLOWER).view.leading = leading;
         partition.detect_divergent_leader();
-        assert_eq!(partition.loss_exemption, Some(crate::invariant::Exemption::DivergenceInCompactedGap));
+        assert_eq!(partition.loss_exemption, Some(Exemption::DivergenceInCompactedGap));
     }
 
     /// Two brokers wrote the same batch at the same offset, one of them before it was registered.
@@ -296,6 +301,18 @@ mod tests {
         let mut report = Report::default();
         check(&partition, &mut report);
         assert!(report.violations.is_empty() && report.losses.len() == 2, "{:?}", report.losses);
+    }
+
+    #[test]
+    fn acknowledged_record_may_differ_only_at_restored_offsets() {
+        for (earlier_log_start, expected) in [(10, vec![]), (5, vec!["S2"])] {
+            let mut partition = healthy();
+            partition.acked.push(Ack { entry: entry(5, 9, 0), level: -1, by: LEADER });
+            let leader = replica_mut(&mut partition, LEADER);
+            leader.log = log(&[(0, 4, 0), (5, 9, 1)]);
+            leader.epochs.log_start = earlier_log_start;
+            assert_eq!(violations(|report| scan(&partition, report)), expected);
+        }
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use klamm_common::NodeId;
 
+use crate::invariant::exemption::Exemption;
 use crate::invariant::model::Entry;
 use crate::invariant::model::Partition;
 use crate::invariant::report::{Invariant, Report, When};
@@ -49,18 +50,23 @@ pub(crate) fn scan(partition: &Partition, report: &mut Report) {
         return;
     }
     for (base, fetched) in partition.consumed.range(leader.view.log_start..) {
-        if leader.log.at(*base) != Some(fetched) {
-            let detail = format!("leader {id} does not have the record that was consumed at offset {base}");
-            report.violation_unless(partition.loss_cause(), S6, &partition.name, detail);
-            return;
+        if leader.log.at(*base) == Some(fetched) {
+            continue;
         }
+        if leader.is_restored(*base) {
+            report.exempt(Exemption::RestoredRecords, &partition.name);
+            continue;
+        }
+        let detail = format!("leader {id} does not have the record that was consumed at offset {base}");
+        report.violation_unless(partition.loss_cause(), S6, &partition.name, detail);
+        return;
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, violations};
+    use crate::invariant::fixture::{FOLLOWER, LEADER, entry, healthy, log, replica_mut, violations};
 
     #[test]
     fn detects_uncommitted_changed_or_lost_read() {
@@ -75,5 +81,18 @@ mod tests {
         assert!(violations(|report| scan(&partition, report)).is_empty());
         partition.truncate_replica(LEADER, 5);
         assert_eq!(violations(|report| scan(&partition, report)), ["S6"]);
+    }
+
+    #[test]
+    fn consumed_record_may_differ_only_at_restored_offsets() {
+        for (earlier_log_start, expected) in [(10, vec![]), (5, vec!["S6"]), (0, vec!["S6"])] {
+            let mut partition = healthy();
+            partition.consumed.insert(0, entry(0, 4, 0));
+            partition.consumed.insert(5, entry(5, 9, 0));
+            let leader = replica_mut(&mut partition, LEADER);
+            leader.log = log(&[(0, 4, 1), (5, 9, 1)]);
+            leader.epochs.log_start = earlier_log_start;
+            assert_eq!(violations(|report| scan(&partition, report)), expected);
+        }
     }
 }

@@ -100,3 +100,17 @@ jobs:
         run: |
           first=$((100000000 + GITHUB_RUN_NUMBER * 1000))
           KLAMM_TEST_SEEDS="$first..$((first + 1000))" cargo test --locked --package klamm-scenario --test it explanations
+
+  instructions:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          # The last release is built from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: Swatinem/rust-cache@v2
+      - run: sudo apt-get update && sudo apt-get install --yes valgrind
+      - name: Compare the instruction counts with the last release
+        run: cargo xtask bench --instructions --rounds 5

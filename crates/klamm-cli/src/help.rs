@@ -1,8 +1,9 @@
 //! The layout of the help: `-h` fits on one screen, and `--help` has all options in groups.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use clap::Command;
+use clap::{Arg, Command};
 
 /// A heading, with the ids of its options or the names of its commands.
 pub(crate) struct Group {
@@ -28,13 +29,27 @@ pub(crate) trait HelpLayout {
 }
 
 impl HelpLayout for Command {
-    fn option_groups(mut self, groups: &[Group]) -> Self {
+    // The headings appear in the order of their options. `mut_arg` would move each option to the
+    // end too, but by shifting all others, which is a quarter of a start's instructions.
+    fn option_groups(self, groups: &[Group]) -> Self {
+        let mut options: Vec<Option<Arg>> = Vec::new();
+        let mut positions: BTreeMap<String, usize> = BTreeMap::new();
+        let command = self.mut_args(|option| {
+            positions.insert(option.get_id().as_str().to_owned(), options.len());
+            options.push(Some(option));
+            Arg::default()
+        });
+        let mut grouped: Vec<Arg> = Vec::new();
         for group in groups {
             for id in group.members {
-                self = self.mut_arg(id, |option| option.help_heading(group.heading));
+                let option = positions.get(*id).and_then(|position| options[*position].take());
+                let option =
+                    option.unwrap_or_else(|| panic!("no option has the id {id}, or two groups have it"));
+                grouped.push(option.help_heading(group.heading));
             }
         }
-        self
+        let mut ordered = options.into_iter().flatten().chain(grouped);
+        command.mut_args(|placeholder| ordered.next().unwrap_or(placeholder))
     }
 
     fn main_options(self, ids: &[&str]) -> Self {
@@ -67,7 +82,7 @@ impl HelpLayout for Command {
             for name in group.members {
                 // A build without the `http` feature has no `studio`.
                 if let Some(about) = self.find_subcommand(name).and_then(Self::get_about) {
-                    commands += &row(&self, &format!("{name:width$}"), &about.to_string());
+                    commands += &row(&self, &format!("{name:width$}"), &about.ansi().to_string());
                 }
             }
             commands.push('\n');

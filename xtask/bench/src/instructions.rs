@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
 use crate::callgrind::profile;
 use crate::cases::SMALL_BATCHES;
@@ -15,6 +15,8 @@ use crate::load::{self, Shape};
 const TOPIC: &str = "counted";
 /// The operation counts of two runs. Taking their difference removes the fixed cost.
 const TIMES: (usize, usize) = (300, 1_500);
+/// The least noise that is assumed, since a few counts can be equal by chance.
+const MIN_NOISE_PERCENT: u64 = 1;
 const SEQUENTIAL: Shape = Shape { value: 1024, records: 1, acks: -1, window: 1 };
 
 /// The workloads. Records come from one client, transactions from six producers and
@@ -44,14 +46,92 @@ const WORKLOADS: [(&str, Workload); 6] = [
 
 type Workload = fn(&str, usize) -> Result<()>;
 
-/// Returns a table of both binaries' user-space instructions per operation.
-pub(crate) fn compare(current: &Path, baseline: &Path, revision: &str) -> Result<String> {
-    let mut table = format!("| Operation | Instructions | At {revision} | Change |\n|---|--:|--:|--:|\n");
-    for ((operation, now), (_, before)) in count(current)?.into_iter().zip(count(baseline)?) {
-        let percent = (now as f64 / before as f64 - 1.0) * 100.0;
-        writeln!(table, "| {operation} | {now} | {before} | {percent:+.0}% |")?;
+/// The repeated counts of one operation with one binary, in ascending order.
+#[derive(Debug, Default)]
+struct Counts(Vec<u64>);
+
+impl Counts {
+    fn add(&mut self, count: u64) {
+        self.0.push(count);
+        self.0.sort_unstable();
     }
-    Ok(table)
+
+    fn median(&self) -> u64 {
+        self.0[self.0.len() / 2]
+    }
+
+    fn range(&self) -> u64 {
+        self.0[self.0.len() - 1] - self.0[0]
+    }
+}
+
+#[derive(Debug, Default)]
+struct Row {
+    operation: &'static str,
+    current: Counts,
+    baseline: Counts,
+}
+
+impl Row {
+    /// Returns the difference that repeated counts of the same binaries can explain.
+    fn noise(&self) -> u64 {
+        (self.current.range() + self.baseline.range()).max(self.baseline.median() * MIN_NOISE_PERCENT / 100)
+    }
+
+    fn has_grown(&self) -> bool {
+        self.current.median() > self.baseline.median() + self.noise()
+    }
+}
+
+/// The user-space instructions per operation of two binaries.
+pub(crate) struct Comparison {
+    revision: String,
+    rows: Vec<Row>,
+}
+
+impl Comparison {
+    /// Counts with both binaries in turn.
+    pub(crate) fn measure(current: &Path, baseline: &Path, revision: &str, rounds: usize) -> Result<Self> {
+        ensure!(rounds >= 2, "--rounds is {rounds}, but the noise of a count needs at least 2");
+        let mut rows: Vec<Row> = Vec::new();
+        for _ in 0..rounds {
+            let (now, before) = (count(current)?, count(baseline)?);
+            rows.resize_with(now.len(), Row::default);
+            for (row, ((operation, now), (_, before))) in rows.iter_mut().zip(now.into_iter().zip(before)) {
+                row.operation = operation;
+                row.current.add(now);
+                row.baseline.add(before);
+            }
+        }
+        Ok(Self { revision: revision.to_owned(), rows })
+    }
+
+    pub(crate) fn table(&self) -> String {
+        let mut table = format!(
+            "| Operation | Instructions | At {} | Change | Noise |\n|---|--:|--:|--:|--:|\n",
+            self.revision
+        );
+        for row in &self.rows {
+            let (now, before) = (row.current.median(), row.baseline.median());
+            let change = (now as f64 / before as f64 - 1.0) * 100.0;
+            let noise = row.noise() as f64 / before as f64 * 100.0;
+            let _ = writeln!(table, "| {} | {now} | {before} | {change:+.0}% | {noise:.0}% |", row.operation);
+        }
+        table
+    }
+
+    /// Returns an error if a count exceeds the baseline's by more than its noise.
+    pub(crate) fn check(&self) -> Result<()> {
+        let grown: Vec<&str> =
+            self.rows.iter().filter(|row| row.has_grown()).map(|row| row.operation).collect();
+        ensure!(
+            grown.is_empty(),
+            "these operations need more instructions than at {}: {}; compare their profiles with callgrind",
+            self.revision,
+            grown.join("; ")
+        );
+        Ok(())
+    }
 }
 
 fn count(klamm: &Path) -> Result<Vec<(&'static str, u64)>> {
@@ -82,6 +162,22 @@ fn total(profile: &str) -> Result<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn check(current: [u64; 3], baseline: [u64; 3]) -> Result<()> {
+        let mut row = Row { operation: "a start", ..Row::default() };
+        current.into_iter().for_each(|count| row.current.add(count));
+        baseline.into_iter().for_each(|count| row.baseline.add(count));
+        Comparison { revision: "abc".to_owned(), rows: vec![row] }.check()
+    }
+
+    #[test]
+    fn only_growth_beyond_the_noise_fails() {
+        let error = check([1040, 1050, 1045], [1000, 1010, 990]).unwrap_err().to_string();
+        assert!(error.contains("than at abc: a start"), "{error}");
+        assert!(check([1040, 1050, 1045], [1000, 1030, 970]).is_ok());
+        assert!(check([1005; 3], [1000; 3]).is_ok());
+        assert!(check([500; 3], [1000; 3]).is_ok());
+    }
 
     #[test]
     fn parses_profile_total() {

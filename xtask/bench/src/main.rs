@@ -52,7 +52,8 @@ struct Arguments {
     /// Benchmark only the simulator.
     #[arg(long, conflicts_with_all = ["only", "parts", "write"])]
     sim: bool,
-    /// Compare the instruction counts of a start and of requests with the last release. Needs
+    /// Compare the instruction counts of a start and of requests with the last release, and fail
+    /// if one has grown by more than its noise. Needs
     /// valgrind.
     #[arg(long, conflicts_with_all = ["only", "parts", "sim"])]
     instructions: bool,
@@ -96,19 +97,15 @@ fn main() -> Result<()> {
         println!("{}", sim::measure(arguments.quick));
         return Ok(());
     }
-    if let [current, baseline] = arguments.binaries.as_slice() {
-        println!("{}", instructions::compare(current, baseline, &arguments.baseline)?);
-        return Ok(());
-    }
     let root = klamm_tests::workspace::root();
     let klamm = std::env::current_exe()?.with_file_name("klamm");
+    if arguments.instructions || !arguments.binaries.is_empty() {
+        return compare_instructions(&arguments, &root, klamm);
+    }
     let own_table = if arguments.soak {
         Some(("--soak --write", soak::measure(&klamm, arguments.quick)?))
     } else if arguments.virtual_time {
         Some(("--virtual-time --write", virtual_time::measure(&klamm)?))
-    } else if arguments.instructions {
-        let baseline = baseline::binary(&root, &arguments.baseline)?;
-        Some(("--instructions --write", instructions::compare(&klamm, &baseline, &arguments.baseline)?))
     } else {
         None
     };
@@ -153,6 +150,21 @@ fn main() -> Result<()> {
     }
     println!("{}", samples.table(&targets));
     Ok(())
+}
+
+/// Prints the instruction counts. Returns an error if one has grown.
+fn compare_instructions(arguments: &Arguments, root: &Path, klamm: PathBuf) -> Result<()> {
+    let (current, baseline) = match arguments.binaries.as_slice() {
+        [current, baseline] => (current.clone(), baseline.clone()),
+        _ => (klamm, baseline::binary(root, &arguments.baseline)?),
+    };
+    let comparison =
+        instructions::Comparison::measure(&current, &baseline, &arguments.baseline, arguments.rounds)?;
+    if arguments.write {
+        write(&root.join("docs/reference/performance.md"), "--instructions --write", &comparison.table())?;
+    }
+    println!("{}", comparison.table());
+    comparison.check()
 }
 
 /// Replaces the text between a command's table markers in the document.

@@ -12,7 +12,6 @@ use klamm_server::Server;
 use klamm_world::wait::partitions_of;
 use klamm_world::{Command, World};
 
-
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The time in which the controller replaces a crashed leader, and a follower rejoins its ISR.
 const FAILOVER_TIME: Duration = Duration::from_secs(15);

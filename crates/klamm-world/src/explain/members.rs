@@ -91,8 +91,8 @@ impl Explainer<'_> {
         }
     }
 
-    /// Explains a member that is known only from the coordinator's log. Returns `false` if it has no
-    /// unread records.
+    /// Explains a member that is known only from the coordinator's log. Returns `false` if it has
+    /// no unread records.
     fn explain_loaded_member(&mut self, group: &StrBytes, id: &StrBytes, details: &GroupDetails) -> bool {
         let mut owned = details.view.assigned.get(id).into_iter().flatten();
         let Some(Unread { partition, offset, .. }) = owned.find_map(|at| self.unread(group, at, details))

@@ -91,7 +91,7 @@ pub(crate) struct Comparison {
 
 impl Comparison {
     /// Counts with both binaries in turn.
-    pub(crate) fn measure(current: &Path, baseline: &Path, revision: &str, rounds: usize) -> Result<Self> {
+    pub(crate) fn measure(current: &Path, baseline: &Path, revision: &str, rounds: u32) -> Result<Self> {
         ensure!(rounds >= 2, "--rounds is {rounds}, but the noise of a count needs at least 2");
         let mut rows: Vec<Row> = Vec::new();
         for _ in 0..rounds {

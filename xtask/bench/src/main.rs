@@ -53,8 +53,7 @@ struct Arguments {
     #[arg(long, conflicts_with_all = ["only", "parts", "write"])]
     sim: bool,
     /// Compare the instruction counts of a start and of requests with the last release, and fail
-    /// if one has grown by more than its noise. Needs
-    /// valgrind.
+    /// if one has grown by more than its noise. Needs valgrind.
     #[arg(long, conflicts_with_all = ["only", "parts", "sim"])]
     instructions: bool,
     /// The git revision that `--instructions` compares with.

@@ -37,6 +37,7 @@ mod side_effects;
 mod sim;
 mod studio;
 mod studio_engine;
+mod terminal;
 mod tls;
 mod trace;
 mod usage_errors;

@@ -150,3 +150,23 @@ fn memory_limit_below_the_initial_usage_is_rejected() {
     assert_eq!(output.status.code(), Some(2));
     assert!(error.starts_with("klamm: --max-memory: the memory limit of 1 MiB is too low"), "{error}");
 }
+
+#[test]
+fn html_report_of_a_long_scenario_needs_little_memory() {
+    let dir = tempfile::tempdir().unwrap();
+    let scenario = dir.path().join("a.kdl");
+    std::fs::write(&scenario, "scenario A\ntopic t\nproducer p\nrepeat 500 { produce p a; }").unwrap();
+    // With a seed, the report has the results instead of the source.
+    let mut run = Command::new(env!("CARGO_BIN_EXE_klamm"));
+    run.args(["scenario", "run", "--quiet", "--seed", "1"]).arg(&scenario).args(["--html", "/dev/stdout"]);
+    let mut running = run.stdout(Stdio::piped()).spawn().unwrap();
+    let mut stdout = running.stdout.take().unwrap();
+    // The process waits with the rest of the report, so its peak can still be read.
+    stdout.read_exact(&mut vec![0; 1 << 20]).unwrap();
+    let status = std::fs::read_to_string(format!("/proc/{}/status", running.id())).unwrap();
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
+    let peak_kib: u64 = peak.trim_end_matches("kB").trim().parse().unwrap();
+    let rest = std::io::copy(&mut stdout, &mut std::io::sink()).unwrap();
+    assert!(running.wait().unwrap().success() && rest > 10 << 20, "{rest} bytes");
+    assert!(peak_kib < 200 << 10, "{peak_kib} KiB");
+}

@@ -342,3 +342,13 @@ fn broker_0_gets_an_empty_disk_over_sockets() {
         assert_eq!(code, Some(0), "{backend:?}: {out}{err}");
     }
 }
+
+#[test]
+fn advance_beyond_the_clock_is_rejected_with_its_line() {
+    let dir = tempfile::tempdir().unwrap();
+    let path =
+        file(dir.path(), "a.kdl", "scenario A\ntopic t\nrepeat 2 { advance 106000d; }\nadvance 106000d\n");
+    let (code, _, error) = scenario(&["check", &path]);
+    assert_eq!(code, Some(2));
+    assert!(error.contains("beyond the clock's range of 213000d") && error.contains("a.kdl:4:1"), "{error}");
+}

@@ -110,10 +110,11 @@ const OUTAGES: [&str; 7] = [
     "restart N",
     "crash N; advance 12s; send p count=3 prefix=R key=k; advance 1s; start N",
     "power-loss N survives=nothing; advance 12s; send p count=3 prefix=R key=k; advance 1s; start N",
-    "isolate N may-not-fire=#true; send p count=2 prefix=Ra key=k; advance 12s; \
+    "cut N 100 may-not-fire=#true; hold-fetches 2 3 may-not-fire=#true; \
+     send p count=2 prefix=Ra key=k; advance 12s; \
      send p count=3 prefix=Rb key=k; advance 1s; heal",
     "roll t-0; send p R key=k; settle; compact t-0",
-    "stop N; settle; delete-records t-0 before=-1; start N",
+    "stop N; settle; delete-records t-0 before=3; start N",
     "stop N; recreate-topic t; send p count=6 prefix=R key=k; advance 1s; start N",
 ];
 
@@ -121,7 +122,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     #[test]
-    fn tracked_logs_follow_any_outages(outages in vec((select(&OUTAGES[..]), 1..=3), 1..5)) {
+    fn tracked_logs_follow_any_outages(outages in vec((select(&OUTAGES[..]), 1..=3_u8), 1..5)) {
         let mut text = "scenario A\ntopic t replicas=\"1,2,3\" cleanup.policy=\"compact,delete\"\n\
             producer p acks=1\nproduce p count=4 key=k\nsettle\n".to_owned();
         for (index, (outage, broker)) in outages.into_iter().enumerate() {

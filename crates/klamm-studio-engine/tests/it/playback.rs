@@ -84,7 +84,7 @@ fn lookup_starts_at_last_index_entry_that_is_not_above_offset() {
 fn last_step(steps: &str, subject: &str) -> Value {
     let text = format!("scenario a\ntopic t replicas=\"1,2\"\n{steps}");
     let mut engine = Engine::default();
-    let report = send_ok(&mut engine, json!({ "op": "run", "text": text }));
+    let report = send_ok(&mut engine, json!({ "op": "run", "name": "a.kdl", "text": text }));
     let step = report["runs"][0]["steps"].as_array().unwrap().len() - 1;
     send_ok(
         &mut engine,

@@ -9,7 +9,9 @@ import { pathToFileURL } from "node:url";
 import { hidden, reaches_step } from "./actions.js";
 import { assertQuality, SMALL_LAPTOP } from "./quality.js";
 
-const GUIDE = readFileSync(join(import.meta.dirname, "../../docs/guides/studio.md"), "utf8");
+// The test suite runs a copy of this directory.
+const ROOT = process.env.WORKSPACE_ROOT ?? join(import.meta.dirname, "../..");
+const GUIDE = readFileSync(join(ROOT, "docs/guides/studio.md"), "utf8");
 const [, LESSON] = GUIDE.match(/```kdl\n(scenario "LESSON".*?)```/s);
 const [, width, height] = GUIDE.match(/<iframe .*width="(\d+)" height="(\d+)"/).map(Number);
 

@@ -183,6 +183,7 @@ fn run(script: &str, arguments: &[&Path]) -> Result<String> {
     let started = Instant::now();
     let mut node = Command::new("node");
     node.arg(home.join(script).with_extension("js")).arg(chromium).args(arguments);
+    node.env("WORKSPACE_ROOT", workspace::root());
     let name = format!("{script}-{}", clients::unique());
     let finished =
         process::Running::start(&name, node, &workspace::cache().join("logs"))?.finish(DEADLINE)?;

@@ -358,7 +358,7 @@ impl TrackedPartition {
         let records: &[TrackedRecord] = &self.records[first..];
         let offsets = || records.iter().map(|record| record.offset);
         let (first, last) = (offsets().min()?, offsets().max()?);
-        // The copies of a retried record can be at any offset that was written after its first send.
+        // The copies of a retried record can be at any offset written after its first send.
         let first_copy = |record: &TrackedRecord| -> Option<i64> {
             self.sends.get(&record.sent.content)?.log_ends.get(&log_id?).copied()
         };

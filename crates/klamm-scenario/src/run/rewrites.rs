@@ -1,4 +1,4 @@
-//! The parts of the logs that a step has changed other than by appending or by deleting their start.
+//! The parts of the logs that a step has changed, other than by appends and by deleting a start.
 
 use klamm_common::trace::EventDetail;
 use klamm_common::trace::cause::StopCause;
@@ -31,8 +31,8 @@ impl Rewrites {
                 }
                 TraceKind::LogTruncated { partition, to, .. } => (partition, *to),
                 TraceKind::LogCompacted { partition, .. } => (partition, i64::MIN),
-                // A new replica with the same name, and one that a restart has shortened, get a role
-                // before they append.
+                // A new replica with the same name, and one that a restart has shortened, get a
+                // role before they append.
                 TraceKind::BecameLeader { partition, .. } | TraceKind::BecameFollower { partition, .. } => {
                     match world.trace().detail(event.id) {
                         Some(EventDetail::LogEnd(end)) => (partition, end),

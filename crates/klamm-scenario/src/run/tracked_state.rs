@@ -26,7 +26,7 @@ pub(super) struct TrackedState {
 struct TrackedPartition {
     status: PartitionStatus,
     offline: Vec<NodeId>,
-    /// The copies of the logs, also of stopped brokers. A log without a copy is read from its start.
+    /// The copies of the logs, also of stopped brokers. Any other log is read from its start.
     logs: SortedMap<NodeId, LogCopy>,
     /// The offsets at which the copies of two logs are known to be equal.
     equal: SortedMap<[NodeId; 2], Range<i64>>,

@@ -152,6 +152,7 @@ fn main() -> Result<()> {
 }
 
 /// Prints the instruction counts. Returns an error if one has grown.
+#[expect(clippy::print_stdout, reason = "the table is this program's result")]
 fn compare_instructions(arguments: &Arguments, root: &Path, klamm: PathBuf) -> Result<()> {
     let (current, baseline) = match arguments.binaries.as_slice() {
         [current, baseline] => (current.clone(), baseline.clone()),

@@ -299,8 +299,8 @@ fn name(verdict: Verdict) -> &'static str {
 fn documented_rules_decide_their_examples() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/exploration-rules.md");
     let page = std::fs::read_to_string(path).unwrap();
-    let rows = page.lines().skip_while(|line| !line.starts_with("| Rule |")).skip(2);
-    let rows: Vec<_> = rows.take_while(|line| line.starts_with('|')).collect();
+    let is_rule = |line: &&str| line.split('|').nth(1).is_some_and(|cell| cell.trim().parse::<u8>().is_ok());
+    let rows: Vec<_> = page.lines().filter(is_rule).collect();
     assert_eq!(rows.len(), 22);
     for row in rows {
         let cells: Vec<_> = row.split('|').map(str::trim).collect();

@@ -5,11 +5,30 @@ use std::fmt::Write as _;
 use super::topic::NO_EFFECT;
 use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, Valid, broker_keys};
 
+/// The public keys that the page describes, because Kafka's documentation may not predict their effect.
+const NOTED_KEYS: &[&str] = &[
+    "controller.listener.names",
+    "cordoned.log.dirs",
+    "group.streams.rack.aware.assignment.tags",
+    "inter.broker.listener.name",
+    "log.cleaner.io.buffer.size",
+    "preallocate",
+    "replica.selector.class",
+    "sasl.oauthbearer.allow.unverified.audience",
+    "sasl.oauthbearer.allow.unverified.issuer",
+    "ssl.keystore.type",
+    "ssl.protocol",
+    "ssl.truststore.type",
+];
+
 /// Returns the contents of `docs/reference/defaults.md`.
 fn reference() -> String {
     let mut page = String::from(
         "# Configuration reference\n\n\
-         This page is generated from the tables in `crates/klamm-common/src/config/`. A test checks that it is up to date.\n\n\
+         <!-- Generated from crates/klamm-common/src/config/; regenerate with KLAMM_WRITE_DOCS=1 -->\n\n\
+         This page lists the keys that klamm supports. [Kafka's documentation](https://kafka.apache.org/documentation/#configuration) \
+         explains what they mean. See also the [notes on some keys](#notes-on-keys), and the \
+         [differences from Kafka](differences.md#configuration).\n\n\
          ## Defaults that differ from Kafka\n\n\
          | Key | Kafka | klamm | Reason |\n|---|---|---|---|\n",
     );
@@ -25,7 +44,7 @@ fn reference() -> String {
          klamm accepts all of Kafka's topic keys. If the broker key in the last column is set, its value is the \
          topic's default. Unless it is listed below, that key has the same default and is cluster-wide. \
          Keys marked * are stored and reported, but have no effect.\n\n\
-         | Key | Type | Default | Description | Broker key |\n|---|---|---|---|---|\n",
+         | Key | Type | Default | Broker key |\n|---|---|---|---|\n",
     );
     for key in TOPIC_KEYS {
         let mark = if NO_EFFECT.contains(&key.name) { " *" } else { "" };
@@ -41,10 +60,22 @@ fn reference() -> String {
          - **cluster-wide**: also at run time, for one broker or as the default for all brokers.\n\
          - **topology**: only at startup. The value differs for each broker: it configures the first broker, and \
          klamm derives the values of the others from it.\n\n\
-         | Key | Type | Default | Description | Update mode |\n|---|---|---|---|---|\n",
+         | Key | Type | Default | Update mode |\n|---|---|---|---|\n",
     );
-    for key in broker_keys().into_iter().filter(|key| !UNUSED_KEYS.contains(key) && !repeats_topic_key(key)) {
+    let mut effective = broker_keys();
+    effective.retain(|key| !UNUSED_KEYS.contains(key) && !repeats_topic_key(key));
+    for key in &effective {
         key_row(&mut page, key, "", update_mode(key));
+    }
+    page.push_str(
+        "\n## Notes on keys\n\n\
+         These keys are internal, or have details that you may not find in Kafka's documentation.\n\n\
+         | Key | Description |\n|---|---|\n",
+    );
+    for key in TOPIC_KEYS.iter().chain(effective) {
+        if key.internal || NOTED_KEYS.contains(&key.name) {
+            row(&mut page, &[&format!("`{}`", key.name), key.documentation()]);
+        }
     }
     page.push_str(
         "\n## Broker keys without effect\n\n\
@@ -83,7 +114,7 @@ fn key_row(page: &mut String, key: &ConfigKey, mark: &str, last: &str) {
     };
     let (kind, valid) = (key.kind.name().to_lowercase(), valid(key.valid));
     let kind = if valid.is_empty() { kind } else { format!("{kind}: {valid}") };
-    row(page, &[&format!("`{}`{mark}", key.name), &kind, &default, key.documentation(), last]);
+    row(page, &[&format!("`{}`{mark}", key.name), &kind, &default, last]);
 }
 
 fn valid(valid: Valid) -> String {
@@ -130,6 +161,14 @@ mod tests {
             "docs/reference/defaults.md is out of date; run KLAMM_WRITE_DOCS=1 cargo xtask test \
              defaults_page"
         );
+    }
+
+    #[test]
+    fn noted_keys_exist() {
+        let keys = Vec::from_iter(TOPIC_KEYS.iter().chain(broker_keys()));
+        for name in NOTED_KEYS {
+            assert!(keys.iter().any(|key| key.name == *name), "{name}");
+        }
     }
 
     #[test]

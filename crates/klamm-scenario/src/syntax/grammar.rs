@@ -2,7 +2,7 @@
 //! an example.
 //!
 //! The parser, the suggestions for misspelled keywords and the reference in
-//! `docs/reference/scenarios.md` are all driven by this table.
+//! `docs/reference/scenario-steps.md` are all driven by this table.
 
 mod expectations;
 mod faults;

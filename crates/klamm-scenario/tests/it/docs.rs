@@ -1,5 +1,5 @@
-//! Checks that the reference in `docs/reference/scenarios.md` matches the grammar table, and that
-//! all its examples are valid.
+//! Checks that `docs/reference/scenario-steps.md` matches the grammar table, and that the examples
+//! in the scenario reference are valid.
 
 use std::path::PathBuf;
 
@@ -9,7 +9,7 @@ use klamm_scenario::{Options, parse, run};
 const BEGIN: &str = "<!-- reference: generated; regenerate with KLAMM_WRITE_DOCS=1 -->\n";
 
 fn page() -> (PathBuf, String) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/scenarios.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/scenario-steps.md");
     let text = read(&path);
     (path, text)
 }
@@ -29,14 +29,15 @@ fn reference_matches_grammar() {
     } else {
         assert!(
             text == expected,
-            "docs/reference/scenarios.md is out of date; run this test with KLAMM_WRITE_DOCS=1"
+            "docs/reference/scenario-steps.md is out of date; run this test with KLAMM_WRITE_DOCS=1"
         );
     }
 }
 
 #[test]
 fn every_documented_example_parses() {
-    let (_, text) = page();
+    let (path, steps) = page();
+    let text = steps + read(&path.with_file_name("scenarios.md")).as_str();
     let mut count = 0;
     for block in text.split("```kdl\n").skip(1) {
         let example = block.split("```").next().unwrap();

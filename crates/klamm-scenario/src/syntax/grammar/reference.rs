@@ -8,10 +8,13 @@ use super::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 /// The number of keywords from which a property that they share is described only once.
 const MIN_SHARED: usize = 5;
 
+/// The number of repeated properties from which a keyword refers to the earlier keyword that describes them.
+const MIN_REPEATED: usize = 4;
+
 /// Returns the reference of all keywords, as Markdown.
 pub fn reference() -> String {
     let mut out =
-        "### Values and shared properties\n\nA value without a stated type is a string.\n\n".to_owned();
+        "## Values and shared properties\n\nA value without a stated type is a string.\n\n".to_owned();
     let kinds = keywords().flat_map(|keyword| {
         keyword.args.iter().map(|arg| arg.kind).chain(keyword.props.iter().map(|prop| prop.kind))
     });
@@ -34,7 +37,7 @@ pub fn reference() -> String {
         if words.is_empty() {
             continue;
         }
-        let _ = writeln!(out, "### {title}\n");
+        let _ = writeln!(out, "## {title}\n");
         for keyword in words {
             write_entry(keyword, &mut out);
         }
@@ -47,14 +50,21 @@ fn write_entry(keyword: &Keyword, out: &mut String) {
     for arg in keyword.args {
         let _ = write!(usage, " {}", argument(arg));
     }
-    let _ = writeln!(out, "#### `{usage}`\n\n{}\n", keyword.doc);
+    let _ = writeln!(out, "### `{usage}`\n\n{}\n", keyword.doc);
     let typed = |arg: &Arg| Some(format!("- {}: *{}*\n", argument(arg), type_name(arg.kind)?));
-    out.extend(keyword.args.iter().filter_map(typed));
-    let (shared, own): (Vec<_>, Vec<_>) = keyword.props.iter().partition(|prop| is_shared(prop));
+    out.extend(keyword.args.iter().filter(|arg| !is_typed_by_name(arg)).filter_map(typed));
+    let (shared, own): (Vec<_>, Vec<&Prop>) = keyword.props.iter().partition(|prop| is_shared(prop));
+    let original = keywords()
+        .take_while(|other| (other.scope, other.name) != (keyword.scope, keyword.name))
+        .find(|other| own.iter().filter(|prop| has_prop(other, prop)).count() >= MIN_REPEATED);
+    let (repeated, own): (Vec<_>, Vec<_>) =
+        own.into_iter().partition(|prop| original.is_some_and(|other| has_prop(other, prop)));
     out.extend(own.into_iter().map(list_item));
+    if let Some(original) = original {
+        let _ = writeln!(out, "- {}: as for `{}`", prop_names(&repeated), original.name);
+    }
     if !shared.is_empty() {
-        let names = Vec::from_iter(shared.iter().map(|prop| format!("`{}=`", prop.name)));
-        let _ = writeln!(out, "- [{}](#values-and-shared-properties)", names.join(", "));
+        let _ = writeln!(out, "- [{}](#values-and-shared-properties)", prop_names(&shared));
     }
     if keyword.configs {
         let _ = writeln!(out, "- any property with a dot in its name: a Kafka configuration key");
@@ -72,6 +82,23 @@ fn argument(arg: &Arg) -> String {
         Count::Some => format!("{}…", arg.name.to_uppercase()),
         Count::Any => format!("[{}…]", arg.name.to_uppercase()),
     }
+}
+
+/// Returns whether the argument's name states its type, as the introduction of the page explains.
+fn is_typed_by_name(arg: &Arg) -> bool {
+    match arg.kind {
+        Kind::Partition => arg.name == "partition",
+        Kind::Node => matches!(arg.name, "node" | "broker" | "controller" | "follower"),
+        _ => false,
+    }
+}
+
+fn has_prop(keyword: &Keyword, prop: &Prop) -> bool {
+    keyword.props.iter().any(|other| (other.name, other.doc) == (prop.name, prop.doc))
+}
+
+fn prop_names(props: &[&Prop]) -> String {
+    Vec::from_iter(props.iter().map(|prop| format!("`{}=`", prop.name))).join(", ")
 }
 
 fn all_props() -> impl Iterator<Item = &'static Prop> {

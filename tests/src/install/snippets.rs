@@ -197,16 +197,6 @@ mod shared_cluster {
 }
 
 #[rustfmt::skip]
-async fn waits(cluster: &Cluster) -> TestResult {
-    // Rust
-    cluster.spawn(billing(cluster.bootstrap_servers()));
-    cluster.wait_until_consuming("billing", "orders").await?;
-    let invoices = cluster.wait_for_records("invoices", 1).await?;
-    cluster.wait_until_caught_up("billing").await?;
-    Ok(())
-}
-
-#[rustfmt::skip]
 async fn security(cluster: &Cluster, may_write: Acl) -> TestResult {
     // Existing sessions continue until they reauthenticate.
     cluster.alter_user("alice", "new").await?;

@@ -27,6 +27,18 @@ jobs:
       name: test
       command: .ci/run --no-check
 
+  other-platforms:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - run: cargo xtask check --platforms
+
   macos:
     runs-on: macos-15
     timeout-minutes: 60

@@ -11,6 +11,7 @@ import re
 import socket
 import subprocess
 import sys
+import tarfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
@@ -87,6 +88,15 @@ def klamm(*arguments: str, timeout: int = TIMEOUT) -> subprocess.CompletedProces
     return subprocess.run(
         [*KLAMM, *arguments], stdout=subprocess.PIPE, encoding="utf-8", timeout=timeout, check=False
     )
+
+
+def build_client(name: str) -> str:
+    """Builds a client. Wine can only wait for a Windows program, and Go builds one on any host."""
+    program = Path("client.exe" if IS_WINDOWS else "client").absolute()
+    build = ["go", "build", "-o", str(program), f"./{name}"]
+    target = {"GOOS": "windows"} if IS_WINDOWS else {}
+    subprocess.run(build, cwd=SCENARIOS.parent / "tests/clients/go", env=os.environ | target, check=True)
+    return f"./{program.name}"
 
 
 def wait_until(condition: Callable[[], object]) -> None:
@@ -168,6 +178,20 @@ def test_directory_with_open_files_is_renamed_when_its_topic_is_deleted() -> Non
         cluster.produce("kept", [b"a"])
 
 
+def test_import_keeps_an_incident_of_apache_kafka() -> None:
+    archive = SCENARIOS.parent / "crates/klamm-cli/tests/fixtures/kafka-4.4-incidents.tar.gz"
+    with tarfile.open(archive) as files:
+        files.extractall("kafka", filter="data")
+    originals = {file: file.read_bytes() for file in Path("kafka").rglob("*") if file.is_file()}
+    with serve("--import=kafka", "--import-frozen", "--data-dir=data") as cluster:
+        cluster.run("advance 1h")
+        pay = json.loads(cluster.request("topics/pay/partitions/0"))
+        assert (pay["logs"][0]["last_stable_offset"], pay["high_watermark"]) == (1, 3)
+        assert json.loads(cluster.request("topics/off/partitions/0"))["leader"] is None
+        cluster.stop()
+    assert originals == {file: file.read_bytes() for file in Path("kafka").rglob("*") if file.is_file()}
+
+
 def test_generated_configuration_connects_by_host_name_with_tls() -> None:
     with serve(
         "--brokers=1", "--advertise=localhost", "--secure=sasl_ssl", "--user=a:b", "--topic=t:1:1"
@@ -195,16 +219,21 @@ def test_downloaded_recording_replays() -> None:
 
 
 def test_exploration_finds_the_duplicate_of_a_real_client() -> None:
-    # Wine can only wait for a Windows program, and Go builds one on any host.
-    program = Path("client.exe" if IS_WINDOWS else "client").absolute()
-    build = ["go", "build", "-o", str(program), "./franz-explored"]
-    target = {"GOOS": "windows"} if IS_WINDOWS else {}
-    subprocess.run(build, cwd=SCENARIOS.parent / "tests/clients/go", env=os.environ | target, check=True)
+    program = build_client("franz-explored")
     faults = "--faults=lose-response,retriable-error"
-    result = klamm("explore", "--topic=orders:1:3", faults, "--", f"./{program.name}")
+    result = klamm("explore", "--topic=orders:1:3", faults, "--", program)
     assert result.returncode == 1, result.stdout
     assert "FAILED under 1 of 2 faults" in result.stdout
     assert "the order was written twice" in result.stdout
+
+
+@pytest.mark.parametrize(("bug", "code", "verdict"), [("none", 0, "PASSED"), ("acks-1", 1, "FAILED")])
+def test_scenario_tests_a_real_service(bug: str, code: int, verdict: str) -> None:
+    service = [build_client("franz-billing"), "source", "orders", bug]
+    command = [*KLAMM, "run", "--scenario=APP-07", "--rename-topic=orders", "--", *service]
+    result = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=3 * TIMEOUT, check=False)
+    assert result.returncode == code, result.stderr
+    assert verdict in result.stdout + result.stderr
 
 
 def test_run_returns_exit_code_and_ends_leftover_processes() -> None:

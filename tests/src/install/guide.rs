@@ -16,7 +16,7 @@ pub struct Guide {
     /// A short name for the log files.
     name: &'static str,
     /// The page's path in the repository.
-    pub(super) page: &'static str,
+    pub page: &'static str,
     /// The commands that create an empty project.
     init: &'static [&'static str],
     /// The page's command that runs its example.

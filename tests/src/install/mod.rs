@@ -36,9 +36,9 @@ const DEADLINE: Duration = Duration::from_secs(3_000);
 /// The name and function of an installation method.
 pub type Installation<'a> = (&'static str, &'a dyn Fn() -> Result<()>);
 
-/// Installs every artifact in `dist` and the packages built from the git URL, and follows every
-/// guide, including its builds from source. `run` is called with each of these.
-pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>)) {
+/// Installs every artifact in `dist` and the packages built from the git URL. `run` is called
+/// with each of these.
+pub fn everything(dist: &Path, run: impl FnMut(Installation<'_>)) {
     let all: [Installation<'_>; 6] = [
         ("container image files, in a chroot", &|| image(dist)),
         ("pip install of the wheel", &|| pip_wheel(dist)),
@@ -49,10 +49,7 @@ pub fn everything(dist: &Path, mut run: impl FnMut(Installation<'_>)) {
         // be the build of this commit above, and not one of an earlier release.
         ("pip install of the source distribution", &|| pip_sdist(dist)),
     ];
-    all.into_iter().for_each(&mut run);
-    for guide in Guide::ALL {
-        run((guide.page, &|| guide.follow(None)));
-    }
+    all.into_iter().for_each(run);
 }
 
 /// Returns this repository's git URL.

@@ -2,6 +2,7 @@
 
 mod features;
 mod linters;
+mod platforms;
 
 use std::env::consts::EXE_SUFFIX;
 use std::path::Path;
@@ -59,15 +60,24 @@ pub(crate) const SCRIPTS: &[Step] = &[
 /// The checks that compile the workspace.
 pub(crate) const RUST: &[Step] = &[("clippy", clippy), ("documentation", documentation)];
 
+/// The check that compiles the workspace again for each other platform.
+pub(crate) const OTHER_PLATFORMS: Step = ("other platforms", platforms::check);
+
 /// Arguments of `cargo xtask check`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
     /// Omit clippy and rustdoc, which compile the workspace
     #[arg(long)]
     no_build: bool,
+    /// Only type-check the code for Windows, macOS and Linux arm64
+    #[arg(long, conflicts_with = "no_build")]
+    platforms: bool,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    if arguments.platforms {
+        return steps::finish(&steps::run_all(&[OTHER_PLATFORMS]));
+    }
     toolchains::install()?;
     let mut selected = [QUICK, SCRIPTS].concat();
     if arguments.no_build {

@@ -25,7 +25,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context as _, bail};
-use klamm_tests::{install, workspace};
+use klamm_tests::install::{self, Guide};
+use klamm_tests::workspace;
 
 use self::progress::Progress;
 use crate::studio::EmbeddedEngine;
@@ -52,22 +53,38 @@ pub(crate) struct Arguments {
     /// Build only the container images, and with --check test only those
     #[arg(long)]
     images_only: bool,
-    /// Also test the release
-    #[arg(long, value_name = "PART", num_args = 0..=1, default_missing_value = "all")]
-    check: Option<Check>,
-    /// Skip the parts that the last run finished, if the sources and options are unchanged
+    /// Also test the release, or run only these parts of the check
+    #[arg(long, value_name = "PART", num_args = 0..=1, value_delimiter = ',', default_missing_value = "all")]
+    check: Vec<Check>,
+    /// Skip the parts that earlier runs have finished, if the sources and options are unchanged
     #[arg(long, conflicts_with = "binary")]
     resume: bool,
 }
 
-/// The tests that `--check` runs.
+impl Arguments {
+    fn checks(&self, part: Check) -> bool {
+        self.check.contains(&part) || self.check.contains(&Check::All)
+    }
+}
+
+/// A part of the tests that `--check` runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 enum Check {
     /// Check each binary's format and imports, and test it natively, under qemu-user or under Wine
     Platforms,
-    /// Also run the slow tests, test the replication fast path on 1,000 seeds, run the container
-    /// image, verify each packaged crate, and install everything in empty projects, including from
-    /// source (several hours on two cores)
+    /// Run `cargo xtask test --slow`
+    SlowTests,
+    /// Run the container images
+    Images,
+    /// Verify each packaged crate
+    Crates,
+    /// Install everything in empty projects, including from source
+    Installations,
+    /// Follow the README and the quickstarts as written
+    Guides,
+    /// Test the replication fast path on 1,000 seeds
+    FastPath,
+    /// All parts, which take several hours on two cores
     All,
 }
 
@@ -122,7 +139,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let release = Release { binaries: binaries(&root, arguments)?, root, dist, version };
     progress.run("the build", || build(&release, arguments))?;
     eprintln!("==> wrote {}", release.dist.display());
-    if arguments.check.is_some() { check(&release, arguments, &mut progress) } else { Ok(()) }
+    if arguments.check.is_empty() { Ok(()) } else { check(&release, arguments, &mut progress) }
 }
 
 /// Writes the output directory. After an interruption, Cargo reuses what it has compiled.
@@ -146,7 +163,7 @@ fn pack(release: &Release, arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
     if !arguments.skip_kafka_image {
-        image::pack_kafka(release, arguments.images_only || arguments.check == Some(Check::All))?;
+        image::pack_kafka(release, arguments.images_only || arguments.checks(Check::Images))?;
     }
     if !arguments.images_only {
         archive::pack(release)?;
@@ -163,19 +180,34 @@ fn check(release: &Release, arguments: &Arguments, progress: &mut Progress) -> a
     if arguments.images_only {
         return image::check(release);
     }
-    for (platform, binary) in &release.binaries {
-        progress.check(&format!("the check of {platform}"), || {
-            format::check(*platform, binary)?;
-            emulation::test(release, *platform, binary)?;
-            if arguments.binary.is_none() { binary::check_size(binary) } else { Ok(()) }
-        });
+    if arguments.checks(Check::Platforms) {
+        for (platform, binary) in &release.binaries {
+            progress.check(&format!("the check of {platform}"), || {
+                format::check(*platform, binary)?;
+                emulation::test(release, *platform, binary)?;
+                if arguments.binary.is_none() { binary::check_size(binary) } else { Ok(()) }
+            });
+        }
     }
-    if arguments.check == Some(Check::All) {
-        // A fix restarts every check, so the one that covers the most code comes first.
+    // A fix restarts every check, so the one that covers the most code comes first.
+    if arguments.checks(Check::SlowTests) {
         progress.check("the slow tests", crate::test::run_slow);
+    }
+    if arguments.checks(Check::Images) {
         progress.check("the check of the images", || image::check(release));
+    }
+    if arguments.checks(Check::Crates) {
         progress.check("the check of the crates", || crates::verify(release));
+    }
+    if arguments.checks(Check::Installations) {
         install::everything(&release.dist, |(name, install)| progress.check(name, install));
+    }
+    if arguments.checks(Check::Guides) {
+        for guide in Guide::ALL {
+            progress.check(guide.page, || guide.follow(None));
+        }
+    }
+    if arguments.checks(Check::FastPath) {
         progress.check("the replication fast path", || test_fast_path(&release.root));
     }
     progress.finish()
@@ -244,6 +276,19 @@ mod tests {
     use clap::{Args as _, FromArgMatches as _};
 
     use super::*;
+
+    #[test]
+    fn check_selects_the_given_parts_or_all() {
+        let checks = |options: &[&str]| {
+            let matches = Arguments::augment_args(clap::Command::new("release").no_binary_name(true))
+                .get_matches_from(options);
+            let arguments = Arguments::from_arg_matches(&matches).unwrap();
+            [Check::Platforms, Check::Crates, Check::Guides].map(|part| arguments.checks(part))
+        };
+        assert_eq!(checks(&[]), [false; 3]);
+        assert_eq!(checks(&["--check", "--resume"]), [true; 3]);
+        assert_eq!(checks(&["--check", "crates,guides"]), [false, true, true]);
+    }
 
     #[test]
     fn image_of_a_dynamically_linked_binary_is_not_written() {

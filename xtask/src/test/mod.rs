@@ -1,7 +1,6 @@
 //! `cargo xtask test`: the tests and, without options, all checks that a change must pass.
 
 mod binaries;
-mod platforms;
 mod runner;
 
 use std::process::Command;
@@ -34,7 +33,7 @@ const SLOW_CHECKS: &[Step] = &[
     ("documentation", check::documentation),
     ("comparison with apache-avro", compare_with_apache_avro),
     ("fuzz targets", check_fuzz_targets),
-    ("other platforms", platforms::check),
+    check::OTHER_PLATFORMS,
 ];
 
 /// Arguments of `cargo xtask test`.

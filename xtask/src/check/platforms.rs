@@ -13,7 +13,7 @@ const PLATFORMS: [Platform; 4] =
     [Platform::WINDOWS_X86_64, Platform::MACOS_AARCH64, Platform::MACOS_X86_64, Platform::LINUX_AARCH64];
 
 /// Runs `cargo check` for the platforms. It needs no C compiler or linker for them.
-pub(crate) fn check() -> anyhow::Result<()> {
+pub(super) fn check() -> anyhow::Result<()> {
     let libraries = native_libraries()?;
     let mut check = cargo();
     check.args(["check", "--locked", "--quiet"]);

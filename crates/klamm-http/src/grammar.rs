@@ -2,7 +2,6 @@
 //! documented automatically.
 
 use klamm_scenario::syntax::grammar::{Count, Keyword, Kind, Scope, keywords};
-use klamm_wire::ErrorCode;
 use serde_json::{Map, Value, json};
 
 /// The name of the schema that accepts any step.
@@ -17,9 +16,6 @@ const SCOPES: [(Scope, &str, &str); 4] = [
     (Scope::Topic, "PartitionLine", "The replica placement of one partition of a new topic."),
     (Scope::PowerLoss, "KeepsLine", "The part of a partition's log that survives a power loss."),
 ];
-/// Results that a step can expect in addition to Kafka's error names, such as when it has received
-/// no response.
-const OTHER_RESULTS: [&str; 3] = ["PENDING", "DISCONNECTED", "DIVERGING_EPOCH"];
 
 /// Returns a `$ref` to the named schema.
 pub(crate) fn schema_ref(name: &str) -> Value {
@@ -136,10 +132,7 @@ fn value(kind: Kind) -> Value {
         Kind::Peer => or(&["clients", "anyone"]),
         Kind::Partition => json!({ "type": "string", "pattern": "^.+-[0-9]+$" }),
         Kind::Acks => json!({ "enum": [-1, 0, 1, "all"] }),
-        Kind::Error => {
-            let names = ErrorCode::ALL.iter().map(|code| code.name()).chain(OTHER_RESULTS);
-            json!({ "enum": names.collect::<Vec<_>>() })
-        }
+        Kind::Error => json!({ "enum": klamm_scenario::error_names() }),
         Kind::Version => json!({ "type": "string" }),
         Kind::Any => json!({ "type": ["string", "number", "boolean"] }),
     };

@@ -28,6 +28,8 @@ pub use report::Report;
 #[doc(hidden)]
 pub use run::Progress;
 pub use run::analyzed::{AnalyzedRun, FailedStep, run_analyzed};
+#[doc(hidden)]
+pub use run::step_error::error_names;
 pub use run::{
     Ending, IncrementalRunner, OpenError, OpenOptions, Options, PartialReports, Played, Requirement,
     RunSetup, Session, ShortLoad, SimulatedBackend, StateDetail,

@@ -240,9 +240,9 @@ impl ApplicationScenario {
             };
             for (key, version, request) in all {
                 let response = send(key, version, request).ok_or_else(|| failed("no broker responded"))?;
-                let (error, message) = requests::admin_result(&RequestOutcome::Response(Box::new(response)));
-                if error != ErrorCode::None.name() {
-                    return Err(failed(&format!("{error} {}", message.unwrap_or_default())));
+                let result = requests::admin_result(&RequestOutcome::Response(Box::new(response)));
+                if let Some(failure) = result.failure() {
+                    return Err(failed(&failure));
                 }
             }
         }

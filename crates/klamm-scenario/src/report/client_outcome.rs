@@ -2,8 +2,9 @@
 
 use klamm_common::TopicPartition;
 use klamm_sim_client::rules::ProducerIdAndEpoch;
-use klamm_wire::ErrorCode;
 use serde_json::{Value, json};
+
+use crate::run::step_error::StepError;
 
 /// The maximum number of records that a read lists.
 const MAX_READ_RECORDS: usize = 20;
@@ -77,11 +78,11 @@ impl ClientOutcome {
     }
 
     /// Sets the status from an error's name, which is `NONE` for a success.
-    pub(crate) fn with_error(self, error: &str) -> Self {
-        if error == ErrorCode::None.name() {
+    pub(crate) fn with_error(self, error: &StepError) -> Self {
+        if error.is_none() {
             return self.succeeded();
         }
-        Self { status: Status::Failed(error.to_owned()), ..self }
+        Self { status: Status::Failed(error.to_string()), ..self }
     }
 
     /// Renders the outcome. `index` is that of its line in `client_results`.

@@ -18,6 +18,8 @@ use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::{ExplainedChange, ReplicaRole, SegmentInfo};
 
+use crate::run::step_error::StepError;
+
 pub use self::active_fault::ActiveFaults;
 pub use self::client_outcome::ClientOutcome;
 pub(crate) use self::client_outcome::{Operation, ReadRecord};
@@ -167,7 +169,8 @@ impl Failure {
     /// Returns the name of the error, if the step's request failed with one that was not expected.
     pub fn error(&self) -> Option<&str> {
         let error = self.result.as_ref()?.error.as_str();
-        (error != klamm_wire::ErrorCode::None.name() && error != "PENDING").then_some(error)
+        let has_failed = !StepError::NONE.is_named(error) && !StepError::Pending.is_named(error);
+        has_failed.then_some(error)
     }
 }
 

@@ -4,6 +4,7 @@ use klamm_common::NodeId;
 use klamm_sorted::DynSort as _;
 use klamm_wire::{ApiKey, Request};
 
+use super::step_error::{AdminResult, StepError};
 use super::{ADMIN_CLIENT, Runner, requests, result_lines};
 use crate::backend::{Backend, RequestOutcome};
 use crate::report::{Failure, RequestResult};
@@ -12,18 +13,16 @@ use crate::step::{AdminOp, Resource};
 impl<T: Backend> Runner<T> {
     /// Records the outcome of an admin request. Returns a failure if its error is not the expected
     /// one.
-    pub(super) fn complete_admin_step(
-        &mut self,
-        (actual, message): (String, Option<String>),
-        expected: &str,
-    ) -> Option<Failure> {
-        let result = result_lines::admin_result(&actual, message.as_deref());
-        let detailed =
-            if actual == klamm_wire::ErrorCode::None.name() { &actual } else { &result.legacy_text };
-        let mut failure = Failure::of_result("the result", expected, detailed);
-        failure.result = Some(Box::new(RequestResult { error: actual.clone(), message }));
-        self.client_results.push(result);
-        if actual != expected {
+    pub(super) fn complete_admin_step(&mut self, result: AdminResult, expected: &str) -> Option<Failure> {
+        let AdminResult { error, message } = result;
+        let line = result_lines::admin_result(&error, message.as_deref());
+        let mut failure = Failure::of_result("the result", expected, &error);
+        if !error.is_none() {
+            failure.actual.clone_from(&line.legacy_text);
+        }
+        failure.result = Some(Box::new(RequestResult { error: error.to_string(), message }));
+        self.client_results.push(line);
+        if !error.is_named(expected) {
             return Some(failure);
         }
         // Let the change propagate to all reachable nodes before the next step.
@@ -31,9 +30,8 @@ impl<T: Backend> Runner<T> {
         None
     }
 
-    /// Sends an admin request to the first available broker, and returns the error name and
-    /// message.
-    pub(super) fn admin(&mut self, op: &AdminOp) -> (String, Option<String>) {
+    /// Sends an admin request to the first available broker.
+    pub(super) fn admin(&mut self, op: &AdminOp) -> AdminResult {
         if let AdminOp::AlterUser { user, password } = op {
             return self.alter_user(user, password.as_deref());
         }
@@ -50,9 +48,11 @@ impl<T: Backend> Runner<T> {
         }
         if let AdminOp::AlterConfig { resource: Resource::Broker(Some(broker)), .. } = op {
             // A broker validates its own configuration, and rejects a request for another broker's.
-            let (error, message) = self.send_admin_to(vec![*broker], (key, version, request));
-            let unreachable = (error == "DISCONNECTED").then(|| format!("broker {broker} did not respond"));
-            return (error, unreachable.or(message));
+            let mut result = self.send_admin_to(vec![*broker], (key, version, request));
+            if result.error == StepError::Disconnected {
+                result.message = Some(format!("broker {broker} did not respond"));
+            }
+            return result;
         }
         self.send_admin_to(brokers, (key, version, request))
     }
@@ -62,7 +62,7 @@ impl<T: Backend> Runner<T> {
         &mut self,
         brokers: Vec<NodeId>,
         (key, version, request): (ApiKey, i16, Request),
-    ) -> (String, Option<String>) {
+    ) -> AdminResult {
         for broker in brokers {
             let ticket = self.backend.send(ADMIN_CLIENT, broker, key, version, request.clone());
             if let Some(response) = self.await_admin_response(ticket)
@@ -71,7 +71,7 @@ impl<T: Backend> Runner<T> {
                 return requests::admin_result(&response);
             }
         }
-        ("DISCONNECTED".to_owned(), Some("no broker responded".to_owned()))
+        AdminResult::failed(StepError::Disconnected, "no broker responded")
     }
 
     /// Sends an admin request to the first reachable broker without waiting for the response.

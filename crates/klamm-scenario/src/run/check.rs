@@ -8,6 +8,7 @@ use klamm_sorted::DynSort as _;
 
 use super::producer::Producer;
 use super::quorum::controller_capability;
+use super::step_error::StepError;
 use super::{Runner, time};
 use crate::backend::{Backend, Capability};
 use crate::expect::{BrokerFact, Expectation, GroupFact, PartitionFact, RecordPattern, ReplicaFact};
@@ -360,7 +361,7 @@ impl<T: Backend> Runner<T> {
             let mut check = Check::new(format!("result of {client} {record}"));
             let outcome = producer.outcome(record);
             if let Some(error) = error {
-                check.result(error, outcome.map_or("PENDING", |(outcome, _)| outcome.error.as_str()));
+                check.result(error, outcome.map_or(&StepError::Pending, |(outcome, _)| &outcome.error));
             }
             if let Some(first) = offset {
                 // A result without an offset reports -1 for each of its records.
@@ -408,8 +409,8 @@ impl<T: Backend> Runner<T> {
         let read: Vec<_> = read.into_iter().chain(polled.iter().map(String::as_str)).collect();
         check.text("consumed", &or_empty(records.join(" ")), &or_empty(read.join(" ")));
         if let Some(error) = error {
-            let actual = position.and_then(|position| position.error.as_deref());
-            check.result(error, actual.unwrap_or("PENDING"));
+            let actual = position.and_then(|position| position.error.as_ref());
+            check.result(error, actual.unwrap_or(&StepError::Pending));
         }
         check.failures
     }
@@ -510,8 +511,8 @@ impl Check {
     }
 
     /// Compares the results of a request, which are error names.
-    fn result(&mut self, expected: &str, actual: &str) {
-        if expected != actual {
+    fn result(&mut self, expected: &str, actual: &StepError) {
+        if !actual.is_named(expected) {
             self.failures.push(Failure::of_result(self.subject.clone(), expected, actual));
         }
     }

@@ -11,6 +11,7 @@ use klamm_wire::{ApiKey, ErrorCode, FetchPartition, Response};
 
 use super::requests;
 use super::result_lines::count_records;
+use super::step_error::StepError;
 use crate::SuppliedRecords;
 use crate::backend::{RequestOutcome, Ticket, Transport};
 use crate::report::{ClientOutcome, ClientResult, Operation, ReadRecord};
@@ -43,7 +44,7 @@ struct FinishedRead {
     broker: Option<NodeId>,
     /// The number of records.
     read: usize,
-    error: String,
+    error: StepError,
 }
 
 /// The consumer's progress in one partition.
@@ -52,8 +53,8 @@ pub(crate) struct Position {
     pub(crate) next: i64,
     /// The offsets and values read, in order.
     pub(crate) records: Vec<(i64, String)>,
-    /// The error name of the last read.
-    pub(crate) error: Option<String>,
+    /// The error of the last read.
+    pub(crate) error: Option<StepError>,
 }
 
 #[derive(Debug, Clone)]
@@ -89,7 +90,7 @@ impl Consumer {
     pub(crate) fn consume(&mut self, step_spec: &Consume, now: Timestamp) {
         // The records of an unfinished background read have moved the position.
         if self.reading.as_ref().is_some_and(|reading| reading.is_repeated) {
-            self.finish(ErrorCode::None.name());
+            self.finish(StepError::NONE);
         }
         let repeated = self.take_background_result();
         self.results.extend(repeated);
@@ -169,7 +170,7 @@ impl Consumer {
                 if let State::Locating(ticket, _) | State::Fetching(ticket) = reading.state {
                     transport.cancel(ticket);
                 }
-                self.finish(ErrorCode::RequestTimedOut.name())
+                self.finish(ErrorCode::RequestTimedOut.into())
             }
             State::Start => match reading.step_spec.broker {
                 Some(broker) => self.fetch(broker, transport),
@@ -183,12 +184,14 @@ impl Consumer {
                 };
                 match requests::leader(&response, reading.step_spec.partition.partition) {
                     Ok(leader) => self.fetch(leader, transport),
-                    Err(error) => self.finish(&error),
+                    Err(error) => self.finish(error),
                 }
             }
             State::Fetching(ticket) => {
                 let Some(reply) = transport.poll_response(*ticket) else { return false };
-                let RequestOutcome::Response(response) = reply else { return self.finish("DISCONNECTED") };
+                let RequestOutcome::Response(response) = reply else {
+                    return self.finish(StepError::Disconnected);
+                };
                 self.on_fetch_response(*response, transport)
             }
         }
@@ -196,7 +199,7 @@ impl Consumer {
 
     fn locate(&mut self, broker_index: usize, transport: &mut impl Transport) -> bool {
         let Some(broker) = transport.brokers().get(broker_index).copied() else {
-            return self.finish("DISCONNECTED");
+            return self.finish(StepError::Disconnected);
         };
         let Some(reading) = &mut self.reading else { return false };
         let (key, version) = requests::METADATA;
@@ -232,8 +235,9 @@ impl Consumer {
 
     fn on_fetch_response(&mut self, response: Response, transport: &mut impl Transport) -> bool {
         let Response::Fetch(mut response) = response else {
-            return self
-                .finish(requests::authentication_error(&response).map_or("DISCONNECTED", ErrorCode::name));
+            return self.finish(
+                requests::authentication_error(&response).map_or(StepError::Disconnected, StepError::Kafka),
+            );
         };
         let partition = response.topics.pop().and_then(|mut topic| topic.partitions.pop());
         let Some(partition) = partition else {
@@ -245,18 +249,18 @@ impl Consumer {
                         .push(ClientResult::info(&self.spec.name, format!("is throttled for {by} ms")));
                     self.fetch(broker, transport)
                 }
-                _ => self.finish(response.error_code.name()),
+                _ => self.finish(response.error_code.into()),
             };
         };
         if partition.error_code != ErrorCode::None {
-            return self.finish(partition.error_code.name());
+            return self.finish(partition.error_code.into());
         }
         if let Some(end) = partition.diverging_epoch.as_ref().filter(|end| end.epoch >= 0) {
             let (name, summary) =
                 (&self.spec.name, format!("epoch {} ends at offset {}", end.epoch, end.end_offset));
             let text = format!("{name}: {summary}");
             self.results.push(ClientResult::new(text, ClientOutcome::new(name, Operation::Other, summary)));
-            return self.finish("DIVERGING_EPOCH");
+            return self.finish(StepError::DivergingEpoch);
         }
         let preferred = NodeId(partition.preferred_read_replica.0);
         if preferred.0 >= 0
@@ -267,7 +271,7 @@ impl Consumer {
             return self.fetch(preferred, transport);
         }
         if let Some(result) = self.read(&partition) {
-            return self.finish(result.name());
+            return self.finish(result.into());
         }
         let broker = self.reading.as_ref().and_then(|reading| reading.step_spec.broker);
         broker.is_some_and(|broker| self.fetch(broker, transport))
@@ -298,12 +302,12 @@ impl Consumer {
         (position.next == before).then_some(ErrorCode::None)
     }
 
-    fn finish(&mut self, error: &str) -> bool {
+    fn finish(&mut self, error: StepError) -> bool {
         let Some(reading) = self.reading.take() else { return false };
         let position = self.partitions.entry(reading.step_spec.partition.clone()).or_default();
-        position.error = Some(error.to_owned());
+        position.error = Some(error.clone());
         let Consume { partition, broker, .. } = reading.step_spec;
-        let mut finished = FinishedRead { partition, broker, read: reading.read, error: error.to_owned() };
+        let mut finished = FinishedRead { partition, broker, read: reading.read, error };
         if reading.is_repeated {
             finished.read += self.unreported.take().map_or(0, |earlier| earlier.read);
             self.unreported = Some(finished);
@@ -319,7 +323,7 @@ impl Consumer {
         let from = broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
         let (name, read, next) = (&self.spec.name, *read, position.next);
         let on = broker.map(|broker| format!(" on broker {broker}")).unwrap_or_default();
-        let outcome = |request: &str| match (error == ErrorCode::None.name(), read) {
+        let outcome = |request: &str| match (error.is_none(), read) {
             (true, _) => format!("read {} from {partition}{on}", count_records(read)),
             (false, 0) => format!("{request} from {partition}{on} failed with {error}"),
             (false, _) => {

@@ -8,6 +8,7 @@ use klamm_world::{Command, LinkSettings};
 
 use super::consumer::Consumer;
 use super::producer::Producer;
+use super::step_error::StepError;
 use super::{Runner, SKIP_IDLE_THRESHOLD, observe, result_lines};
 use crate::backend::Backend;
 use crate::report::Failure;
@@ -80,10 +81,9 @@ impl<T: Backend> Runner<T> {
                 self.wait(timeout.unwrap_or_default().max(Duration::from_secs(120)), is_done);
                 let position =
                     self.consumers.get(&spec.client).and_then(|consumer| consumer.position(&spec.partition));
-                let error = position
-                    .and_then(|position| position.error.clone())
-                    .unwrap_or_else(|| "PENDING".to_owned());
-                if error != spec.error {
+                let error =
+                    position.and_then(|position| position.error.clone()).unwrap_or(StepError::Pending);
+                if !error.is_named(&spec.error) {
                     let subject = format!("{} reads {}", spec.client, spec.partition);
                     return vec![Failure::of_result(subject, &spec.error, &error)];
                 }
@@ -256,7 +256,7 @@ impl<T: Backend> Runner<T> {
             Step::AbortTransaction { partition, start, error } => {
                 let actual = self.abort_hanging_transaction(partition, *start);
                 self.client_results.push(result_lines::admin_result(&actual, None));
-                if actual != *error {
+                if !actual.is_named(error) {
                     return vec![Failure::of_result("the result", error, &actual)];
                 }
             }

@@ -7,14 +7,15 @@ use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, Writabl
 use klamm_wire::messages::{DescribeProducersRequest, ResponseKind, TopicName, WriteTxnMarkersRequest};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
 
-use super::{ADMIN_CLIENT, Runner, requests};
+use super::step_error::StepError;
+use super::{ADMIN_CLIENT, Runner};
 use crate::backend::{Backend, RequestOutcome};
 
 impl<T: Backend> Runner<T> {
     /// Aborts the open transaction that starts at the given offset, or else the earliest one, as
     /// `kafka-transactions.sh abort` does. It looks up the producer at the partition's leader and
-    /// sends the leader an abort marker, bypassing the coordinator. Returns the error name.
-    pub(super) fn abort_hanging_transaction(&mut self, of: &TopicPartition, start: Option<i64>) -> String {
+    /// sends the leader an abort marker, bypassing the coordinator.
+    pub(super) fn abort_hanging_transaction(&mut self, of: &TopicPartition, start: Option<i64>) -> StepError {
         let request = DescribeProducersRequest::default().with_topics(vec![
             TopicRequest::default()
                 .with_name(TopicName(of.topic.clone()))
@@ -33,7 +34,7 @@ impl<T: Backend> Runner<T> {
         let open =
             producers.iter().filter(matches_start).min_by_key(|producer| producer.current_txn_start_offset);
         // Kafka's tool prints a message in this case instead of an error code.
-        let Some(producer) = open else { return ErrorCode::InvalidTxnState.name().to_owned() };
+        let Some(producer) = open else { return ErrorCode::InvalidTxnState.into() };
         let marker = WritableTxnMarker::default()
             .with_producer_id(producer.producer_id)
             .with_producer_epoch(i16::try_from(producer.producer_epoch).unwrap_or(-1))
@@ -56,32 +57,32 @@ impl<T: Backend> Runner<T> {
         key: ApiKey,
         version: i16,
         request: Request,
-    ) -> Result<Response, String> {
+    ) -> Result<Response, StepError> {
         let leader = self.backend.partition(&of.topic, of.partition).and_then(|status| status.leader);
-        let leader = leader.ok_or_else(|| ErrorCode::LeaderNotAvailable.name().to_owned())?;
+        let leader = leader.ok_or(ErrorCode::LeaderNotAvailable)?;
         let ticket = self.backend.send(ADMIN_CLIENT, leader, key, version, request);
         match self.await_admin_response(ticket) {
             Some(RequestOutcome::Response(response)) => Ok(*response),
-            _ => Err("DISCONNECTED".to_owned()),
+            _ => Err(StepError::Disconnected),
         }
     }
 }
 
-fn producers(response: &Response) -> Result<Vec<ProducerState>, String> {
-    let Response::Other(kind) = response else { return Err("DISCONNECTED".to_owned()) };
-    let ResponseKind::DescribeProducers(response) = &**kind else { return Err("DISCONNECTED".to_owned()) };
+fn producers(response: &Response) -> Result<Vec<ProducerState>, StepError> {
+    let Response::Other(kind) = response else { return Err(StepError::Disconnected) };
+    let ResponseKind::DescribeProducers(response) = &**kind else { return Err(StepError::Disconnected) };
     let partition = response.topics.first().and_then(|topic| topic.partitions.first());
     match partition {
         Some(partition) if partition.error_code == 0 => Ok(partition.active_producers.clone()),
-        other => Err(requests::error_name(other.map_or(-1, |partition| partition.error_code))),
+        other => Err(StepError::from_code(other.map_or(-1, |partition| partition.error_code))),
     }
 }
 
-fn write_markers_error(response: &Response) -> String {
-    let Response::Other(kind) = response else { return "DISCONNECTED".to_owned() };
-    let ResponseKind::WriteTxnMarkers(response) = &**kind else { return "DISCONNECTED".to_owned() };
+fn write_markers_error(response: &Response) -> StepError {
+    let Response::Other(kind) = response else { return StepError::Disconnected };
+    let ResponseKind::WriteTxnMarkers(response) = &**kind else { return StepError::Disconnected };
     let topic = response.markers.first().and_then(|marker| marker.topics.first());
-    requests::error_name(
+    StepError::from_code(
         topic.and_then(|topic| topic.partitions.first()).map_or(-1, |partition| partition.error_code),
     )
 }

@@ -12,6 +12,7 @@ use klamm_world::{ClientId, ClientSpec};
 use super::Runner;
 use super::result_lines::count_records;
 use super::simulated_application::ConsumerLoop;
+use super::step_error::StepError;
 use crate::backend::Backend;
 use crate::report::{ClientOutcome, ClientResult, Failure, Operation, ReadRecord, ShortPoll};
 use crate::step::ConsumerSpec;
@@ -107,7 +108,7 @@ impl<T: Backend> Runner<T> {
         }
         self.report_op(name, client, id);
         let actual = self.op_error(client, id);
-        if actual == error {
+        if actual.is_named(error) {
             return Vec::new();
         }
         vec![Failure::of_result(format!("the result for {name}"), error, &actual)]
@@ -134,11 +135,11 @@ impl<T: Backend> Runner<T> {
         self.backend.client_op(client, id)
     }
 
-    fn op_error(&self, client: ClientId, id: OpId) -> String {
+    fn op_error(&self, client: ClientId, id: OpId) -> StepError {
         match self.op_result(client, id) {
-            None => "PENDING".to_owned(),
-            Some(Ok(_)) => "NONE".to_owned(),
-            Some(Err(error)) => error.name().to_owned(),
+            None => StepError::Pending,
+            Some(Ok(_)) => StepError::NONE,
+            Some(Err(error)) => StepError::Client(error),
         }
     }
 
@@ -210,7 +211,7 @@ impl<T: Backend> Runner<T> {
                 text: format!("{name}: {}", describe_error(&error)),
                 outcome: Some(
                     ClientOutcome::new(name, Operation::Other, describe_error(&error))
-                        .with_error(error.name()),
+                        .with_error(&StepError::Client(error.clone())),
                 ),
                 legacy_text: format!("{name}: {error}"),
             },

@@ -8,6 +8,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::scripted::GroupProtocol;
 
 use super::result_lines::outcome;
+use super::step_error::StepError;
 use super::txn::find_coordinator;
 use super::wait::Timeouts;
 use super::{ADMIN_CLIENT, Runner};
@@ -25,15 +26,15 @@ impl<T: Backend> Runner<T> {
             outcome: Some(ClientOutcome::new(&step.client, Operation::Other, summary).with_error(&actual)),
             legacy_text: format!("{} received {actual}", step.client),
         });
-        if actual == step.error {
+        if actual.is_named(&step.error) {
             return Vec::new();
         }
         vec![Failure::of_result(format!("the response to {}", step.client), &step.error, &actual)]
     }
 
-    /// Sends the request. Returns the error name, or `None` if the step does not wait.
-    fn send_member_request(&mut self, step: &MemberRequest) -> Option<String> {
-        let failed = |error: ErrorCode| Some(error.name().to_owned());
+    /// Sends the request. Returns its error, or `None` if the step does not wait.
+    fn send_member_request(&mut self, step: &MemberRequest) -> Option<StepError> {
+        let failed = |error: ErrorCode| Some(error.into());
         let Some((client, spec)) = self.member_and_spec(&step.client) else {
             return failed(ErrorCode::UnknownMemberId);
         };
@@ -82,8 +83,8 @@ impl<T: Backend> Runner<T> {
         }
         let ticket = self.backend.send(ADMIN_CLIENT, coordinator, key, version, request);
         Some(match self.await_response_within(ticket, timeouts) {
-            Some(RequestOutcome::Response(response)) => errors::first_error(&response).name().to_owned(),
-            _ => "DISCONNECTED".to_owned(),
+            Some(RequestOutcome::Response(response)) => errors::first_error(&response).into(),
+            _ => StepError::Disconnected,
         })
     }
 }

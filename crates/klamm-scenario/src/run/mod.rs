@@ -43,6 +43,7 @@ mod settle;
 mod share;
 mod simulated;
 mod simulated_application;
+pub(crate) mod step_error;
 mod summary;
 mod symptoms;
 mod tracked_state;
@@ -68,6 +69,7 @@ use self::member::Members;
 use self::producer::Producer;
 use self::rewrites::Rewrites;
 use self::sasl::SaslBackend;
+use self::step_error::StepError;
 use self::tracked_state::TrackedState;
 use crate::SuppliedRecords;
 use crate::backend::Backend;
@@ -328,11 +330,12 @@ impl Failure {
         }
     }
 
-    /// Creates a failure for a request whose result, an error name, is not the expected one.
-    fn of_result(subject: impl Into<String>, expected: &str, actual: &str) -> Self {
+    /// Creates a failure for a request whose result is not the expected one.
+    fn of_result(subject: impl Into<String>, expected: &str, actual: &StepError) -> Self {
+        let actual = actual.to_string();
         let describe = |error| if error == ErrorCode::None.name() { "success" } else { error };
-        let result = RequestResult { error: actual.to_owned(), message: None };
-        Self { result: Some(Box::new(result)), ..Self::new(subject, describe(expected), describe(actual)) }
+        let result = RequestResult { error: actual.clone(), message: None };
+        Self { result: Some(Box::new(result)), ..Self::new(subject, describe(expected), describe(&actual)) }
     }
 }
 
@@ -371,15 +374,13 @@ impl<T: Backend> Runner<T> {
     fn set_up(&mut self, run: &Run) -> Result<(), String> {
         self.backend.boot()?;
         for (op, spec) in &run.users {
-            let (error, message) = self.admin(op);
-            if error != "NONE" {
-                return Err(format!("{spec}: {error} {}", message.unwrap_or_default()));
+            if let Some(failure) = self.admin(op).failure() {
+                return Err(format!("{spec}: {failure}"));
             }
         }
         for topic in &run.topics {
-            let (error, message) = self.admin(&AdminOp::CreateTopic(topic.clone()));
-            if error != "NONE" {
-                return Err(format!("topic `{}`: {error} {}", topic.name, message.unwrap_or_default()));
+            if let Some(failure) = self.admin(&AdminOp::CreateTopic(topic.clone())).failure() {
+                return Err(format!("topic `{}`: {failure}", topic.name));
             }
             let ready = |runner: &Self| runner.backend.is_topic_ready(&topic.name);
             if !self.wait(Duration::from_secs(60), ready) {

@@ -4,6 +4,7 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_sim_client::rules::offsets;
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
+use super::step_error::StepError;
 use super::wait::Timeouts;
 use super::{Runner, requests};
 use crate::backend::{Backend, RequestOutcome};
@@ -24,17 +25,17 @@ impl<T: Backend> Runner<T> {
             OffsetSpec::MaxTimestamp => "max-timestamp".to_owned(),
             OffsetSpec::Ago(ago) => crate::syntax::time::show(ago),
         };
-        let (error, offset) = match &result {
-            Ok(offset) => (ErrorCode::None.name(), Some(*offset)),
-            Err(error) => (error.as_str(), None),
+        let (error, offset) = match result {
+            Ok(offset) => (StepError::NONE, Some(offset)),
+            Err(error) => (error, None),
         };
-        let actual = offset.map_or_else(|| error.to_owned(), |offset| offset.to_string());
+        let actual = offset.map_or_else(|| error.to_string(), |offset| offset.to_string());
         let summary = format!("looks up {partition} {lookup}: {actual}");
-        let outcome = ClientOutcome::new(&spec.client, Operation::Other, &summary).with_error(error);
+        let outcome = ClientOutcome::new(&spec.client, Operation::Other, &summary).with_error(&error);
         self.client_results.push(ClientResult::new(format!("{} {summary}", spec.client), outcome));
         let name = format!("offset lookup for {partition} ({lookup})");
-        if error != spec.error {
-            return vec![Failure::of_result(name, &spec.error, error)];
+        if !error.is_named(&spec.error) {
+            return vec![Failure::of_result(name, &spec.error, &error)];
         }
         match spec.offset {
             Some(expected) if offset != Some(expected) => {
@@ -44,10 +45,9 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    /// Returns the offset, or the name of the error.
-    fn offset_of(&mut self, spec: &ListOffsets) -> Result<i64, String> {
+    fn offset_of(&mut self, spec: &ListOffsets) -> Result<i64, StepError> {
         let Some(consumer) = self.consumers.get(&spec.client) else {
-            return Err(ErrorCode::UnknownServerError.name().to_owned());
+            return Err(ErrorCode::UnknownServerError.into());
         };
         let (client, timeout, read_committed) = consumer.request_settings();
         let timeouts: Timeouts = Timeouts::per_request(timeout);
@@ -55,14 +55,12 @@ impl<T: Backend> Runner<T> {
             Some(broker) => broker,
             None => self.leader_of(client, &spec.partition, timeouts)?,
         };
-        let version = self
-            .negotiate_version(client, ApiKey::ListOffsets, VERSION, timeouts)
-            .map_err(|error| error.to_string())?;
+        let version = self.negotiate_version(client, ApiKey::ListOffsets, VERSION, timeouts)?;
         let timestamp = match spec.offset_spec {
             OffsetSpec::Latest => offsets::LATEST,
             OffsetSpec::Earliest => offsets::EARLIEST,
             OffsetSpec::MaxTimestamp if version < VERSION => {
-                return Err(ErrorCode::UnsupportedVersion.name().to_owned());
+                return Err(ErrorCode::UnsupportedVersion.into());
             }
             OffsetSpec::MaxTimestamp => offsets::MAX_TIMESTAMP,
             OffsetSpec::Ago(ago) => {
@@ -75,11 +73,11 @@ impl<T: Backend> Runner<T> {
         let ticket =
             self.backend.send(client, leader, ApiKey::ListOffsets, version, Request::ListOffsets(request));
         match self.await_response_within(ticket, timeouts) {
-            Some(RequestOutcome::Response(response)) => offsets::listed_offset(&response)
-                .map(|found| found.offset)
-                .map_err(|error| error.name().to_owned()),
-            Some(_) => Err("DISCONNECTED".to_owned()),
-            None => Err(ErrorCode::RequestTimedOut.name().to_owned()),
+            Some(RequestOutcome::Response(response)) => {
+                offsets::listed_offset(&response).map(|found| found.offset).map_err(StepError::Kafka)
+            }
+            Some(_) => Err(StepError::Disconnected),
+            None => Err(ErrorCode::RequestTimedOut.into()),
         }
     }
 
@@ -89,9 +87,9 @@ impl<T: Backend> Runner<T> {
         client: u32,
         partition: &TopicPartition,
         timeouts: Timeouts,
-    ) -> Result<NodeId, String> {
+    ) -> Result<NodeId, StepError> {
         let (key, version) = requests::METADATA;
-        let mut error = "DISCONNECTED";
+        let mut error = StepError::Disconnected;
         for broker in self.backend.brokers() {
             let request = requests::metadata(&partition.topic, false);
             let ticket = self.backend.send(client, broker, key, version, request);
@@ -100,9 +98,9 @@ impl<T: Backend> Runner<T> {
                     return requests::leader(&response, partition.partition);
                 }
                 Some(_) => {}
-                None => error = ErrorCode::RequestTimedOut.name(),
+                None => error = ErrorCode::RequestTimedOut.into(),
             }
         }
-        Err(error.to_owned())
+        Err(error)
     }
 }

@@ -23,6 +23,7 @@ use self::record_results::Progress;
 use super::acknowledged::RecordEvent;
 use super::requests;
 use super::result_lines::ResultLines;
+use super::step_error::StepError;
 use super::txn;
 use crate::backend::{RequestOutcome, Ticket, Transport};
 use crate::report::{ClientResult, RecordResult};
@@ -32,8 +33,7 @@ use crate::{RecordContent, SuppliedRecords};
 /// The result of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Outcome {
-    /// The error name: `NONE` for success, `DISCONNECTED` if the connection was lost.
-    pub(crate) error: String,
+    pub(crate) error: StepError,
     /// The offset of the first record, or -1 if the broker returned none.
     pub(crate) offset: i64,
     /// The throttle time in the response.
@@ -309,7 +309,7 @@ impl Producer {
             if batch.to == *partition
                 && batch.acks == 0
                 && !batch.tombstone
-                && matches!(&batch.state, State::Done(outcome) if outcome.error == ErrorCode::None.name())
+                && matches!(&batch.state, State::Done(outcome) if outcome.error.is_none())
             {
                 records.extend(batch.records.iter().cloned());
             }
@@ -423,7 +423,7 @@ impl Producer {
                 if let State::AwaitingProduce(ticket, until) = batch.state {
                     self.expired_requests.push((ticket, until));
                 }
-                self.complete(at, ErrorCode::RequestTimedOut.name().to_owned(), -1);
+                self.complete(at, ErrorCode::RequestTimedOut.into(), -1);
                 false
             }
             State::Waiting(until) => {
@@ -474,7 +474,7 @@ impl Producer {
                     None if until <= now => {
                         transport.cancel(ticket);
                         self.unresponsive.extend(self.batches[at].last_broker);
-                        self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, now)
+                        self.retry_or_fail(at, StepError::Disconnected, true, now)
                     }
                     None => false,
                 }
@@ -486,7 +486,7 @@ impl Producer {
         if self.spec.idempotent && self.id_and_epoch.is_none() {
             if self.spec.transactional.is_some() {
                 // Kafka's producer rejects a send before `initTransactions`.
-                return self.retry_or_fail(at, "ILLEGAL_STATE".to_owned(), false, transport.now());
+                return self.retry_or_fail(at, StepError::IllegalState, false, transport.now());
             }
             return self.send_init_producer_id(at, 0, transport);
         }
@@ -575,7 +575,7 @@ impl Producer {
         if self.batches[at].acks == 0 {
             // There will be no response.
             self.unacked_requests.push(ticket);
-            self.complete(at, ErrorCode::None.name().to_owned(), -1);
+            self.complete(at, StepError::NONE, -1);
             return false;
         }
         // The broker responds when its own timeout expires, so the client waits slightly longer.
@@ -586,7 +586,7 @@ impl Producer {
     fn on_produce_response(&mut self, at: usize, reply: &RequestOutcome, now: Timestamp) -> bool {
         let RequestOutcome::Response(response) = reply else {
             self.disconnects += 1;
-            return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, now);
+            return self.retry_or_fail(at, StepError::Disconnected, true, now);
         };
         let (code, offset, throttle_ms) = requests::produced(response);
         self.throttle_ms = throttle_ms;
@@ -595,7 +595,7 @@ impl Producer {
         match ErrorCode::from_code(code) {
             Some(ErrorCode::None) => {
                 self.on_acknowledged(at, offset);
-                self.complete(at, ErrorCode::None.name().to_owned(), offset);
+                self.complete(at, StepError::NONE, offset);
                 false
             }
             Some(ErrorCode::OutOfOrderSequenceNumber | ErrorCode::UnknownProducerId)
@@ -607,11 +607,11 @@ impl Producer {
                 if batch.sequence.is_some() && batch.retries < self.spec.retries && !self.may_fill_gap(at) {
                     self.bump_epoch(at);
                 }
-                self.retry_or_fail(at, requests::error_name(code), true, now)
+                self.retry_or_fail(at, StepError::from_code(code), true, now)
             }
             error => self.retry_or_fail(
                 at,
-                requests::error_name(code),
+                StepError::from_code(code),
                 error.is_some_and(ErrorCode::is_retriable),
                 now,
             ),
@@ -658,7 +658,7 @@ impl Producer {
     }
 
     /// Retries the batch if allowed, or else completes it with the error.
-    fn retry_or_fail(&mut self, at: usize, error: String, retriable: bool, now: Timestamp) -> bool {
+    fn retry_or_fail(&mut self, at: usize, error: StepError, retriable: bool, now: Timestamp) -> bool {
         self.leaders.on_error(&error);
         let backoff = self.backoff(at);
         let batch = &mut self.batches[at];
@@ -679,7 +679,7 @@ impl Producer {
         false
     }
 
-    fn complete(&mut self, at: usize, error: String, offset: i64) {
+    fn complete(&mut self, at: usize, error: StepError, offset: i64) {
         self.on_complete(at, &error, offset);
         let batch = &mut self.batches[at];
         if batch.is_load {

@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_wire::ErrorCode;
 use klamm_world::fault::NodeFault;
 use klamm_world::recipe::{self, Action, Condition, ObservedCluster as _, RecreationStage, TopicDefinition};
 use klamm_world::{Command, Fault, FaultSpec};
 
+use super::step_error::StepError;
 use super::{Runner, observe};
 use crate::backend::Backend;
 use crate::report::Failure;
@@ -93,11 +93,14 @@ impl<T: Backend> Runner<T> {
                 RecreationStage::Create => AdminOp::CreateTopic(spec.clone()),
                 RecreationStage::AwaitReady => break,
             };
-            let (error, _) = self.admin(&request);
-            let next = match ErrorCode::from_name(&error).and_then(|code| stage.after(code)) {
-                Some(RecreationStage::Delete) if self.backend.now() >= until => return failure(error),
+            let error = self.admin(&request).error;
+            let StepError::Kafka(code) = error else { return failure(error.to_string()) };
+            let next = match stage.after(code) {
+                Some(RecreationStage::Delete) if self.backend.now() >= until => {
+                    return failure(code.to_string());
+                }
                 Some(next) => next,
-                None => return failure(error),
+                None => return failure(code.to_string()),
             };
             // Clients get the time to notice the first deletion. After a later one, they would only
             // create the topic again.

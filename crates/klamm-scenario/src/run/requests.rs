@@ -24,6 +24,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
+use super::step_error::{AdminResult, StepError};
 use crate::backend::RequestOutcome;
 use crate::step::{AdminOp, Placement, Resource, TopicSpec};
 
@@ -34,11 +35,6 @@ fn topic_name(topic: &str) -> TopicName {
     TopicName(StrBytes::from(topic.to_owned()))
 }
 
-/// Returns Kafka's name for an error code.
-pub(crate) fn error_name(code: i16) -> String {
-    ErrorCode::from_code(code).map_or_else(|| format!("error {code}"), |code| code.name().to_owned())
-}
-
 pub(crate) const METADATA: (ApiKey, i16) = (ApiKey::Metadata, 12);
 pub(crate) const INIT_PRODUCER_ID: (ApiKey, i16) = (ApiKey::InitProducerId, 4);
 pub(crate) const PRODUCE: (ApiKey, i16) = (ApiKey::Produce, 9);
@@ -47,24 +43,22 @@ pub(crate) fn metadata(topic: &str, create: bool) -> Request {
     metadata::request([&topic_name(topic).0], create)
 }
 
-/// Returns a partition's leader from a Metadata response, or the name of the error.
-pub(crate) fn leader(response: &Response, partition: i32) -> Result<NodeId, String> {
+/// Returns a partition's leader from a Metadata response.
+pub(crate) fn leader(response: &Response, partition: i32) -> Result<NodeId, StepError> {
     let Some(ResponseKind::Metadata(response)) = response_kind(response) else {
-        return Err(authentication_error(response).map_or("DISCONNECTED", ErrorCode::name).to_owned());
+        return Err(authentication_error(response).map_or(StepError::Disconnected, StepError::Kafka));
     };
     let Some(topic) = response.topics.first() else {
-        return Err(ErrorCode::UnknownTopicOrPartition.to_string());
+        return Err(ErrorCode::UnknownTopicOrPartition.into());
     };
-    if topic.error_code != 0 {
-        return Err(error_name(topic.error_code));
-    }
+    StepError::check(topic.error_code)?;
     let Some(found) = topic.partitions.iter().find(|found| found.partition_index == partition) else {
-        return Err(ErrorCode::UnknownTopicOrPartition.to_string());
+        return Err(ErrorCode::UnknownTopicOrPartition.into());
     };
     match (metadata::leader(found.leader_id), found.error_code) {
         (Some(leader), _) => Ok(leader),
-        (None, 0) => Err(ErrorCode::LeaderNotAvailable.to_string()),
-        (None, code) => Err(error_name(code)),
+        (None, 0) => Err(ErrorCode::LeaderNotAvailable.into()),
+        (None, code) => Err(StepError::from_code(code)),
     }
 }
 
@@ -248,9 +242,11 @@ pub(crate) fn admin(op: &AdminOp) -> (ApiKey, i16, Request) {
     }
 }
 
-/// Returns the error name and the broker's error message for an admin request.
-pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>) {
-    let RequestOutcome::Response(response) = response else { return ("DISCONNECTED".to_owned(), None) };
+/// Returns the result of an admin request.
+pub(crate) fn admin_result(response: &RequestOutcome) -> AdminResult {
+    let RequestOutcome::Response(response) = response else {
+        return AdminResult::without_message(StepError::Disconnected);
+    };
     let text = |message: &Option<StrBytes>| message.as_ref().map(ToString::to_string);
     let (code, message) = match response_kind(response) {
         Some(ResponseKind::CreateTopics(response)) => {
@@ -310,7 +306,7 @@ pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>
                 // Kafka returns no error if nothing matches, but the step refers to an ACL that
                 // should exist.
                 None if response.filter_results.iter().any(|acl| acl.matching_acls.is_empty()) => {
-                    return (ErrorCode::ResourceNotFound.name().to_owned(), None);
+                    return AdminResult::without_message(ErrorCode::ResourceNotFound);
                 }
                 None => (0, None),
             }
@@ -327,5 +323,5 @@ pub(crate) fn admin_result(response: &RequestOutcome) -> (String, Option<String>
         Some(ResponseKind::RemoveRaftVoter(response)) => (response.error_code, text(&response.error_message)),
         _ => (-1, None),
     };
-    (error_name(code), message)
+    AdminResult { error: StepError::from_code(code), message }
 }

@@ -1,12 +1,11 @@
 //! Formats the results of clients as report lines.
 
-use klamm_wire::ErrorCode;
-
+use super::step_error::StepError;
 use crate::report::{ClientOutcome, ClientResult, Operation};
 
 /// Describes the result of a request: `succeeded`, or `failed with` and the error name.
-pub(super) fn outcome(error: &str) -> String {
-    if error == ErrorCode::None.name() { "succeeded".to_owned() } else { format!("failed with {error}") }
+pub(super) fn outcome(error: &StepError) -> String {
+    if error.is_none() { "succeeded".to_owned() } else { format!("failed with {error}") }
 }
 
 /// Formats a number of records.
@@ -15,7 +14,7 @@ pub(super) fn count_records(count: usize) -> String {
 }
 
 /// Returns the line for the result of an admin request.
-pub(super) fn admin_result(error: &str, message: Option<&str>) -> ClientResult {
+pub(super) fn admin_result(error: &StepError, message: Option<&str>) -> ClientResult {
     let suffix = message.map(|message| format!(": {message}")).unwrap_or_default();
     let shown_suffix = if message == Some("") { "" } else { &suffix };
     let text = format!("{}{shown_suffix}", outcome(error));
@@ -39,7 +38,7 @@ struct ResultRange {
     first: String,
     last: String,
     count: usize,
-    error: String,
+    error: StepError,
     from: i64,
     next: i64,
 }
@@ -57,7 +56,7 @@ impl ResultLines {
     }
 
     /// Adds a failed attempt that the producer will retry.
-    pub(crate) fn retry(&mut self, client: &str, records: &[String], error: &str) {
+    pub(crate) fn retry(&mut self, client: &str, records: &[String], error: &StepError) {
         self.close_range(client);
         let quoted: Vec<_> = records.iter().map(|record| format!("\"{record}\"")).collect();
         let summary = format!("{} failed with {error}, retrying", quoted.join(", "));
@@ -69,12 +68,12 @@ impl ResultLines {
     }
 
     /// Adds the result of a batch.
-    pub(crate) fn result(&mut self, client: &str, records: &[String], error: &str, offset: i64) {
+    pub(crate) fn result(&mut self, client: &str, records: &[String], error: &StepError, offset: i64) {
         let (Some(first), Some(last)) = (records.first(), records.last()) else { return };
         let count = i64::try_from(records.len()).unwrap_or(i64::MAX);
         let next = if offset < 0 { offset } else { offset + count };
         match &mut self.range {
-            Some(range) if range.error == error && range.next == offset => {
+            Some(range) if range.error == *error && range.next == offset => {
                 last.clone_into(&mut range.last);
                 range.count += records.len();
                 range.next = next;
@@ -85,7 +84,7 @@ impl ResultLines {
                     first: first.clone(),
                     last: last.clone(),
                     count: records.len(),
-                    error: error.to_owned(),
+                    error: error.clone(),
                     from: offset,
                     next,
                 });
@@ -106,7 +105,7 @@ impl ResultLines {
             (from, 1) => format!(" at offset {from}"),
             (from, _) => format!(" at offsets {from} to {}", range.next - 1),
         };
-        let outcome = match (range.error == ErrorCode::None.name(), range.from < 0) {
+        let outcome = match (range.error.is_none(), range.from < 0) {
             (true, false) => "acknowledged".to_owned(),
             // With `acks=0`, there is no response and therefore no offset.
             (true, true) => "sent without acknowledgment".to_owned(),
@@ -115,7 +114,7 @@ impl ResultLines {
         let summary = format!("{quoted} {outcome}{offsets}");
         let mut outcome = ClientOutcome::new(client, Operation::Send, &summary);
         // With `acks=0`, the producer does not know the result.
-        if range.from >= 0 || range.error != ErrorCode::None.name() {
+        if range.from >= 0 || !range.error.is_none() {
             outcome = outcome.with_error(&range.error);
         }
         self.lines.push(ClientResult {
@@ -134,17 +133,19 @@ impl ResultLines {
 
 #[cfg(test)]
 mod tests {
+    use klamm_wire::ErrorCode;
+
     use super::*;
 
     #[test]
     fn results_have_a_display_format_and_a_legacy_format() {
         let records = |names: &str| names.split(' ').map(str::to_owned).collect::<Vec<_>>();
         let mut lines = ResultLines::default();
-        lines.result("p", &records("a"), "NONE", 1);
-        lines.retry("p", &records("b c"), "REQUEST_TIMED_OUT");
-        lines.result("p", &records("b c"), "REQUEST_TIMED_OUT", -1);
-        lines.result("p", &records("d e f"), "NONE", 2);
-        lines.result("p", &records("g"), "NONE", -1);
+        lines.result("p", &records("a"), &StepError::NONE, 1);
+        lines.retry("p", &records("b c"), &ErrorCode::RequestTimedOut.into());
+        lines.result("p", &records("b c"), &ErrorCode::RequestTimedOut.into(), -1);
+        lines.result("p", &records("d e f"), &StepError::NONE, 2);
+        lines.result("p", &records("g"), &StepError::NONE, -1);
         let lines = lines.finish("p");
         let lines: Vec<_> = lines.iter().map(|line| (&*line.text, &*line.legacy_text)).collect();
         let expected = [

@@ -19,6 +19,7 @@ use klamm_wire::record::batch::BatchIter;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes, Uuid};
 
+use super::step_error::StepError;
 use super::wait::{DEFAULT_REQUEST_TIMEOUT, Timeouts};
 use super::{Runner, requests, txn};
 use crate::SuppliedRecords;
@@ -66,7 +67,7 @@ struct AcquiredRecord {
     broker: NodeId,
 }
 
-type StepResult<T> = Result<T, String>;
+type StepResult<T> = Result<T, StepError>;
 
 /// The transient errors of a coordinator that is new or has moved.
 const COORDINATOR_NOT_READY: [ErrorCode; 3] =
@@ -96,8 +97,8 @@ impl<T: Backend> Runner<T> {
                 self.share_acknowledge(name, *kind, records, &step.error)
             }
         };
-        let actual = result.err().unwrap_or_else(|| "NONE".to_owned());
-        if actual == step.error {
+        let actual = result.err().unwrap_or(StepError::NONE);
+        if actual.is_named(&step.error) {
             return Vec::new();
         }
         vec![Failure::of_result(format!("the result for {name}"), &step.error, &actual)]
@@ -115,12 +116,10 @@ impl<T: Backend> Runner<T> {
             match result {
                 Ok(true) => return Ok(()),
                 _ if self.backend.now() >= until => {
-                    return Err(result.err().unwrap_or_else(|| "PENDING".to_owned()));
+                    return Err(result.err().unwrap_or(StepError::Pending));
                 }
                 Ok(false) => self.run_for(RETRY_INTERVAL),
-                Err(error) if COORDINATOR_NOT_READY.iter().any(|code| code.name() == error) => {
-                    self.run_for(RETRY_INTERVAL)
-                }
+                Err(error) if error.is_one_of(&COORDINATOR_NOT_READY) => self.run_for(RETRY_INTERVAL),
                 Err(error) => return Err(error),
             }
         }
@@ -177,9 +176,9 @@ impl<T: Backend> Runner<T> {
             timeouts,
         )?;
         let Some(ResponseKind::ShareGroupHeartbeat(response)) = response_kind(&response) else {
-            return Err("DISCONNECTED".to_owned());
+            return Err(StepError::Disconnected);
         };
-        check_error(response.error_code)?;
+        StepError::check(response.error_code)?;
         let assigned =
             response.assignment.as_ref().is_some_and(|assignment| !assignment.topic_partitions.is_empty());
         if let Some(member) = self.share.get_mut(name) {
@@ -194,8 +193,8 @@ impl<T: Backend> Runner<T> {
         let until = self.backend.now() + COORDINATOR_TIMEOUT;
         loop {
             let Err(error) = self.share_heartbeat(name, TIMEOUTS) else { return Ok(()) };
-            let is_retriable = COORDINATOR_NOT_READY.iter().any(|code| code.name() == error);
-            if !is_retriable || error == expected || self.backend.now() >= until {
+            let is_retriable = error.is_one_of(&COORDINATOR_NOT_READY);
+            if !is_retriable || error.is_named(expected) || self.backend.now() >= until {
                 return Err(error);
             }
             self.run_for(RETRY_INTERVAL);
@@ -209,7 +208,7 @@ impl<T: Backend> Runner<T> {
             {
                 Ok(coordinator) => return Ok(coordinator),
                 Err(error) if !error.is_retriable() || self.backend.now() >= until => {
-                    return Err(error.name().to_owned());
+                    return Err(error.into());
                 }
                 Err(_) => self.run_for(RETRY_INTERVAL),
             }
@@ -227,10 +226,10 @@ impl<T: Backend> Runner<T> {
         let ticket = self.backend.send(client, broker, key, version, request);
         match self.await_response_within(ticket, timeouts) {
             Some(RequestOutcome::Response(response)) => match requests::authentication_error(&response) {
-                Some(error) => Err(error.name().to_owned()),
+                Some(error) => Err(error.into()),
                 None => Ok(response),
             },
-            _ => Err("DISCONNECTED".to_owned()),
+            _ => Err(StepError::Disconnected),
         }
     }
 
@@ -246,7 +245,7 @@ impl<T: Backend> Runner<T> {
             let Some(ResponseKind::Metadata(response)) = response_kind(&response) else { continue };
             return Ok((response.topics.first().map(|topic| topic.topic_id).unwrap_or_default(), leader));
         }
-        Err("DISCONNECTED".to_owned())
+        Err(StepError::Disconnected)
     }
 
     /// Acquires records from a partition's leader. They stay locked until they are acknowledged or
@@ -271,14 +270,14 @@ impl<T: Backend> Runner<T> {
         let is_new_session = !member.sessions.contains_key(&leader);
         let response = match self.share_fetch(name, leader, request.clone()) {
             // Java's consumer does not report the loss of its session, and fetches again.
-            Err(error) if !is_new_session && ends_session(&error) && error != expected => {
+            Err(error) if !is_new_session && ends_session(&error) && !error.is_named(expected) => {
                 self.share_fetch(name, leader, request)
             }
             result => result,
         }?;
         let (mut values, mut records) = (Vec::new(), Vec::new());
         for data in response.responses.iter().flat_map(|topic| &topic.partitions) {
-            check_error(data.error_code)?;
+            StepError::check(data.error_code)?;
             let Some(member) = self.share.get_mut(name) else { continue };
             for (offset, value, deliveries) in acquired(data, &self.supplied) {
                 values.push(value.clone());
@@ -303,15 +302,15 @@ impl<T: Backend> Runner<T> {
         broker: NodeId,
         request: ShareFetchRequest,
     ) -> StepResult<ShareFetchResponse> {
-        let Some(member) = self.share.get(name) else { return Err("DISCONNECTED".to_owned()) };
+        let Some(member) = self.share.get(name) else { return Err(StepError::Disconnected) };
         let epoch = member.sessions.get(&broker).copied().unwrap_or(NEW_SESSION);
         let request = Request::ShareFetch(request.with_share_session_epoch(epoch));
         let result =
             self.share_request(member.client, broker, FETCH, request, TIMEOUTS).and_then(|response| {
                 let Some(ResponseKind::ShareFetch(response)) = response_kind(&response) else {
-                    return Err("DISCONNECTED".to_owned());
+                    return Err(StepError::Disconnected);
                 };
-                check_error(response.error_code).map(|()| response.clone())
+                StepError::check(response.error_code).map(|()| response.clone())
             });
         self.update_share_session(name, broker, result.as_ref().err());
         result
@@ -319,9 +318,9 @@ impl<T: Backend> Runner<T> {
 
     /// Advances a session's epoch after a request, or forgets the session if the request's error
     /// has ended it (`ShareSessionHandler.handleResponse` and `handleError`).
-    fn update_share_session(&mut self, name: &str, broker: NodeId, error: Option<&String>) {
+    fn update_share_session(&mut self, name: &str, broker: NodeId, error: Option<&StepError>) {
         let Some(member) = self.share.get_mut(name) else { return };
-        if error.is_some_and(|error| ends_session(error)) {
+        if error.is_some_and(ends_session) {
             member.sessions.remove(&broker);
         } else {
             *member.sessions.entry(broker).or_insert(NEW_SESSION) += 1;
@@ -348,7 +347,7 @@ impl<T: Backend> Runner<T> {
         };
         let is_unknown = |record: &&String| !acknowledged.iter().any(|(_, locked)| locked.value == **record);
         if let Some(unknown) = records.iter().find(is_unknown) {
-            return Err(format!("{name} has not acquired {unknown}"));
+            return Err(StepError::NotAcquired { client: name.to_owned(), record: unknown.clone() });
         }
         let mut by_partition: SortedMap<(NodeId, TopicPartition), Vec<AcknowledgementBatch>> =
             SortedMap::new();
@@ -370,7 +369,7 @@ impl<T: Backend> Runner<T> {
                 } else {
                     ErrorCode::NotLeaderOrFollower
                 };
-                return Err(error.name().to_owned());
+                return Err(error.into());
             };
             let acknowledged = AcknowledgePartition::default()
                 .with_partition_index(partition.partition)
@@ -388,13 +387,13 @@ impl<T: Backend> Runner<T> {
                 self.share_request(client, broker, api, Request::ShareAcknowledge(request), TIMEOUTS);
             let result = result.and_then(|response| {
                 let Some(ResponseKind::ShareAcknowledge(response)) = response_kind(&response) else {
-                    return Err("DISCONNECTED".to_owned());
+                    return Err(StepError::Disconnected);
                 };
-                check_error(response.error_code).map(|()| response.clone())
+                StepError::check(response.error_code).map(|()| response.clone())
             });
             self.update_share_session(name, broker, result.as_ref().err());
             for data in result?.responses.iter().flat_map(|topic| &topic.partitions) {
-                check_error(data.error_code)?;
+                StepError::check(data.error_code)?;
             }
         }
         Ok(())
@@ -430,24 +429,15 @@ fn acquired(data: &PartitionData, supplied: &SuppliedRecords) -> Vec<(i64, Strin
 }
 
 /// Returns `true` if a request's error means that the next ShareFetch must open a new session.
-fn ends_session(error: &str) -> bool {
+fn ends_session(error: &StepError) -> bool {
     let errors = [
         ErrorCode::ShareSessionNotFound,
         ErrorCode::InvalidShareSessionEpoch,
         ErrorCode::ShareSessionLimitReached,
     ];
-    error == "DISCONNECTED" || errors.iter().any(|code| code.name() == error)
+    *error == StepError::Disconnected || error.is_one_of(&errors)
 }
 
 fn text(text: &str) -> StrBytes {
     StrBytes::from(text.to_owned())
-}
-
-/// Converts an error code to a result with the error's name.
-fn check_error(code: i16) -> StepResult<()> {
-    match ErrorCode::from_code(code) {
-        Some(ErrorCode::None) => Ok(()),
-        Some(error) => Err(error.name().to_owned()),
-        None => Err(format!("error {code}")),
-    }
 }

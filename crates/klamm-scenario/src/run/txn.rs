@@ -11,6 +11,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ApiVersionsRequest, ResponseKind, TopicName, TxnOffsetCommitRequest};
 use klamm_wire::{Api, ApiKey, ErrorCode, KafkaVersion, Request, Response, StrBytes, Uuid};
 
+use super::step_error::StepError;
 use super::wait::Timeouts;
 use super::{Runner, requests, result_lines, time};
 use crate::backend::{Backend, RequestOutcome};
@@ -106,8 +107,8 @@ impl<T: Backend> Runner<T> {
             let producer_label = id_and_epoch
                 .map(|ProducerIdAndEpoch { id, epoch }| format!(" (producer {id}, epoch {epoch})"));
             let (client, label) = (&step.client, producer_label.unwrap_or_default());
-            let is_in_flight = !step.wait && actual == ErrorCode::None.name();
-            if step.action == (Transaction::End { commit: true }) && step.wait && actual == "NONE" {
+            let is_in_flight = !step.wait && actual.is_none();
+            if step.action == (Transaction::End { commit: true }) && step.wait && actual.is_none() {
                 producer.on_transaction_committed();
             }
             let outcome = if is_in_flight { "sent".to_owned() } else { result_lines::outcome(&actual) };
@@ -119,14 +120,14 @@ impl<T: Backend> Runner<T> {
                 legacy_text: format!("{client} {text}: {actual}{label}"),
             });
         }
-        if !step.wait || actual == step.error {
+        if !step.wait || actual.is_named(&step.error) {
             return Vec::new();
         }
         vec![Failure::of_result(format!("{text} by {}", step.client), &step.error, &actual)]
     }
 
-    /// Runs a transaction step, with retries, and returns the error name.
-    fn run_transaction_step(&mut self, step: &TransactionStep, timeouts: Timeouts) -> String {
+    /// Runs a transaction step, with retries.
+    fn run_transaction_step(&mut self, step: &TransactionStep, timeouts: Timeouts) -> StepError {
         if let Transaction::End { .. } = step.action
             && step.wait
         {
@@ -135,19 +136,21 @@ impl<T: Backend> Runner<T> {
             };
             self.wait(step.within, sent);
         }
-        let Some(producer) = self.producers.get_mut(&step.client) else { return String::new() };
+        let Some(producer) = self.producers.get_mut(&step.client) else {
+            return ErrorCode::UnknownServerError.into();
+        };
         match &step.action {
             Transaction::Begin => {
                 // The step that ended the previous transaction may not have waited for its result.
                 producer.txn.reset();
                 producer.txn.open = true;
                 producer.on_transaction_begun();
-                return "NONE".to_owned();
+                return StepError::NONE;
             }
             Transaction::End { .. } if !producer.txn.used => {
                 // Kafka's producer ends an empty transaction without a request.
                 self.on_transaction_end(step, None);
-                return "NONE".to_owned();
+                return StepError::NONE;
             }
             _ => {}
         }
@@ -166,7 +169,7 @@ impl<T: Backend> Runner<T> {
                 .is_some_and(|producer| producer.txn.timeouts <= producer.spec().transaction_retries);
             let should_retry = step.retry && step.wait && error.name() != step.error && error.is_retriable();
             if !should_retry || !has_retries || is_expired {
-                return error.name().to_owned();
+                return error.into();
             }
             earlier_error = Some(error);
             self.run_for(BACKOFF);

@@ -7,6 +7,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes};
 use klamm_world::sasl::Credentials;
 
 use super::Runner;
+use super::step_error::{AdminResult, StepError};
 use crate::backend::Backend;
 use crate::report::Failure;
 
@@ -26,18 +27,17 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Sets or deletes a user's password for every SCRAM mechanism.
-    pub(super) fn alter_user(&mut self, user: &str, password: Option<&str>) -> (String, Option<String>) {
+    pub(super) fn alter_user(&mut self, user: &str, password: Option<&str>) -> AdminResult {
         let mut outcomes = Vec::new();
         for request in scram_requests(user, password) {
             outcomes.push(self.send_admin_to(self.backend.brokers(), request));
         }
         // The user may have existed for only one mechanism.
-        let missing = ErrorCode::ResourceNotFound.name();
-        if outcomes.iter().any(|(error, _)| error != missing) {
-            outcomes.retain(|(error, _)| error != missing);
+        let missing = StepError::Kafka(ErrorCode::ResourceNotFound);
+        if outcomes.iter().any(|outcome| outcome.error != missing) {
+            outcomes.retain(|outcome| outcome.error != missing);
         }
-        let is_ok = |(error, _): &(String, _)| error == ErrorCode::None.name();
-        let first_error = outcomes.iter().position(|outcomes| !is_ok(outcomes)).unwrap_or(0);
+        let first_error = outcomes.iter().position(|outcome| !outcome.error.is_none()).unwrap_or(0);
         outcomes.swap_remove(first_error)
     }
 }

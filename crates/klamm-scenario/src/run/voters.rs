@@ -7,23 +7,24 @@ use klamm_wire::messages::describe_quorum_response::ReplicaState;
 use klamm_wire::messages::{DescribeQuorumRequest, RemoveRaftVoterRequest, ResponseKind, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 
-use super::{ADMIN_CLIENT, Runner, requests};
+use super::step_error::{AdminResult, StepError};
+use super::{ADMIN_CLIENT, Runner};
 use crate::backend::{Backend, RequestOutcome};
 
 impl<T: Backend> Runner<T> {
-    /// Looks up a voter's directory id and removes the voter. Returns the error name and message.
-    pub(super) fn remove_voter(&mut self, controller: NodeId) -> (String, Option<String>) {
+    /// Looks up a voter's directory id and removes the voter.
+    pub(super) fn remove_voter(&mut self, controller: NodeId) -> AdminResult {
         let voters = match self.describe_voters() {
             Ok(voters) => voters,
-            Err(error) => return (error, Some("the quorum could not be described".to_owned())),
+            Err(error) => return AdminResult::failed(error, "the quorum could not be described"),
         };
         let Some(voter) = voters.iter().find(|voter| voter.replica_id.0 == controller.0) else {
             let message = format!("controller {controller} is not a voter");
-            return (ErrorCode::VoterNotFound.name().to_owned(), Some(message));
+            return AdminResult::failed(ErrorCode::VoterNotFound, message);
         };
         if voter.replica_directory_id.is_nil() {
-            let message = "the voters are static; run `upgrade-feature kraft.version 1` first".to_owned();
-            return (ErrorCode::UnsupportedVersion.name().to_owned(), Some(message));
+            let message = "the voters are static; run `upgrade-feature kraft.version 1` first";
+            return AdminResult::failed(ErrorCode::UnsupportedVersion, message);
         }
         let request = RemoveRaftVoterRequest::default()
             .with_cluster_id(None)
@@ -35,8 +36,8 @@ impl<T: Backend> Runner<T> {
         )
     }
 
-    /// Returns the voters from the first broker that responds, or the error name.
-    fn describe_voters(&mut self) -> Result<Vec<ReplicaState>, String> {
+    /// Returns the voters from the first broker that responds.
+    fn describe_voters(&mut self) -> Result<Vec<ReplicaState>, StepError> {
         let topic = TopicData::default()
             .with_topic_name(TopicName("__cluster_metadata".into()))
             .with_partitions(vec![PartitionData::default()]);
@@ -49,10 +50,10 @@ impl<T: Backend> Runner<T> {
             let Some(ResponseKind::DescribeQuorum(response)) = response_kind(&response) else { continue };
             return match response.topics.first().and_then(|topic| topic.partitions.first()) {
                 Some(quorum) if quorum.error_code == 0 => Ok(quorum.current_voters.clone()),
-                Some(quorum) => Err(requests::error_name(quorum.error_code)),
-                None => Err(requests::error_name(response.error_code)),
+                Some(quorum) => Err(StepError::from_code(quorum.error_code)),
+                None => Err(StepError::from_code(response.error_code)),
             };
         }
-        Err("DISCONNECTED".to_owned())
+        Err(StepError::Disconnected)
     }
 }

@@ -1,14 +1,10 @@
 //! Validates each line's keyword, arguments and properties against the grammar.
 
-use klamm_wire::ErrorCode;
-
 use super::grammar::{self, Count, Keyword, Kind, Scope};
 use super::hints;
 use crate::error::{MAX_ERRORS, ScenarioError};
 use crate::line::{Line, Spanned, Value};
-
-/// The result names that are allowed in addition to Kafka's error names.
-pub(crate) const EXTRA_RESULTS: &[&str] = &["PENDING", "DISCONNECTED", "DIVERGING_EPOCH"];
+use crate::run::step_error::{StepError, error_names};
 
 /// The offset lookups that are allowed in addition to a duration.
 pub(crate) const OFFSET_SPECS: [&str; 3] = ["earliest", "latest", "max-timestamp"];
@@ -176,9 +172,7 @@ fn check_value(kind: Kind, name: &str, value: &Spanned, diagnostics: &mut Vec<Sc
         (Kind::Partition, Value::Text(text)) => parse_partition(text).is_some(),
         (Kind::Acks, Value::Int(number)) => (-1..=1).contains(number),
         (Kind::Acks, Value::Text(text)) => text == "all",
-        (Kind::Error, Value::Text(text)) => {
-            ErrorCode::from_name(text).is_some() || EXTRA_RESULTS.contains(&text.as_str())
-        }
+        (Kind::Error, Value::Text(text)) => StepError::can_be_expected(text),
         _ => false,
     };
     if is_valid {
@@ -190,10 +184,7 @@ fn check_value(kind: Kind, name: &str, value: &Spanned, diagnostics: &mut Vec<Sc
         format!("found {}", describe(&value.value)),
     );
     diagnostics.push(match (kind, text) {
-        (Kind::Error, Some(text)) => diagnostic.suggest(
-            text,
-            ErrorCode::ALL.iter().map(|code| code.name()).chain(EXTRA_RESULTS.iter().copied()),
-        ),
+        (Kind::Error, Some(text)) => diagnostic.suggest(text, error_names().iter().map(String::as_str)),
         (Kind::Moment, Some(text)) => diagnostic.suggest(text, OFFSET_SPECS),
         _ => diagnostic,
     });

@@ -9,6 +9,7 @@ use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, Uuid};
 use klamm_world::{ClientRequest, Output, World};
 
 use crate::report::{ClientOutcome, ClientResult, Operation};
+use crate::run::step_error::StepError;
 
 /// Maximum number of lines about clients per entry.
 const MAX_LINES: usize = 20;
@@ -43,7 +44,8 @@ impl RepeatedError {
     fn result(&self) -> ClientResult {
         let Self { client, predicate, error, times } = self;
         let summary = if *times == 1 { predicate.clone() } else { format!("{predicate} ({times} times)") };
-        let outcome = ClientOutcome::new(client, Operation::Other, &summary).with_error(error.name());
+        let outcome =
+            ClientOutcome::new(client, Operation::Other, &summary).with_error(&StepError::Kafka(*error));
         ClientResult::new(format!("{client} {summary}"), outcome)
     }
 }

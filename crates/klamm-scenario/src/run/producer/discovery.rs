@@ -9,6 +9,7 @@ use klamm_wire::{ApiKey, ErrorCode, Request};
 
 use super::{Batch, Producer, State};
 use crate::backend::{RequestOutcome, Ticket, Transport};
+use crate::run::step_error::StepError;
 use crate::run::{requests, txn};
 
 /// The state of a discovery request.
@@ -47,9 +48,10 @@ impl Producer {
             Some(RequestOutcome::Response(response))
                 if requests::authentication_error(&response).is_some() =>
             {
-                let error = requests::authentication_error(&response).map_or("", ErrorCode::name);
+                let error = requests::authentication_error(&response)
+                    .map_or(StepError::Disconnected, StepError::Kafka);
                 // Kafka's producer does not retry after an authentication failure.
-                self.retry_or_fail(at, error.to_owned(), false, transport.now());
+                self.retry_or_fail(at, error, false, transport.now());
                 DiscoveryPoll::Pending
             }
             Some(reply) => {
@@ -88,7 +90,7 @@ impl Producer {
         transport: &mut impl Transport,
     ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
-            return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
+            return self.retry_or_fail(at, StepError::Disconnected, true, transport.now());
         };
         let (key, version) = requests::INIT_PRODUCER_ID;
         let request = transaction::init_idempotent_producer();
@@ -118,7 +120,7 @@ impl Producer {
                 self.batches[at].state = State::Waiting(transport.now() + self.spec.retry_backoff);
                 false
             }
-            error => self.retry_or_fail(at, error.name().to_owned(), true, transport.now()),
+            error => self.retry_or_fail(at, error.into(), true, transport.now()),
         }
     }
 
@@ -134,7 +136,7 @@ impl Producer {
         transport: &mut impl Transport,
     ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
-            return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
+            return self.retry_or_fail(at, StepError::Disconnected, true, transport.now());
         };
         let id = self.spec.transactional.as_ref().map_or("", |transactional| &transactional.id);
         let request = txn::find_coordinator(CoordinatorType::Transaction, id);
@@ -202,7 +204,7 @@ impl Producer {
                 }
                 self.back_off(at, transport.now())
             }
-            error => self.retry_or_fail(at, error.name().to_owned(), false, transport.now()),
+            error => self.retry_or_fail(at, error.into(), false, transport.now()),
         }
     }
 
@@ -219,7 +221,7 @@ impl Producer {
         transport: &mut impl Transport,
     ) -> bool {
         let Some(broker) = self.broker_at(broker_index, transport) else {
-            return self.retry_or_fail(at, "DISCONNECTED".to_owned(), true, transport.now());
+            return self.retry_or_fail(at, StepError::Disconnected, true, transport.now());
         };
         let (key, version) = requests::METADATA;
         let request = requests::metadata(&self.batches[at].to.topic, false);

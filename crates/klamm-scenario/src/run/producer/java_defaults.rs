@@ -8,6 +8,7 @@ use klamm_wire::{ErrorCode, Response, Uuid};
 
 use super::{Producer, State};
 use crate::run::requests;
+use crate::run::step_error::StepError;
 
 /// `retry.backoff.max.ms`
 const MAX_BACKOFF: Duration = Duration::from_secs(1);
@@ -26,8 +27,8 @@ pub(super) struct LeaderCache {
 
 #[derive(Debug, Clone)]
 struct CachedLeader {
-    /// The leader, or the name of the error that the metadata has instead.
-    leader: Result<NodeId, String>,
+    /// The leader, or the error that the metadata has instead.
+    leader: Result<NodeId, StepError>,
     topic_id: Uuid,
     epoch: i32,
     expires_at: Timestamp,
@@ -47,7 +48,7 @@ impl LeaderCache {
         to: &TopicPartition,
         response: &Response,
         now: Timestamp,
-    ) -> Result<NodeId, String> {
+    ) -> Result<NodeId, StepError> {
         self.updates += 1;
         let leader = requests::leader(response, to.partition);
         let Some((topic_id, epoch)) = requests::topic_id_and_leader_epoch(response, to.partition) else {
@@ -66,13 +67,13 @@ impl LeaderCache {
     }
 
     /// Requests a refresh, unless the error shows that the request has reached a leader.
-    pub(super) fn on_error(&mut self, error: &str) {
+    pub(super) fn on_error(&mut self, error: &StepError) {
         let of_leader = [
             ErrorCode::NotEnoughReplicas,
             ErrorCode::NotEnoughReplicasAfterAppend,
             ErrorCode::OutOfOrderSequenceNumber,
         ];
-        if !of_leader.map(ErrorCode::name).contains(&error) {
+        if !error.is_one_of(&of_leader) {
             self.expire();
         }
     }

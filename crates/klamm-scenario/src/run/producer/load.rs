@@ -1,14 +1,15 @@
 //! Background loads: records that a producer sends at a fixed rate, independently of the steps.
 
 use klamm_common::{Timestamp, TopicPartition};
-use klamm_sorted::SortedMap;
-use klamm_wire::{ErrorCode, Uuid};
+use klamm_sorted::DynSort as _;
+use klamm_wire::Uuid;
 
 use super::stalls::Stalls;
 use super::{Batch, Producer, State};
 use crate::SuppliedRecords;
 use crate::report::{ClientOutcome, ClientResult, Failure, LoadSummary, Operation};
 use crate::run::result_lines::count_records;
+use crate::run::step_error::StepError;
 use crate::run::time;
 use crate::step::LoadSpec;
 
@@ -34,7 +35,7 @@ pub(super) struct Load {
     acknowledged: Vec<(TopicPartition, i64, String)>,
     failed: u64,
     /// The number of records per result since the last report.
-    results: SortedMap<String, usize>,
+    results: Vec<(StepError, usize)>,
     /// Whether the last successful record was sent with `acks=0`.
     is_unacknowledged: bool,
     /// The number of records that were skipped because too many were pending.
@@ -103,13 +104,16 @@ impl Load {
         &mut self,
         to: &TopicPartition,
         records: &[String],
-        error: &str,
+        error: &StepError,
         offset: i64,
         now: Timestamp,
     ) {
-        self.stalls.on_result(to, error == ErrorCode::None.name(), now);
-        *self.results.entry(error.to_owned()).or_default() += records.len();
-        if error != ErrorCode::None.name() {
+        self.stalls.on_result(to, error.is_none(), now);
+        match self.results.iter_mut().find(|(earlier, _)| earlier == error) {
+            Some((_, count)) => *count += records.len(),
+            None => self.results.push((error.clone(), records.len())),
+        }
+        if !error.is_none() {
             self.failed += records.len() as u64;
             return;
         }
@@ -121,9 +125,10 @@ impl Load {
 
     /// Takes a summary of the results since the last call.
     pub(super) fn take_results(&mut self, client: &str) -> Option<ClientResult> {
-        let results = std::mem::take(&mut self.results);
-        let describe = |(error, count): (&String, &usize)| {
-            let outcome = match (error == ErrorCode::None.name(), self.is_unacknowledged) {
+        let mut results = std::mem::take(&mut self.results);
+        results.dyn_sort_by_key(|(error, _)| error.to_string());
+        let describe = |(error, count): &(StepError, usize)| {
+            let outcome = match (error.is_none(), self.is_unacknowledged) {
                 (true, false) => "acknowledged".to_owned(),
                 (true, true) => "sent without acknowledgment".to_owned(),
                 (false, _) => format!("failed with {error}"),
@@ -132,9 +137,9 @@ impl Load {
         };
         let (parts, legacy_parts): (Vec<_>, Vec<_>) = results.iter().map(describe).unzip();
         let line = |parts: &[String]| format!("{client}'s load: {}", parts.join(", "));
-        let error = results.keys().map(String::as_str).find(|error| *error != ErrorCode::None.name());
+        let error = results.iter().map(|(error, _)| error).find(|error| !error.is_none());
         let outcome = ClientOutcome::new(client, Operation::Load, parts.join(", "));
-        let outcome = Some(outcome.with_error(error.unwrap_or_else(|| ErrorCode::None.name())));
+        let outcome = Some(outcome.with_error(error.unwrap_or(&StepError::NONE)));
         (!results.is_empty()).then(|| ClientResult {
             text: line(&parts),
             legacy_text: line(&legacy_parts),

@@ -8,6 +8,7 @@ use klamm_world::{NodeState, World};
 use super::{Batch, Producer, RecordPosition, State};
 use crate::backend::{Backend, SendConditions};
 use crate::report::{RecordResult, SendStatus};
+use crate::run::step_error::StepError;
 
 /// The errors that a broker returns only before it appends a batch.
 const REJECTIONS: &[ErrorCode] = &[
@@ -43,7 +44,7 @@ pub(super) struct Progress {
     /// after the append.
     may_fail_after_append: bool,
     /// The error of the latest attempt that is being retried.
-    pub(super) last_error: Option<String>,
+    pub(super) last_error: Option<StepError>,
     /// The latest status that was reported while the batch was pending.
     reported: Option<SendStatus>,
 }
@@ -81,11 +82,11 @@ impl Producer {
     }
 
     /// Notes the final result of a batch.
-    pub(super) fn on_complete(&mut self, at: usize, error: &str, offset: i64) {
+    pub(super) fn on_complete(&mut self, at: usize, error: &StepError, offset: i64) {
         let batch = &self.batches[at];
-        let status = if error != ErrorCode::None.name() {
+        let status = if !error.is_none() {
             let may_be_written = batch.attempts.len() > batch.progress.rejections;
-            SendStatus::Failed { error: error.to_owned(), may_be_written }
+            SendStatus::Failed { error: error.to_string(), may_be_written }
         } else if batch.acks == 0 {
             SendStatus::Unacknowledged
         } else {
@@ -99,7 +100,8 @@ impl Producer {
         for at in 0..self.batches.len() {
             let Some(reason) = self.wait_reason(at, backend) else { continue };
             let progress = &mut self.batches[at].progress;
-            let status = SendStatus::Waiting { reason, error: progress.last_error.clone() };
+            let status =
+                SendStatus::Waiting { reason, error: progress.last_error.as_ref().map(StepError::to_string) };
             if progress.reported.as_ref() != Some(&status) {
                 progress.reported = Some(status.clone());
                 self.push_record_result(at, status);

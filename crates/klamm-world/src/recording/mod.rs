@@ -15,10 +15,13 @@
 //! Every later release reads all formats. New fields are only ever appended to the end of an entry.
 
 mod client;
+mod client_spec;
 mod codec;
 mod handshake;
+mod input;
 mod origin;
 mod replay;
+mod settings;
 mod value;
 
 pub use handshake::HandshakeFailure;

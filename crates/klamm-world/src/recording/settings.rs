@@ -1,0 +1,149 @@
+//! Encoding and decoding of a world's settings.
+
+use klamm_common::{LegacyBehaviors, WallTime};
+use klamm_sorted::SortedMap;
+use klamm_wire::release::UnknownRelease;
+
+use super::codec::{Decoded, Decoder, Encoder, invalid};
+use crate::settings::{BrokerSpec, WorldSettings};
+
+impl Encoder {
+    pub(super) fn settings(&mut self, settings: &WorldSettings) {
+        let WorldSettings {
+            seed,
+            cluster_id,
+            brokers,
+            controllers,
+            combined,
+            controller_addresses,
+            listeners,
+            own_certificates,
+            config,
+            kafka_version,
+            eras,
+            link,
+            wall_epoch,
+            trace_capacity,
+            client_history,
+            deferred_flush,
+            step_budget,
+        } = settings;
+        self.varint(*seed);
+        self.optional(cluster_id.as_deref());
+        self.varint(brokers.len() as u64);
+        for BrokerSpec { node, host, port, rack } in brokers {
+            self.node(*node);
+            self.bytes(host.as_bytes());
+            self.varint((*port).into());
+            self.optional(rack.as_deref());
+        }
+        self.varint(controllers.len() as u64);
+        for controller in controllers {
+            self.node(*controller);
+        }
+        self.varint(config.len() as u64);
+        for (key, value) in config {
+            self.bytes(key.as_bytes());
+            self.bytes(value.as_bytes());
+        }
+        // Encoded by name, because the discriminants change when a release or a switch is added.
+        self.bytes(kafka_version.name().as_bytes());
+        self.varint(eras.old().count() as u64);
+        for (behavior, on) in eras.old() {
+            self.bytes(format!("{behavior}={on}").as_bytes());
+        }
+        self.link(*link);
+        self.signed(wall_epoch.0);
+        self.varint(*trace_capacity as u64);
+        self.varint(*client_history as u64);
+        self.varint((*deferred_flush).into());
+        self.varint(*step_budget);
+        let has_flags = *own_certificates || !combined.controllers.is_empty();
+        // Entries written by earlier releases end here.
+        if !controller_addresses.is_empty() || !listeners.is_empty() || has_flags {
+            self.varint(controller_addresses.len() as u64);
+            for (controller, address) in controller_addresses {
+                self.node(*controller);
+                self.address(address);
+            }
+        }
+        if !listeners.is_empty() || has_flags {
+            self.varint(listeners.len() as u64);
+            for (broker, advertised) in listeners {
+                self.node(*broker);
+                self.bytes(advertised.as_bytes());
+            }
+        }
+        if has_flags {
+            self.varint((*own_certificates).into());
+        }
+        if !combined.controllers.is_empty() {
+            self.varint(combined.controllers.len() as u64);
+            for (broker, controller) in &combined.controllers {
+                self.node(*broker);
+                self.node(*controller);
+            }
+        }
+    }
+}
+
+impl Decoder {
+    pub(super) fn settings(&mut self) -> Decoded<WorldSettings> {
+        let mut settings = WorldSettings {
+            seed: self.varint()?,
+            cluster_id: self.optional()?,
+            brokers: self.list(|decoder| {
+                Ok(BrokerSpec {
+                    node: decoder.node()?,
+                    host: decoder.text()?,
+                    port: decoder.port()?,
+                    rack: decoder.optional()?,
+                })
+            })?,
+            controllers: self.list(Self::node)?,
+            combined: crate::CombinedNodes::default(),
+            controller_addresses: SortedMap::new(),
+            listeners: SortedMap::new(),
+            own_certificates: false,
+            config: self
+                .list(|decoder| Ok((decoder.text()?.to_string(), decoder.text()?.to_string())))?
+                .into_iter()
+                .collect::<SortedMap<_, _>>(),
+            kafka_version: self
+                .text()?
+                .parse()
+                .or_else(|error: UnknownRelease| invalid(error.to_string()))?,
+            eras: self.eras()?,
+            link: self.link()?,
+            wall_epoch: WallTime(self.signed()?),
+            trace_capacity: usize::try_from(self.varint()?)
+                .or_else(|_| invalid("trace capacity is out of range"))?,
+            client_history: usize::try_from(self.varint()?)
+                .or_else(|_| invalid("client history capacity is out of range"))?,
+            deferred_flush: self.varint()? != 0,
+            step_budget: self.varint()?,
+        };
+        if !self.entry.is_empty() {
+            let address = |decoder: &mut Self| Ok((decoder.node()?, decoder.address()?));
+            settings.controller_addresses = self.list(address)?.into_iter().collect();
+        }
+        if !self.entry.is_empty() {
+            let advertised = |decoder: &mut Self| Ok((decoder.node()?, decoder.text()?));
+            settings.listeners = self.list(advertised)?.into_iter().collect();
+        }
+        settings.own_certificates = !self.entry.is_empty() && self.varint()? != 0;
+        if !self.entry.is_empty() {
+            let roles = |decoder: &mut Self| Ok((decoder.node()?, decoder.node()?));
+            settings.combined.controllers = self.list(roles)?.into_iter().collect();
+        }
+        Ok(settings)
+    }
+
+    fn eras(&mut self) -> Decoded<LegacyBehaviors> {
+        let mut eras = LegacyBehaviors::NEWEST;
+        for text in self.list(Self::text)? {
+            eras.set(&text).or_else(|error| invalid(error.to_string()))?;
+        }
+        Ok(eras)
+    }
+}

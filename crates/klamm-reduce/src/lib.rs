@@ -25,9 +25,25 @@ use crate::trial::Trials;
 
 /// The numbers of routine operations to keep around each other event, for successive drafts.
 const CONTEXTS: [usize; 3] = [1, 4, 32];
-/// The number of seeds to try. The seed places the coordinators. Every second draft omits the
-/// incidental faults, and the second half is simplified.
-const SEEDS: i64 = 4;
+
+/// One way to translate a recording into drafts.
+#[derive(Debug, Clone, Copy)]
+struct Strategy {
+    /// The scenario's seed, which places the coordinators.
+    seed: i64,
+    /// Whether the drafts omit the incidental faults, except for the finding's cause.
+    omits_incidental_faults: bool,
+    /// See [`Variant::is_simplified`].
+    is_simplified: bool,
+}
+
+/// The strategies, in the order in which they are tried.
+const STRATEGIES: [Strategy; 4] = [
+    Strategy { seed: 0, omits_incidental_faults: true, is_simplified: false },
+    Strategy { seed: 1, omits_incidental_faults: false, is_simplified: false },
+    Strategy { seed: 2, omits_incidental_faults: true, is_simplified: true },
+    Strategy { seed: 3, omits_incidental_faults: false, is_simplified: true },
+];
 
 /// The reason that there is no scenario.
 #[derive(Debug, thiserror::Error)]
@@ -90,16 +106,18 @@ impl<'a> Reducer<'a> {
         let cluster = Cluster::replay(self.recording, finding, &partition, end, &mut operations)?;
         let resets_to_latest = self.activity.resets_to_latest(finding, &partition);
         let mut trials = Trials::new(finding);
-        for seed in 0..SEEDS {
+        for strategy in STRATEGIES {
             let mut previous_len = 0;
             for context in CONTEXTS {
-                let variant = Variant { context, resets_to_latest, is_simplified: seed >= SEEDS / 2 };
+                let variant = Variant { context, resets_to_latest, is_simplified: strategy.is_simplified };
                 let mut draft = clients::translate(&cluster, &operations, variant);
-                if std::mem::replace(&mut previous_len, draft.steps.len()) == draft.steps.len() {
+                let has_more_steps = draft.steps.len() != previous_len;
+                if !has_more_steps {
                     continue;
                 }
-                draft.set_seed(seed);
-                if seed % 2 == 0 {
+                previous_len = draft.steps.len();
+                draft.set_seed(strategy.seed);
+                if strategy.omits_incidental_faults {
                     let cause = finding.fault.as_ref().and_then(|fault| fault.id);
                     draft.steps.retain(|step| {
                         step.fault == cause || step.fault.is_none_or(|id| !cluster.incidental.contains(&id))

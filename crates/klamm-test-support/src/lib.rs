@@ -105,8 +105,12 @@ impl Report {
     /// Creates the report for a cluster of the current thread's test.
     pub fn for_current_test() -> Self {
         let thread = std::thread::current();
-        let test_name = thread.name().unwrap_or("cluster").to_owned();
-        Self { name: Name::reserve(&test_name), rerun_command: harness::rerun_command(), test_name }
+        Self { rerun_command: harness::rerun_command(), ..Self::named(thread.name().unwrap_or("cluster")) }
+    }
+
+    /// Creates a report with the given name, for anything other than a Rust test.
+    pub fn named(name: &str) -> Self {
+        Self { name: Name::reserve(name), rerun_command: Vec::new(), test_name: name.to_owned() }
     }
 
     /// Returns the words of the command that runs the test again, or none if that is not known.

@@ -6,6 +6,7 @@ use klamm_explore::{Files, Options, Run, Sentence, Summary, Verdict};
 use klamm_explore_plan::Plan;
 use klamm_report::TestReport;
 use klamm_sorted::SortedMap;
+use klamm_test_support::Report;
 
 use super::{Arguments, reproduce, service_log};
 use crate::run::report;
@@ -97,10 +98,10 @@ impl<'a> Reports<'a> {
             let title =
                 format!("{} under {plan}", test.map_or_else(|| self.arguments.title(), str::to_owned));
             let (failure, token) = (Sentence::join(explanation), plan.to_string());
-            let overview = report::named(&self.prefix, |overview| Ok(overview.file_name("html"))).ok();
             // A replay writes no overview.
-            let overview = overview.filter(|_| self.arguments.replay.is_none());
-            let written = report::named(&format!("{} {name}", self.prefix), |report| {
+            let overview =
+                self.arguments.replay.is_none().then(|| Report::named(&self.prefix).file_name("html"));
+            let mut write = |report: &Report| {
                 if !run.result.output.is_empty() {
                     files.output = Some(report.write_file("log", run.result.output.as_bytes())?);
                 }
@@ -113,8 +114,8 @@ impl<'a> Reports<'a> {
                     .with_failure(Some(&failure), None)
                     .with_exploration_file(overview.as_deref());
                 report::save(report, contents, &recording)
-            });
-            match written {
+            };
+            match write(&Report::named(&format!("{} {name}", self.prefix))) {
                 Ok(saved) => files.report = Some(saved.file),
                 Err(error) => files.error = Some(format!("{error:#}")),
             }

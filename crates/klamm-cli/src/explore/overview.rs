@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 
 use klamm_explore::{Failure, Summary, Verdict, text};
 use klamm_report::{Page, StartData};
+use klamm_test_support::Report;
 use serde_json::{Value, json};
 
 use super::files::Reports;
-use crate::run::report;
 
 /// Writes the overview into the directory of the failures' reports. `data` is the output of
 /// `--json`. Returns `None` if reports are disabled.
@@ -60,5 +60,5 @@ pub(super) fn write(
     data["headline"] =
         json!({ "verdict": text::verdict_phrase(summary), "coverage": text::coverage_phrase(summary) });
     let page = Page::load()?.render(&StartData::Exploration { exploration: &data });
-    report::named(&reports.prefix, |report| Ok(Some(report.write_file("html", page.as_bytes())?)))
+    Ok(Some(Report::named(&reports.prefix).write_file("html", page.as_bytes())?))
 }

@@ -20,7 +20,7 @@ pub(super) fn write(program: &str, failure: &str, recording: anyhow::Result<Vec<
     let saved = recording.and_then(|recording| {
         let contents =
             TestReport::new(&name, &recording).with_failure(Some(failure), None).with_command(&command);
-        named(&name, |report| save(report, contents, &recording))
+        save(&Report::named(&name), contents, &recording)
     });
     match saved {
         Ok(Saved { file, no_html: None }) => format!("report: {}", file.display()),
@@ -29,19 +29,6 @@ pub(super) fn write(program: &str, failure: &str, recording: anyhow::Result<Vec<
         }
         Err(error) => format!("no report was written: {error:#}"),
     }
-}
-
-/// Calls `write` with a report of the given name.
-pub(crate) fn named<T: Send>(
-    name: &str,
-    write: impl FnOnce(&Report) -> anyhow::Result<T> + Send,
-) -> anyhow::Result<T> {
-    std::thread::scope(|scope| {
-        // A `Report` takes its name from the current thread, as a Rust test does.
-        let thread = std::thread::Builder::new().name(name.to_owned());
-        let writer = thread.spawn_scoped(scope, || write(&Report::for_current_test()))?;
-        writer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
 }
 
 /// A report's file.

@@ -1,7 +1,7 @@
 //! Helpers that run the `klamm` binary.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::process::{Child, ChildStdout, Command, ExitStatus, Output, Stdio};
+use std::process::{Child, ChildStderr, ChildStdout, Command, ExitStatus, Output, Stdio};
 
 /// Runs `klamm` to completion.
 pub(crate) fn klamm(arguments: &[&str]) -> Output {
@@ -94,9 +94,14 @@ impl KlammProcess {
         (self.child.wait().unwrap(), rest)
     }
 
+    /// Returns the stderr of the running process.
+    pub(crate) fn take_stderr(&mut self) -> ChildStderr {
+        self.child.stderr.take().unwrap()
+    }
+
     /// Terminates the process and returns its stderr.
     pub(crate) fn log(mut self) -> String {
-        let mut stderr = self.child.stderr.take().unwrap();
+        let mut stderr = self.take_stderr();
         self.signal("TERM");
         let mut logged = String::new();
         stderr.read_to_string(&mut logged).unwrap();

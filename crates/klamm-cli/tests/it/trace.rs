@@ -1,7 +1,6 @@
 //! Tests of `klamm serve --trace`, `--trace-file` and `klamm trace`.
 
 use std::io::Read as _;
-use std::process::{Command, Stdio};
 
 use crate::process::{KlammProcess, klamm, klamm_ok};
 
@@ -78,14 +77,9 @@ fn trace_file_matches_the_replayed_recording() {
 
 #[test]
 fn trace_flag_prints_events_as_they_occur() {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_klamm"))
-        .args(["serve", "--port", "0", "--brokers", "1", "--trace"])
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
+    let mut served = KlammProcess::start(&["--brokers", "1", "--trace"]);
     let mut printed = String::new();
-    let mut stderr = child.stderr.take().unwrap();
+    let mut stderr = served.take_stderr();
     while !printed.contains("[1] running") {
         let mut piece = [0; 4096];
         let count = stderr.read(&mut piece).unwrap();
@@ -93,8 +87,6 @@ fn trace_flag_prints_events_as_they_occur() {
         printed.push_str(&String::from_utf8_lossy(&piece[..count]));
     }
     assert!(printed.lines().next().unwrap().ends_with("s [100] started"), "{printed}");
-    child.kill().unwrap();
-    child.wait().unwrap();
 }
 
 #[test]

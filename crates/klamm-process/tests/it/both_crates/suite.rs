@@ -80,7 +80,7 @@ fn cut_broker_leaves_the_isr_until_it_is_healed() -> Result<(), Error> {
 }
 
 #[test]
-fn request_faults_stay_armed_until_they_are_healed() -> Result<(), Error> {
+fn heal_all_disarms_request_faults_that_have_not_fired() -> Result<(), Error> {
     let cluster = builder().topic("t", 1, 3).start_blocking()?;
     let faults = [
         cluster.faults().on(ApiKey::Produce).topic("t").nth(2).drop_response()?,
@@ -94,6 +94,21 @@ fn request_faults_stay_armed_until_they_are_healed() -> Result<(), Error> {
     assert!(faults.iter().all(|fault| fault.is_armed() && fault.fired() == 0));
     cluster.faults().heal_all();
     assert!(faults.iter().all(|fault| !fault.is_armed()));
+    Ok(())
+}
+
+#[test]
+fn request_fault_stays_armed_until_it_is_healed() -> Result<(), Error> {
+    let cluster = builder().topic("t", 1, 3).start_blocking()?;
+    let fault = cluster.faults().on_client(ApiKey::Produce).error(ErrorCode::InvalidRecord)?;
+    for fired in 1..=2 {
+        assert!(cluster.produce("t", "rejected").is_err());
+        assert!(fault.is_armed());
+        assert_eq!(fault.fired(), fired);
+    }
+    cluster.faults().heal_all();
+    cluster.produce("t", "accepted")?;
+    assert_eq!(cluster.records("t", 0)?.len(), 1);
     Ok(())
 }
 

@@ -24,8 +24,9 @@ pub(crate) trait HelpLayout {
     /// Ends `-h` and `--help` with these command lines.
     fn examples(self, lines: &[&str]) -> Self;
 
-    /// Lists the subcommands under headings, before the examples of an earlier call.
-    fn command_groups(self, groups: &[Group]) -> Self;
+    /// Lists the subcommands under headings, before the examples of an earlier call. `-h` omits
+    /// the `other` groups.
+    fn command_groups(self, main: &[Group], other: &[Group]) -> Self;
 }
 
 impl HelpLayout for Command {
@@ -74,19 +75,8 @@ impl HelpLayout for Command {
     }
 
     // clap lists all subcommands under one heading, so this replaces its list.
-    fn command_groups(self, groups: &[Group]) -> Self {
-        let width = self.get_subcommands().map(|command| command.get_name().len()).max().unwrap_or(0);
-        let mut commands = String::new();
-        for group in groups {
-            let _ = writeln!(commands, "{}", heading(&self, group.heading));
-            for name in group.members {
-                // A build without the `http` feature has no `studio`.
-                if let Some(about) = self.find_subcommand(name).and_then(Self::get_about) {
-                    commands += &row(&self, &format!("{name:width$}"), &about.ansi().to_string());
-                }
-            }
-            commands.push('\n');
-        }
+    fn command_groups(self, main: &[Group], other: &[Group]) -> Self {
+        let (commands, other_commands) = (command_list(&self, main), command_list(&self, other));
         let options = [
             format!("{}\n", heading(&self, "Options")),
             row(&self, "-h           ", "Print the main options of a command"),
@@ -97,8 +87,25 @@ impl HelpLayout for Command {
         let examples = self.get_after_help().map(|text| text.ansi().to_string()).unwrap_or_default();
         self.help_template("{about-with-newline}\n{usage-heading} {usage}{after-help}")
             .after_help(format!("{commands}{examples}"))
-            .after_long_help(format!("{commands}{options}\n{examples}"))
+            .after_long_help(format!("{commands}{other_commands}{options}\n{examples}"))
     }
+}
+
+/// Formats the subcommands of the groups, each group followed by an empty line.
+fn command_list(command: &Command, groups: &[Group]) -> String {
+    let width = command.get_subcommands().map(|subcommand| subcommand.get_name().len()).max().unwrap_or(0);
+    let mut list = String::new();
+    for group in groups {
+        let _ = writeln!(list, "{}", heading(command, group.heading));
+        for name in group.members {
+            // A build without the `http` feature has no `studio`.
+            if let Some(about) = command.find_subcommand(name).and_then(Command::get_about) {
+                list += &row(command, &format!("{name:width$}"), &about.ansi().to_string());
+            }
+        }
+        list.push('\n');
+    }
+    list
 }
 
 /// Formats a heading in the style of clap's own.
@@ -186,6 +193,13 @@ mod tests {
                 assert!(help.contains(&format!("\n  {} ", subcommand.get_name())), "{subcommand}:\n{help}");
             }
         }
+    }
+
+    #[test]
+    fn simulator_is_listed_apart_from_the_commands_for_users() {
+        let mut command = Arguments::command();
+        assert!(!command.render_help().to_string().contains("\n  sim "));
+        assert!(command.render_long_help().to_string().contains("\nDevelop klamm:\n  sim "));
     }
 
     #[test]

@@ -46,7 +46,7 @@ const COMMAND_GROUPS: &[Group] = &[
         heading: "Run a cluster, and find and replay failures",
         members: &[
             "serve", "run", "studio", "proxy", "step", "why", "scenario", "explore", "view", "findings",
-            "replay", "trace", "sim",
+            "replay", "trace",
         ],
     },
     Group {
@@ -54,6 +54,8 @@ const COMMAND_GROUPS: &[Group] = &[
         members: &["topics", "produce", "consume", "groups", "lag", "doctor"],
     },
 ];
+
+const MAINTAINER_GROUPS: &[Group] = &[Group { heading: "Develop klamm", members: &["sim"] }];
 
 #[derive(Parser)]
 #[command(
@@ -66,7 +68,7 @@ const COMMAND_GROUPS: &[Group] = &[
     "klamm serve --topic orders  # three brokers at 127.0.0.1:9092",
     "klamm run -- pytest         # run tests with a new cluster",
 ])]
-#[command(command_groups = COMMAND_GROUPS)]
+#[command(command_groups(COMMAND_GROUPS, MAINTAINER_GROUPS))]
 struct Arguments {
     #[command(subcommand)]
     command: Command,

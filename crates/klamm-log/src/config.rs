@@ -295,6 +295,18 @@ impl LogConfig {
         Ok(config)
     }
 
+    /// Returns the time from which `retention.ms` lets a segment be deleted, or `None` for never.
+    pub fn expires_at(&self, largest_timestamp: i64) -> Option<i64> {
+        (self.retention_ms >= 0)
+            .then(|| largest_timestamp.saturating_add(self.retention_ms).saturating_add(1))
+    }
+
+    /// Returns `true` if `retention.bytes` lets a segment be deleted, given the size of the later
+    /// segments.
+    pub fn exceeds_retention_size(&self, later_size: u64) -> bool {
+        u64::try_from(self.retention_bytes).is_ok_and(|limit| later_size >= limit)
+    }
+
     /// Returns the maximum age of the active segment: `segment.ms`, or `max.compaction.lag.ms` if
     /// the log is compacted and that is shorter.
     pub const fn max_segment_ms(&self) -> i64 {

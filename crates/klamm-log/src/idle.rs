@@ -28,14 +28,10 @@ impl Log {
         if !self.config.delete || (next.is_none() && segment.size() == 0) {
             return None;
         }
-        let size = self.size();
-        let too_large = u64::try_from(self.config.retention_bytes)
-            .is_ok_and(|limit| size >= limit && size - limit >= segment.size());
-        if too_large {
+        if self.config.exceeds_retention_size(self.size() - segment.size()) {
             return Some(i64::MIN);
         }
-        let retention = self.config.retention_ms;
-        (retention >= 0).then(|| segment.largest_timestamp().saturating_add(retention).saturating_add(1))
+        self.config.expires_at(segment.largest_timestamp())
     }
 
     /// Returns the next time after `now_ms` at which compaction may become due, or `None` for

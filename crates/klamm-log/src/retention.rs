@@ -1,5 +1,6 @@
 //! Retention: deletes old segments, and their files after a delay.
 
+use crate::config::LogConfig;
 use crate::disk::{Disk, DiskError};
 use crate::error::LogError;
 use crate::log::Log;
@@ -39,44 +40,36 @@ impl Log {
             return Ok(deleted);
         }
         let start = self.log_start_offset;
-        deleted.by_log_start = self.delete_while(disk, now_ms, |_, next| next.is_some_and(|n| n <= start))?;
+        deleted.by_log_start =
+            self.delete_while(disk, now_ms, |_, _, next| next.is_some_and(|n| n <= start))?;
         if !self.config.delete {
             return Ok(deleted);
         }
-        let (size, max_bytes) = (self.size(), self.config.retention_bytes);
-        if let Ok(max_bytes) = u64::try_from(max_bytes) {
-            let mut excess = size.saturating_sub(max_bytes);
-            deleted.by_size = self.delete_while(disk, now_ms, |segment, _| {
-                let should_delete = size >= max_bytes && excess >= segment.size();
-                if should_delete {
-                    excess -= segment.size();
-                }
-                should_delete
-            })?;
-        }
-        let retention = self.config.retention_ms;
-        if retention >= 0 {
-            deleted.by_time = self.delete_while(disk, now_ms, |segment, _| {
-                now_ms.saturating_sub(segment.largest_timestamp()) > retention
-            })?;
-        }
+        let mut later_size = self.size();
+        deleted.by_size = self.delete_while(disk, now_ms, |config, segment, _| {
+            later_size -= segment.size();
+            config.exceeds_retention_size(later_size)
+        })?;
+        deleted.by_time = self.delete_while(disk, now_ms, |config, segment, _| {
+            config.expires_at(segment.largest_timestamp()).is_some_and(|expiry| now_ms >= expiry)
+        })?;
         Ok(deleted)
     }
 
-    /// Deletes segments, oldest first, while `should_delete` returns `true`. It receives a segment
-    /// and the next segment's base offset.
+    /// Deletes segments, oldest first, while `should_delete` returns `true`. It receives the
+    /// config, a segment and the next segment's base offset.
     fn delete_while(
         &mut self,
         disk: &mut dyn Disk,
         now_ms: i64,
-        mut should_delete: impl FnMut(&Segment, Option<i64>) -> bool,
+        mut should_delete: impl FnMut(&LogConfig, &Segment, Option<i64>) -> bool,
     ) -> Result<usize, LogError> {
         let mut count = 0;
         for (at, segment) in self.segments.iter().enumerate() {
             let next = self.segments.get(at + 1).map(|s| s.base_offset);
             let committed = self.high_watermark >= next.unwrap_or(self.log_end_offset);
             let last_and_empty = next.is_none() && segment.size() == 0;
-            if !committed || last_and_empty || !should_delete(segment, next) {
+            if !committed || last_and_empty || !should_delete(&self.config, segment, next) {
                 break;
             }
             count += 1;

@@ -1,10 +1,10 @@
 //! Explanations of a cluster's state in plain sentences: what holds back a high watermark, why a
 //! partition has no leader, why a consumer does not see a record.
 //!
-//! This module implements none of Kafka's rules. Brokers and controllers expose the state that
-//! their decisions are based on (`leader_reasons`, `candidates`), the trace provides the history,
-//! and this module puts both into words. Each cause and prediction is also a [`Fact`], which the
-//! tests in `klamm-scenario/tests/it/explanations` check on forks of the cluster.
+//! Brokers and controllers expose their rules and the state that their decisions are based on
+//! (`leader_reasons`, `candidates`), the trace provides the history, and this module puts both into
+//! words. Each cause and prediction is also a [`Fact`], which the tests in
+//! `klamm-scenario/tests/it/explanations` check on forks of the cluster.
 
 mod balance;
 mod brokers;

@@ -160,23 +160,21 @@ impl Explainer<'_> {
         let Subject { at, broker, segment, reasons, .. } = *subject;
         let config = &reasons.config;
         let high_watermark = reasons.offsets.high_watermark;
-        let exceeds_size =
-            u64::try_from(config.retention_bytes).is_ok_and(|limit| segment.later_size >= limit);
         // A compaction can shrink the later segments first.
-        let is_too_large = exceeds_size && !config.compact;
+        let is_too_large = config.exceeds_retention_size(segment.later_size) && !config.compact;
         if config.retention_bytes >= 0 && !is_too_large {
             self.add(format!(
                 "retention.bytes ({}) deletes it only if the rest of the log still has that size. The log has {} bytes, and the later segments {}.",
                 config.retention_bytes, segment.log_size, segment.later_size
             ));
         }
-        if config.retention_ms < 0 && !is_too_large {
+        let until_expiry = config.expires_at(segment.largest_timestamp).map(|at| subject.until(at));
+        let delay = if is_too_large { Some(Duration::ZERO) } else { until_expiry };
+        let Some(delay) = delay else {
             let fact = (config.retention_bytes < 0 && !config.compact).then_some(Fact::Permanent);
             self.add("retention.ms is -1, so no record expires.");
             return fact.map(|fact| self.state_fact(fact));
-        }
-        let expires_at = segment.largest_timestamp.saturating_add(config.retention_ms).saturating_add(1);
-        let delay = if is_too_large { Duration::ZERO } else { subject.until(expires_at) };
+        };
         if is_too_large {
             self.add(format!(
                 "The later segments have {} bytes, which reaches retention.bytes ({}).",

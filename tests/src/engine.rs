@@ -74,6 +74,8 @@ fn compile(variant: BuildVariant) -> Result<PathBuf> {
     cargo.env("RUSTFLAGS", format!("-Copt-level={}", variant.opt_level));
     // Without this the linker pads relocations, which take up a fifteenth of the module.
     cargo.args(["--", "-C", "link-arg=--compress-relocations"]);
+    // Cargo drops the profile's `strip`, because the profile has overrides for packages.
+    cargo.args(["-C", "strip=symbols"]);
     let built = cargo.stderr(Stdio::inherit()).output().context("cargo")?;
     ensure!(built.status.success(), "klamm-studio-engine does not build for {TARGET}");
     let module = String::from_utf8(built.stdout)?.lines().rev().find_map(|line| {

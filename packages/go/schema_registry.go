@@ -6,16 +6,6 @@ import (
 	"klamm/internal/line"
 )
 
-// SchemaRegistry starts a Schema Registry on a free port. [Cluster.SchemaRegistryURL] returns its address.
-func SchemaRegistry() Option {
-	return option("schema-registry", 0)
-}
-
-// Schemas starts a Schema Registry, and registers the .avsc, .proto and .json files in a directory.
-func Schemas(directory string) Option {
-	return option("schemas", directory)
-}
-
 // SchemaRegistryURL returns the base URL of the Schema Registry. It fails the test if the cluster has none.
 func (c *Cluster) SchemaRegistryURL() string {
 	c.api.Helper()

@@ -1,10 +1,11 @@
-//! `cargo xtask codegen packages`: generates the step and fault methods of each language package,
-//! with their doc comments, from the scenario grammar.
+//! `cargo xtask codegen packages`: generates each language package's step and fault methods from
+//! the scenario grammar, and its cluster options.
 //!
 //! This is a separate crate so that `xtask` builds without klamm, some of whose code it generates.
 
 mod go;
 mod java;
+mod options;
 mod python;
 mod recipes;
 mod registry;
@@ -26,12 +27,13 @@ const END: &str = "End of the generated methods.";
 fn files() -> impl Iterator<Item = (PathBuf, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let files = [go::files(), java::files(), python::files(), rust::files(), typescript::files()];
-    let sections = recipes::sections().into_iter().chain(registry::sections());
+    let sections = recipes::sections().into_iter().chain(registry::sections()).chain(options::sections());
     let partly_generated = Vec::from_iter(sections.map(|(path, section)| {
         let text = fs::read_to_string(root.join(path)).ok().and_then(|text| replace_section(&text, &section));
         (path.to_owned(), text.unwrap_or_else(|| panic!("{path} needs the comments `{START}` and `{END}`")))
     }));
-    files.into_iter().flatten().chain(partly_generated).map(move |(path, text)| (root.join(path), text))
+    let generated = files.into_iter().flatten().chain([options::typescript_file()]);
+    generated.chain(partly_generated).map(move |(path, text)| (root.join(path), text))
 }
 
 fn replace_section(text: &str, section: &str) -> Option<String> {

@@ -11,59 +11,6 @@ public final class KlammOptions {
   KlammOptions() {}
 
   /**
-   * Sets the number of brokers, which get IDs 1, 2, 3, ... The default is 3.
-   *
-   * @param count the number of brokers
-   * @return these options
-   */
-  public KlammOptions brokers(int count) {
-    return add("brokers", count);
-  }
-
-  /**
-   * Sets the ID of the first broker. The other brokers get the following IDs. The default is 1.
-   *
-   * @param id the ID
-   * @return these options
-   */
-  public KlammOptions firstBrokerId(int id) {
-    return add("first-broker-id", id);
-  }
-
-  /**
-   * Sets the brokers' IDs, and with them the number of brokers.
-   *
-   * @param ids an ID for each broker
-   * @return this
-   */
-  public KlammOptions brokerIds(int... ids) {
-    List<String> texts = new ArrayList<>();
-    for (int id : ids) {
-      texts.add(Integer.toString(id));
-    }
-    return add("broker-ids", String.join(",", texts));
-  }
-
-  /**
-   * Makes up to five brokers the controllers too, so that a crash ends both roles.
-   *
-   * @return this
-   */
-  public KlammOptions combined() {
-    return args("--combined");
-  }
-
-  /**
-   * Sets the number of controllers, which get IDs 100, 101, ... The default is 1.
-   *
-   * @param count 1, or 3 for a quorum that survives the loss of one
-   * @return these options
-   */
-  public KlammOptions controllers(int count) {
-    return add("controllers", count);
-  }
-
-  /**
    * Creates a topic at startup.
    *
    * @param spec the name, {@code name:partitions} or {@code name:partitions:replication}
@@ -88,34 +35,11 @@ public final class KlammOptions {
   /**
    * Sets a server property on every node.
    *
-   * @param key the Kafka property name, such as {@code min.insync.replicas}
-   * @param value the value
-   * @return these options
-   */
-  public KlammOptions config(String key, String value) {
-    return config(key + "=" + value);
-  }
-
-  /**
-   * Sets a server property on every node.
-   *
    * @param property {@code key=value}
    * @return these options
    */
   public KlammOptions config(String property) {
     return add("config", property);
-  }
-
-  /**
-   * Adds a user and makes authentication mandatory. {@link Klamm#clientConfig(String)} returns the
-   * client settings.
-   *
-   * @param name the name
-   * @param password the password
-   * @return these options
-   */
-  public KlammOptions user(String name, String password) {
-    return user(name + ":" + password);
   }
 
   /**
@@ -130,46 +54,6 @@ public final class KlammOptions {
   }
 
   /**
-   * Sets the security protocol. klamm generates the certificates.
-   *
-   * @param protocol {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}
-   * @return these options
-   */
-  public KlammOptions secure(String protocol) {
-    return add("secure", protocol);
-  }
-
-  /**
-   * Sets the rack of each broker, in order.
-   *
-   * @param racks a rack for each broker
-   * @return these options
-   */
-  public KlammOptions racks(String... racks) {
-    return add("racks", String.join(",", racks));
-  }
-
-  /**
-   * Shortens the clients' waits for pending fetches, heartbeats and members that were never closed.
-   *
-   * @return these options
-   */
-  public KlammOptions fast() {
-    return args("--fast");
-  }
-
-  /**
-   * Sets the Kafka version whose APIs, features, defaults and behavior are emulated. The default is
-   * the latest.
-   *
-   * @param release such as {@code 3.6}
-   * @return these options
-   */
-  public KlammOptions kafkaVersion(String release) {
-    return add("kafka-version", release);
-  }
-
-  /**
    * Like {@link #kafkaVersion}, but accepts any release, and emulates the closest supported one.
    *
    * @param release such as {@code 3.9.1} or {@code 2.8}; any other string selects the latest
@@ -177,16 +61,6 @@ public final class KlammOptions {
    */
   public KlammOptions closestKafkaVersion(String release) {
     return KafkaVersions.closest(release).map(this::kafkaVersion).orElse(this);
-  }
-
-  /**
-   * Toggles one legacy behavior of older Kafka versions.
-   *
-   * @param rule {@code NAME}, {@code NAME=on} or {@code NAME=off}
-   * @return these options
-   */
-  public KlammOptions legacyBehavior(String rule) {
-    return add("legacy-behavior", rule);
   }
 
   /**
@@ -202,99 +76,6 @@ public final class KlammOptions {
   }
 
   /**
-   * Loads a Kafka {@code server.properties} file.
-   *
-   * @param file the path
-   * @return these options
-   */
-  public KlammOptions properties(Path file) {
-    return add("properties", file);
-  }
-
-  /**
-   * Starts the Kafka services of a Docker Compose file, without Docker: their brokers, settings and
-   * topics. They listen on free ports, unless {@link #publishedPorts} is set.
-   *
-   * @param file the path
-   * @return these options
-   */
-  public KlammOptions compose(Path file) {
-    return add("compose", file);
-  }
-
-  /**
-   * Takes the brokers, settings and topics from a scenario's header. {@link Klamm#playScenario} plays
-   * its steps.
-   *
-   * @param file a path, or the id of an included scenario
-   * @return these options
-   */
-  public KlammOptions scenario(String file) {
-    return add("scenario", file);
-  }
-
-  /**
-   * Selects a variant of the {@link #scenario}. The default is its first.
-   *
-   * @param name the variant's name
-   * @return these options
-   */
-  public KlammOptions variant(String name) {
-    return add("variant", name);
-  }
-
-  /**
-   * Renames topics of the {@link #scenario}.
-   *
-   * @param name a new name for its only topic, or {@code OLD=NEW,OLD=NEW} if it has several topics
-   * @return these options
-   */
-  public KlammOptions renameTopic(String name) {
-    return add("rename-topic", name);
-  }
-
-  /**
-   * Renames the only group of the {@link #scenario}.
-   *
-   * @param name the new name
-   * @return these options
-   */
-  public KlammOptions renameGroup(String name) {
-    return add("rename-group", name);
-  }
-
-  /**
-   * Starts a Schema Registry on a free port. {@link Klamm#schemaRegistryUrl()} returns its address.
-   *
-   * @return these options
-   */
-  public KlammOptions schemaRegistry() {
-    return add("schema-registry", 0);
-  }
-
-  /**
-   * Starts a Schema Registry, and registers the {@code .avsc}, {@code .proto} and {@code .json} files
-   * in a directory.
-   *
-   * @param directory the path
-   * @return these options
-   */
-  public KlammOptions schemas(Path directory) {
-    return add("schemas", directory);
-  }
-
-  /**
-   * Loads a file's records into a topic at startup and after each reset.
-   *
-   * @param topic the topic
-   * @param file plain lines, or the JSON of {@code klamm consume --json}
-   * @return these options
-   */
-  public KlammOptions records(String topic, Path file) {
-    return add("records", topic + "=" + file);
-  }
-
-  /**
    * Listens on the ports that the compose file or the server properties specify, instead of free
    * ports.
    *
@@ -305,21 +86,106 @@ public final class KlammOptions {
   }
 
   /**
-   * Adds a listener to every broker. {@link Klamm#listeners()} returns its addresses.
+   * Passes arguments to {@code klamm serve} unchanged.
    *
-   * @param spec {@code NAME=HOST:PORT}, optionally followed by <code>&#64;HOST[:PORT]</code> to
-   *     advertise another address; port 0 picks free ports
+   * @param args such as {@code --max-memory=1G}
    * @return these options
    */
-  public KlammOptions listener(String spec) {
-    return add("listener", spec);
+  public KlammOptions args(String... args) {
+    arguments.addAll(List.of(args));
+    return this;
+  }
+
+  // The following methods are generated by `cargo xtask codegen packages`. Do not edit them.
+
+  /**
+   * Sets the number of brokers, which get IDs 1, 2, 3, ... The default is 3.
+   *
+   * @param count the count
+   * @return these options
+   */
+  public KlammOptions brokers(int count) {
+    return add("brokers", count);
   }
 
   /**
-   * Sets the first broker's port. The other brokers use the following ports. By default, free ports
-   * are chosen.
+   * Sets the number of controllers, which get IDs 100, 101, ... The default is 1. Use 3 for a quorum that survives
+   * the loss of one.
    *
-   * @param first the port
+   * @param count the count
+   * @return these options
+   */
+  public KlammOptions controllers(int count) {
+    return add("controllers", count);
+  }
+
+  /**
+   * Sets Kafka server properties, such as {@code min.insync.replicas}, on every node.
+   *
+   * @param key the key
+   * @param value the value
+   * @return these options
+   */
+  public KlammOptions config(String key, String value) {
+    return add("config", key + "=" + value);
+  }
+
+  /**
+   * Sets the Kafka release to emulate, such as {@code 3.6}, including its APIs, features, defaults and behavior. The
+   * default is the latest release.
+   *
+   * @param release the release
+   * @return these options
+   */
+  public KlammOptions kafkaVersion(String release) {
+    return add("kafka-version", release);
+  }
+
+  /**
+   * Toggles a behavior of older Kafka releases: {@code NAME}, {@code NAME=on} or {@code NAME=off}.
+   *
+   * @param rule the rule
+   * @return these options
+   */
+  public KlammOptions legacyBehavior(String rule) {
+    return add("legacy-behavior", rule);
+  }
+
+  /**
+   * Sets the rack of each broker, in order.
+   *
+   * @param racks the racks
+   * @return these options
+   */
+  public KlammOptions racks(String... racks) {
+    return add("racks", String.join(",", racks));
+  }
+
+  /**
+   * Loads a Kafka {@code server.properties} file. The other options override it.
+   *
+   * @param file the file
+   * @return these options
+   */
+  public KlammOptions properties(Path file) {
+    return add("properties", file);
+  }
+
+  /**
+   * Sets the first broker's ID. The others are numbered consecutively. The default is 1.
+   *
+   * @param id the id
+   * @return these options
+   */
+  public KlammOptions firstBrokerId(int id) {
+    return add("first-broker-id", id);
+  }
+
+  /**
+   * Sets the first broker's port. The other brokers use the following ports. The default is 0, which picks free
+   * ports.
+   *
+   * @param first the first
    * @return these options
    */
   public KlammOptions port(int first) {
@@ -337,10 +203,10 @@ public final class KlammOptions {
   }
 
   /**
-   * Sets the host advertised to clients, for example for a service in a container. The default is
-   * the listen address.
+   * Sets the host that brokers advertise to clients, for example for a service in a container. The default is the
+   * listen address.
    *
-   * @param host the name or address
+   * @param host the host
    * @return these options
    */
   public KlammOptions advertise(String host) {
@@ -348,19 +214,42 @@ public final class KlammOptions {
   }
 
   /**
-   * Stores the logs in a directory, in Kafka's layout. By default they are kept in memory.
+   * Adds a user with a password, and makes authentication mandatory. The security protocol is {@code sasl_plaintext},
+   * unless {@link #secure} sets another. The cluster returns the matching client configuration.
    *
-   * @param folder the path
+   * @param name the name
+   * @param password the password
    * @return these options
    */
-  public KlammOptions dataDir(Path folder) {
-    return add("data-dir", folder);
+  public KlammOptions user(String name, String password) {
+    return add("user", name + ":" + password);
   }
 
   /**
-   * Writes a recording for {@code klamm replay}.
+   * Sets the security protocol: {@code ssl}, {@code sasl_plaintext} or {@code sasl_ssl}. klamm generates the
+   * certificates.
    *
-   * @param file the path
+   * @param protocol the protocol
+   * @return these options
+   */
+  public KlammOptions secure(String protocol) {
+    return add("secure", protocol);
+  }
+
+  /**
+   * Stores the logs in a directory, in Kafka's layout. By default, they are kept in memory.
+   *
+   * @param directory the directory
+   * @return these options
+   */
+  public KlammOptions dataDir(Path directory) {
+    return add("data-dir", directory);
+  }
+
+  /**
+   * Writes a recording to a file, for {@code klamm replay}.
+   *
+   * @param file the file
    * @return these options
    */
   public KlammOptions record(Path file) {
@@ -368,9 +257,9 @@ public final class KlammOptions {
   }
 
   /**
-   * Writes a trace for {@code klamm trace}.
+   * Writes a trace to a file, for {@code klamm trace}.
    *
-   * @param file the path
+   * @param file the file
    * @return these options
    */
   public KlammOptions traceFile(Path file) {
@@ -378,10 +267,10 @@ public final class KlammOptions {
   }
 
   /**
-   * Runs a fault-injection proxy in front of an existing Kafka cluster. Can be combined only with
-   * {@link #port}, {@link #host} and {@link #advertise}.
+   * Runs a fault-injection proxy in front of the existing Kafka cluster with these bootstrap servers. It can be
+   * combined only with {@link #port}, {@link #host} and {@link #advertise}.
    *
-   * @param bootstrapServers the upstream cluster's {@code bootstrap.servers}
+   * @param bootstrapServers the bootstrap servers
    * @return these options
    */
   public KlammOptions upstream(String bootstrapServers) {
@@ -389,18 +278,142 @@ public final class KlammOptions {
   }
 
   /**
-   * Passes arguments to {@code klamm serve} unchanged.
+   * Starts the Kafka services of a Docker Compose file, without Docker: their brokers, settings and topics. They
+   * listen on free ports, unless {@link #publishedPorts} is set.
    *
-   * @param args such as {@code --max-memory=1G}
+   * @param file the file
    * @return these options
    */
-  public KlammOptions args(String... args) {
-    arguments.addAll(List.of(args));
-    return this;
+  public KlammOptions compose(Path file) {
+    return add("compose", file);
   }
+
+  /**
+   * Adds a listener to every broker: {@code NAME=HOST:PORT}, or {@code NAME=HOST:PORT@HOST[:PORT]} to advertise
+   * another address. Port 0 picks free ports. The cluster returns the addresses of its listeners.
+   *
+   * @param spec the spec
+   * @return these options
+   */
+  public KlammOptions listener(String spec) {
+    return add("listener", spec);
+  }
+
+  /**
+   * Starts a Schema Registry on a free port. The cluster returns its URL.
+   *
+   * @return these options
+   */
+  public KlammOptions schemaRegistry() {
+    return args("--schema-registry=0");
+  }
+
+  /**
+   * Starts a Schema Registry, and registers the {@code .avsc}, {@code .proto} and {@code .json} files in a directory
+   * at startup and after each reset.
+   *
+   * @param directory the directory
+   * @return these options
+   */
+  public KlammOptions schemas(Path directory) {
+    return add("schemas", directory);
+  }
+
+  /**
+   * Loads a file's records into a topic at startup and after each reset. The file has plain lines, or the JSON of
+   * {@code klamm consume --json}. {@code orders:values} or {@code orders:dump} as the topic states the format.
+   *
+   * @param topic the topic
+   * @param file the file
+   * @return these options
+   */
+  public KlammOptions records(String topic, Path file) {
+    return add("records", topic + "=" + file);
+  }
+
+  /**
+   * Shortens the clients' waits for pending fetches, heartbeats and members that were never closed, which can hide
+   * bugs that depend on them. {@code KLAMM_FAST} overrides this, and explorations ignore it.
+   *
+   * @return these options
+   */
+  public KlammOptions fast() {
+    return args("--fast");
+  }
+
+  /**
+   * Takes the brokers, settings and topics from the header of a scenario, which is a file or the id of an included
+   * one. The cluster can then play its steps.
+   *
+   * @param file the file
+   * @return these options
+   */
+  public KlammOptions scenario(String file) {
+    return add("scenario", file);
+  }
+
+  /**
+   * Selects a variant of {@link #scenario}. The default is its first.
+   *
+   * @param name the name
+   * @return these options
+   */
+  public KlammOptions variant(String name) {
+    return add("variant", name);
+  }
+
+  /**
+   * Makes the first brokers the controllers too, so that a crash ends both roles. Up to five brokers are voters,
+   * unless {@link #controllers} sets their number.
+   *
+   * @return these options
+   */
+  public KlammOptions combined() {
+    return args("--combined");
+  }
+
+  /**
+   * Sets the brokers' IDs, and with them the number of brokers.
+   *
+   * @param ids the ids
+   * @return these options
+   */
+  public KlammOptions brokerIds(int... ids) {
+    return add("broker-ids", commaSeparated(ids));
+  }
+
+  /**
+   * Renames the only topic of {@link #scenario}. If it has several topics, pass {@code OLD=NEW,OLD=NEW}.
+   *
+   * @param name the name
+   * @return these options
+   */
+  public KlammOptions renameTopic(String name) {
+    return add("rename-topic", name);
+  }
+
+  /**
+   * Renames the only group of {@link #scenario}.
+   *
+   * @param name the name
+   * @return these options
+   */
+  public KlammOptions renameGroup(String name) {
+    return add("rename-group", name);
+  }
+
+  // End of the generated methods.
 
   List<String> arguments() {
     return List.copyOf(arguments);
+  }
+
+  private static String commaSeparated(int... values) {
+    List<String> texts = new ArrayList<>();
+    for (int value : values) {
+      texts.add(Integer.toString(value));
+    }
+    return String.join(",", texts);
   }
 
   private KlammOptions add(String name, Object value) {

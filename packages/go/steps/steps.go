@@ -1638,7 +1638,7 @@ func (l *ExpectAlwaysStep) hold(lines []expected.Expectation) {
 
 // Load: Starts producing at a fixed rate in the background while the following steps run. Each record is sent in its own batch,
 // outside any transaction. The load pauses while 100 records are pending. The report summarizes its results in one line per step.
-// Repeat the step to change the rate. The load must end before settle.
+// Repeat the step to change the rate.
 //
 //   - producer: a name
 func Load(producer string) *LoadStep {
@@ -3591,7 +3591,7 @@ func (l *FaultStep) TransactionalID(value string) *FaultStep {
 	return l
 }
 
-// Disk: Injects a disk fault on a node until it is healed. Specify exactly one of full, error, slow, lost and rot.
+// Disk: Injects a disk fault on a node until it is healed. Specify exactly one of full, error, slow, lost, rot and capacity.
 //
 //   - node: a node id
 func Disk(node int) *DiskStep {

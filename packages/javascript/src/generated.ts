@@ -1329,7 +1329,7 @@ export abstract class Steps<T> {
    * Starts producing at a fixed rate in the background while the following steps run. Each
    * record is sent in its own batch, outside any transaction. The load pauses while 100 records
    * are pending. The report summarizes its results in one line per step. Repeat the step to
-   * change the rate. The load must end before `settle`.
+   * change the rate.
    */
   load(producer: string, options?: StepsLoad): T {
     return this.line("load", [producer, options]);
@@ -1928,7 +1928,7 @@ export abstract class Steps<T> {
 
   /**
    * Injects a disk fault on a node until it is healed. Specify exactly one of `full`, `error`,
-   * `slow`, `lost` and `rot`.
+   * `slow`, `lost`, `rot` and `capacity`.
    *
    * @param node a node id
    */

@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use super::topic::NO_EFFECT;
 use super::{ConfigKey, DIFFERENT_DEFAULTS, Scope, TOPIC_KEYS, UNUSED_KEYS, Valid, broker_keys};
 
-/// The public keys that the page describes, because Kafka's documentation may not predict their effect.
+/// The public keys that the page describes, because Kafka's documentation may not predict their
+/// effect.
 const NOTED_KEYS: &[&str] = &[
     "controller.listener.names",
     "cordoned.log.dirs",

@@ -1121,7 +1121,7 @@ class Steps(ABC, Generic[T]):
         """Starts producing at a fixed rate in the background while the following steps run. Each
         record is sent in its own batch, outside any transaction. The load pauses while 100
         records are pending. The report summarizes its results in one line per step. Repeat the
-        step to change the rate. The load must end before `settle`.
+        step to change the rate.
 
         to: the partition; optional if the scenario has only one
         topic: send to each partition of this topic in turn, instead of `to`
@@ -2567,7 +2567,7 @@ class Steps(ABC, Generic[T]):
         capacity: int | None = None,
     ) -> T:
         """Injects a disk fault on a node until it is healed. Specify exactly one of `full`,
-        `error`, `slow`, `lost` and `rot`.
+        `error`, `slow`, `lost`, `rot` and `capacity`.
 
         node: a node id
         full: fail writes because the disk is full

@@ -350,7 +350,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             ),
         ],
         doc: "Injects a disk fault on a node until it is healed. Specify exactly one of `full`, \
-             `error`, `slow`, `lost` and `rot`.",
+             `error`, `slow`, `lost`, `rot` and `capacity`.",
         example: "disk 1 full=#true as=full\nproducer q acks=1\nproduce q a error=KAFKA_STORAGE_ERROR",
         ..DEFAULTS
     },

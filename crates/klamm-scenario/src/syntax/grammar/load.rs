@@ -27,7 +27,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         doc: "Starts producing at a fixed rate in the background while the following steps run. Each \
              record is sent in its own batch, outside any transaction. The load pauses while 100 \
              records are pending. The report summarizes its results in one line per step. Repeat the \
-             step to change the rate. The load must end before `settle`.",
+             step to change the rate.",
         example: "producer steady retries=1000\nload steady every=50ms\nadvance 10s\nend-load steady\nexpect { load steady at-least=190 failed=0 lost=0; }",
         ..DEFAULTS
     },

@@ -8,7 +8,8 @@ use super::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 /// The number of keywords from which a property that they share is described only once.
 const MIN_SHARED: usize = 5;
 
-/// The number of repeated properties from which a keyword refers to the earlier keyword that describes them.
+/// The number of repeated properties from which a keyword refers to the earlier keyword that
+/// describes them.
 const MIN_REPEATED: usize = 4;
 
 /// Returns the reference of all keywords, as Markdown.

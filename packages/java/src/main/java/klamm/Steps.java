@@ -536,7 +536,7 @@ public final class Steps {
   /**
    * Starts producing at a fixed rate in the background while the following steps run. Each record is sent in its own
    * batch, outside any transaction. The load pauses while 100 records are pending. The report summarizes its results
-   * in one line per step. Repeat the step to change the rate. The load must end before {@code settle}.
+   * in one line per step. Repeat the step to change the rate.
    *
    * @param producer a name
    * @return the line
@@ -1352,7 +1352,7 @@ public final class Steps {
 
   /**
    * Injects a disk fault on a node until it is healed. Specify exactly one of {@code full}, {@code error}, {@code
-   * slow}, {@code lost} and {@code rot}.
+   * slow}, {@code lost}, {@code rot} and {@code capacity}.
    *
    * @param node a node id
    * @return the line

@@ -5,6 +5,7 @@ use klamm_common::TopicPartition;
 use klamm_common::state::{GroupState, GroupType};
 use klamm_common::trace::phrases::{List, count};
 use klamm_sorted::SortedSet;
+use klamm_wire::StrBytes;
 
 use super::client::Client;
 use super::{Explainer, Fact};
@@ -23,13 +24,32 @@ impl Explainer<'_> {
                 self.explain_empty_assignment(key, &group);
             }
         }
-        let fetches = self.fetches_of(client);
-        for (at, fetch) in &fetches {
+        for (at, fetch) in &self.fetches_of(client) {
             if client.connections.get(&fetch.connection).is_some_and(|connection| connection.reads_committed)
             {
                 self.explain_aborted_records(client, at);
             }
         }
+        self.explain_start_at_end(client);
+    }
+
+    /// Explains the first member of a group that has started after the records of a partition.
+    pub(super) fn explain_idle_group(&mut self, group: &StrBytes) {
+        let GroupLookup::Found(details) = self.world.look_up_group(group) else { return };
+        for id in details.view.members.keys() {
+            let key = MemberKey { group: group.clone(), id: id.clone() };
+            let Some(member) = self.world.client_table().member(&key) else { continue };
+            let Some(client) = self.find_client(&member.identity.client_id, Some(group)) else { continue };
+            let reasons = self.draft(|draft| draft.explain_start_at_end(&client));
+            if !reasons.is_empty() {
+                return self.reasons.extend(reasons);
+            }
+        }
+    }
+
+    /// Explains a consumer that has received no record, because it has skipped them all.
+    fn explain_start_at_end(&mut self, client: &Client<'_>) {
+        let fetches = self.fetches_of(client);
         if fetches.iter().any(|(_, fetch)| fetch.first_received.is_some()) {
             return;
         }

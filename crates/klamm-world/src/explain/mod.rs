@@ -159,7 +159,12 @@ impl World {
             Question::Consume { partition, offset, read_committed } => {
                 explainer.consume(partition, *offset, *read_committed)?;
             }
-            Question::Group(group) => explainer.group(group)?,
+            Question::Group(group) => {
+                explainer.group(group)?;
+                if !explainer.has_trouble() {
+                    explainer.explain_idle_group(group);
+                }
+            }
             Question::Transaction(id) => explainer.transaction(id)?,
             Question::Retention { partition, offset, replica } => {
                 explainer.retention(partition, *offset, *replica)?

@@ -176,6 +176,19 @@ Unless the producer commits or aborts it, the coordinator (broker 3) will abort 
 }
 
 #[test]
+fn stable_group_names_a_member_that_started_after_all_records() {
+    let mut session = session_after(
+        "create-topic t\nproducer p\nconsumer c group=g\nproduce p count=3 to=t-0\nsubscribe c t\npoll c within=9s",
+    );
+    let group = Question::Group("g".into());
+    let cause = "Client c has received no record, because it started at offset 3 of t-0";
+    let explanation = explanation_of(&mut session, &group);
+    assert!(explanation.contains(cause), "{explanation}");
+    run_steps(&mut session, "produce p a to=t-0\npoll c at-least=1");
+    assert!(!explanation_of(&mut session, &group).contains(cause));
+}
+
+#[test]
 fn classic_rebalance_waits_for_unresponsive_member() {
     let mut session = session_after(
         "create-topic t replicas=\"1,2,3\"\nconsumer a group=g session-timeout=10s heartbeat=1s\nconsumer b group=g\nsubscribe a t\n\

@@ -54,14 +54,14 @@ struct Arguments {
     sim: bool,
     /// Compare the instruction counts of a start and of requests with the last release, and fail
     /// if one has grown by more than its noise. Needs valgrind.
-    #[arg(long, conflicts_with_all = ["only", "parts", "sim"])]
+    #[arg(long, conflicts_with_all = ["only", "parts", "sim", "write"])]
     instructions: bool,
     /// The git revision that `--instructions` compares with.
     #[arg(long, value_name = "REVISION", default_value = baseline::LAST_RELEASE, requires = "instructions")]
     baseline: String,
     /// Existing binaries for `--instructions` to compare.
     #[arg(long, num_args = 2, value_names = ["CURRENT", "BASELINE"], action = clap::ArgAction::Set)]
-    #[arg(requires = "instructions", conflicts_with = "write")]
+    #[arg(requires = "instructions")]
     binaries: Vec<PathBuf>,
     /// Analyze the cases where klamm is not the fastest.
     #[arg(long, conflicts_with_all = ["parts", "sim", "instructions", "write"])]
@@ -160,9 +160,6 @@ fn compare_instructions(arguments: &Arguments, root: &Path, klamm: PathBuf) -> R
     };
     let comparison =
         instructions::Comparison::measure(&current, &baseline, &arguments.baseline, arguments.rounds)?;
-    if arguments.write {
-        write(&root.join("docs/reference/performance.md"), "--instructions --write", &comparison.table())?;
-    }
     println!("{}", comparison.table());
     comparison.check()
 }

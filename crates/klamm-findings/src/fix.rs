@@ -61,6 +61,7 @@ fixes! {
     IdempotencePython "create the producer with enable_idempotence=True and acks='all'",
     OneRequestInFlight "set max.in.flight.requests.per.connection=1",
     CheckSends "wait for the result of every send, and send a failed record again",
+    HandleRejection "wait for the result of every send, and handle a record that the broker rejects",
     ResendInOrder "send a failed record again before you send later ones",
     FlushOrExistingPartition "flush the producer before it exits, or use a partition that exists",
     RecordSize "send smaller records, or increase the topic's max.message.bytes",

@@ -108,7 +108,7 @@ impl Unwritten<'_> {
                 | ErrorCode::InvalidTimestamp
                 | ErrorCode::MessageTooLarge
                 | ErrorCode::RecordListTooLarge,
-            ) => false,
+            ) => return attempt.fault.is_some().then_some(Fix::HandleRejection),
             Some(error) if !error.is_retriable() => attempt.fault.is_some(),
             Some(_) if self.has_disconnected => self.tries == 1,
             _ => self.has_moved_on && !self.has_disconnected,

@@ -204,14 +204,14 @@ fn retry_of_a_rejected_record_can_differ_only_in_tracing_headers() {
 }
 
 #[test]
-fn record_that_the_broker_calls_invalid_gets_no_advice_to_retry() {
+fn record_that_the_broker_calls_invalid_must_be_handled_instead_of_retried() {
     let mut cluster = Harness::new();
     let shop = cluster.connect("shop", 1);
     cluster.on_next(ApiKey::Produce, RequestAction::Error(ErrorCode::InvalidRecord));
     cluster.produce(shop, -1, &["a"]);
     cluster.disconnect(shop);
     let [finding] = cluster.expect([(RecordNotRetried, Warning)]);
-    assert!(!finding.fix.contains("again"), "{}", finding.fix);
+    assert_eq!(finding.fix, "wait for the result of every send, and handle a record that the broker rejects");
 }
 
 #[test]

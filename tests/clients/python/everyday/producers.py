@@ -189,10 +189,23 @@ def first_batch_overtaken(fixed):
     "wait for the result of every send, and send a failed record again",
 )
 def ignored_send_error(fixed):
-    steps("fault Produce nth=1 error=INVALID_RECORD")
+    steps("fault Produce nth=1 error=UNKNOWN_SERVER_ERROR")
     if try_send("orders", [b"tea"], seconds=DEADLINE) == 0 and fixed:
         send("orders", [b"tea"])
     expect(stored("orders"), ["tea"])
+
+
+@case(
+    "--topic orders:1",
+    "record-not-retried",
+    ["no retry arrived"],
+    "wait for the result of every send, and handle a record that the broker rejects",
+)
+def ignored_rejection(fixed):
+    steps("fault Produce nth=1 error=INVALID_RECORD")
+    was_rejected = try_send("orders", [b"tea"], seconds=DEADLINE) == 0
+    reported = ["tea"] if was_rejected and fixed else []
+    expect(stored("orders") + reported, ["tea"])
 
 
 @case(REPLICATED, "record-lost", ["acks=1"], "set acks=all and enable.idempotence=true")

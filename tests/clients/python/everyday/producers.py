@@ -200,6 +200,7 @@ def ignored_send_error(fixed):
     "record-not-retried",
     ["no retry arrived"],
     "wait for the result of every send, and handle a record that the broker rejects",
+    remaining=["record-not-retried"],
 )
 def ignored_rejection(fixed):
     steps("fault Produce nth=1 error=INVALID_RECORD")

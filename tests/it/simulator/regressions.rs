@@ -182,6 +182,16 @@ fn transaction_deleted_by_unregistered_leader_stays_open() {
 }
 
 #[test]
+fn truncated_marker_does_not_end_a_transaction_when_its_offset_is_deleted() {
+    run_without_violation(include_str!("plans/truncated-marker-below-log-start.kdl"));
+}
+
+#[test]
+fn one_run_of_retention_may_delete_by_size_and_by_time() {
+    assert_passes_without_exemption(include_str!("plans/retention-by-size-and-time.kdl"));
+}
+
+#[test]
 fn follower_may_have_records_that_a_stale_leader_deleted() {
     assert_passes_with(
         Exemption::RemovedByStaleLeader,

@@ -31,10 +31,19 @@ pub(crate) fn advanced(
         return;
     }
     let Retention { deletes, ms, bytes } = partition.retention;
-    let mut deleted = replica.log.range(from, to).iter().filter(|entry| entry.last < to);
-    let is_old = ms >= 0 && deleted.all(|entry| wall_ms.saturating_sub(entry.time) > ms);
-    let left: i64 = replica.log.range(to, i64::MAX).iter().map(|entry| i64::from(entry.size)).sum();
-    if !deletes || !is_old && (bytes < 0 || left < bytes) {
+    let size_from = |offset| -> i64 {
+        replica.log.range(offset, i64::MAX).iter().map(|entry| i64::from(entry.size)).sum()
+    };
+    let leaves_enough = |left: i64| bytes >= 0 && left >= bytes;
+    // One run of retention can delete some segments for their size, and further ones for their age.
+    let mut remaining = size_from(from);
+    let mut is_rest_old = ms >= 0;
+    for entry in replica.log.range(from, to).iter().filter(|entry| entry.last < to) {
+        remaining -= i64::from(entry.size);
+        is_rest_old &= leaves_enough(remaining) || wall_ms.saturating_sub(entry.time) > ms;
+    }
+    let left = size_from(to);
+    if !deletes || !(is_rest_old || leaves_enough(left)) {
         if deletes && ms >= 0 && replica.view.compacted {
             return report.exempt(Exemption::CompactedSegmentAge, &partition.name);
         }

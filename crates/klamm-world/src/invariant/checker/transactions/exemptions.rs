@@ -277,6 +277,8 @@ impl Transactions {
                     self.tags.uncounted(tag);
                     partition.txns.deleted_open.entry(observed.producer_id).or_insert(*base);
                 }
+                // The committed log has another batch at this offset.
+                Content::Marker(_) if *base < partition.txns.applied => {}
                 Content::Marker(_) => {
                     partition.txns.deleted_open.remove(&observed.producer_id);
                     if let Some(tag) =

@@ -44,6 +44,8 @@ pub struct AttachedBackend {
     server: Arc<Server>,
     sockets: Sockets,
     admin_clients: AdminClients,
+    /// The incarnation of each broker at the time when `sockets` last used it.
+    incarnations: SortedMap<NodeId, u32>,
     /// The cluster's fault ids, keyed by the ids that the runner expected. They differ if others
     /// injected faults in between.
     faults: SortedMap<FaultId, FaultId>,
@@ -108,6 +110,7 @@ impl AttachedBackend {
         Self {
             sockets: sockets(&server),
             admin_clients: AdminClients::default(),
+            incarnations: SortedMap::new(),
             server,
             faults: SortedMap::new(),
             sasl_clients: SortedSet::new(),
@@ -188,6 +191,19 @@ impl AttachedBackend {
         self.sockets.poll() | self.admin_clients.poll()
     }
 
+    /// Closes the connections to a broker that has restarted. The server closes them too, but a
+    /// restart can be complete before it has done so.
+    fn close_stale_connections(&mut self, broker: NodeId) {
+        let Some(current) = self.server.inspect(|world| world.incarnation(broker)) else {
+            // A connection that is opened now can only reach the next incarnation.
+            self.incarnations.remove(&broker);
+            return;
+        };
+        if self.incarnations.insert(broker, current).is_some_and(|last| last != current) {
+            self.sockets.close_all(broker);
+        }
+    }
+
     fn actual_id(&self, id: FaultId) -> FaultId {
         self.faults.get(&id).copied().unwrap_or(id)
     }
@@ -204,6 +220,7 @@ impl Transport for AttachedBackend {
     }
 
     fn send(&mut self, client: u32, broker: NodeId, key: ApiKey, version: i16, request: Request) -> Ticket {
+        self.close_stale_connections(broker);
         let server = &self.server;
         if self.admin_clients.contains(client) {
             let ticket = self.sockets.ticket();
@@ -229,6 +246,7 @@ impl Transport for AttachedBackend {
     }
 
     fn connection(&mut self, client: u32, broker: NodeId) -> Option<u64> {
+        self.close_stale_connections(broker);
         self.sockets.connection(client, broker).or_else(|| self.admin_clients.connection(client, broker))
     }
 
@@ -301,6 +319,7 @@ impl Backend for AttachedBackend {
     fn disconnect_all(&mut self) {
         self.sockets = sockets(&self.server);
         self.admin_clients = AdminClients::default();
+        self.incarnations.clear();
         self.faults.clear();
         self.sasl_clients.clear();
         self.skipped = Duration::ZERO;

@@ -242,6 +242,16 @@ impl Sockets {
         }
     }
 
+    /// Closes every connection to a broker, after reading the responses that have arrived.
+    pub(crate) fn close_all(&mut self, broker: NodeId) {
+        self.poll();
+        let connections = self.connections.keys().filter(|(_, to)| *to == broker);
+        let clients: Vec<u32> = connections.map(|(client, _)| *client).collect();
+        for client in clients {
+            self.close(client, broker);
+        }
+    }
+
     pub(crate) fn close(&mut self, client: u32, broker: NodeId) {
         let Some(connection) = self.connections.remove(&(client, broker)) else { return };
         // Send an RST. A broker that still owes a response would treat a FIN as a half-close and

@@ -175,7 +175,8 @@ impl World {
     }
 
     /// Returns a node's incarnation, or `None` if it is down.
-    pub(super) fn incarnation(&self, node: NodeId) -> Option<u32> {
+    #[doc(hidden)]
+    pub fn incarnation(&self, node: NodeId) -> Option<u32> {
         let slot = &self.slots[self.slot(node)?];
         slot.node.is_some().then_some(slot.incarnation)
     }

@@ -64,11 +64,17 @@ pub(super) fn routes() -> Vec<Route> {
             let events = follow.then(|| server.trace());
             let (mut timeline, first) = server.inspect(|world| Timeline::attach_to(world, selection));
             let initial = line(first, &instance, network.as_mut());
+            let mut last_poll_at: Option<Timestamp> = None;
             let render_line = move |event| {
                 match event {
                     Some(event) => timeline.on_events([event]),
                     None => {
-                        let entry = server.inspect(|world| timeline.poll_entry(world))?;
+                        let entry = server.inspect(|world| {
+                            // The time stands still if the clock is paused, or all nodes are down.
+                            let stands_still = last_poll_at.replace(world.now()) == Some(world.now());
+                            let due = timeline.poll_entry(world);
+                            if stands_still && due.is_none() { timeline.flush_events(world) } else { due }
+                        })?;
                         return Some(line(entry, &instance, network.as_mut()));
                     }
                 }

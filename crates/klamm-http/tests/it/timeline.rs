@@ -36,6 +36,20 @@ fn timeline_streams_an_entry_for_each_change() {
 }
 
 #[test]
+fn timeline_streams_events_while_the_time_stands_still() {
+    let (control, _server) = open();
+    let at = control.address();
+    request_json(at, "POST /v1/clock/pause", "");
+    let stream = http::start_request(at, "GET /v1/timeline?follow=true", "", b"").unwrap();
+    let mut lines = BufReader::new(stream).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("Initial state")));
+    for node in [1, 2] {
+        request_json(at, "POST /v1/steps", &format!("crash {node}"));
+        assert!(lines.any(|line| line.contains(&format!("Node {node} crashed"))));
+    }
+}
+
+#[test]
 fn root_serves_web_ui_restricted_to_same_origin() {
     let (control, _server) = open();
     let (head, body) = get(control.address(), "/");

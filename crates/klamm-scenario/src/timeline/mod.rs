@@ -171,6 +171,12 @@ impl Timeline {
         if is_due { self.flush(world) } else { None }
     }
 
+    /// Returns an entry at once if an event is waiting for one. Call it while the world's time
+    /// stands still, because no entry becomes due then.
+    pub fn flush_events(&mut self, world: &World) -> Option<TimelineEntry> {
+        if self.headline.is_some() { self.flush(world) } else { None }
+    }
+
     /// Returns the final entry, with any pending activity before `text`.
     pub fn finish(&mut self, world: &World, text: &str) -> TimelineEntry {
         let text = match self.pending_summary() {

@@ -67,6 +67,9 @@ fn metadata_survives_changing_controller_count() {
             klamm(&serve, &["produce", "orders"], &format!("{value}\n"));
             klamm(&serve, &["topics", "create", &format!("more-{run}:1:3")], "");
             expected.push(value);
+            // As in Kafka, a log becomes a stray if its broker is killed before it has stored the
+            // topic ID. An acknowledged record shows that all replicas are past that point.
+            klamm(&serve, &["produce", &format!("more-{run}")], "first\n");
             // A broker learns about a new topic slightly later.
             let topics = || klamm(&serve, &["topics"], "").lines().skip(1).count();
             let all = wait_until(TIMEOUT, || (topics() == run + 2).then_some(()));

@@ -183,7 +183,10 @@ fn transaction_deleted_by_unregistered_leader_stays_open() {
 
 #[test]
 fn truncated_marker_does_not_end_a_transaction_when_its_offset_is_deleted() {
-    run_without_violation(include_str!("plans/truncated-marker-below-log-start.kdl"));
+    assert_passes_with(
+        Exemption::DeletedTransactionStart,
+        include_str!("plans/truncated-marker-below-log-start.kdl"),
+    );
 }
 
 #[test]

@@ -17,6 +17,8 @@ const TOPIC: &str = "counted";
 const TIMES: (usize, usize) = (300, 1_500);
 /// The least noise that is assumed, since a few counts can be equal by chance.
 const MIN_NOISE_PERCENT: u64 = 1;
+/// With fewer rounds, the ranges understate the noise, and a binary can fail against itself.
+const MIN_ROUNDS: u32 = 5;
 const SEQUENTIAL: Shape = Shape { value: 1024, records: 1, acks: -1, window: 1 };
 
 /// The workloads. Records come from one client, transactions from six producers and
@@ -92,7 +94,10 @@ pub(crate) struct Comparison {
 impl Comparison {
     /// Counts with both binaries in turn.
     pub(crate) fn measure(current: &Path, baseline: &Path, revision: &str, rounds: u32) -> Result<Self> {
-        ensure!(rounds >= 2, "--rounds is {rounds}, but the noise of a count needs at least 2");
+        ensure!(
+            rounds >= MIN_ROUNDS,
+            "--rounds is {rounds}, but the noise of a count needs at least {MIN_ROUNDS}"
+        );
         let mut rows: Vec<Row> = Vec::new();
         for _ in 0..rounds {
             let (now, before) = (count(current)?, count(baseline)?);
@@ -177,6 +182,12 @@ mod tests {
         assert!(check([1040, 1050, 1045], [1000, 1030, 970]).is_ok());
         assert!(check([1005; 3], [1000; 3]).is_ok());
         assert!(check([500; 3], [1000; 3]).is_ok());
+    }
+
+    #[test]
+    fn too_few_rounds_are_rejected() {
+        let error = Comparison::measure(Path::new("a"), Path::new("b"), "abc", 2).err().unwrap();
+        assert!(error.to_string().contains("needs at least 5"), "{error}");
     }
 
     #[test]

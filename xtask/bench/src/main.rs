@@ -44,7 +44,7 @@ struct Arguments {
     #[arg(long, value_enum, value_delimiter = ',', conflicts_with = "write")]
     parts: Vec<Part>,
     /// Number of times to start and measure each target.
-    #[arg(long, default_value_t = 3)]
+    #[arg(long, default_value_t = 3, default_value_if("instructions", "true", "5"))]
     rounds: u32,
     /// Use a tenth of the load, as a smoke test.
     #[arg(long, conflicts_with = "write")]

@@ -171,7 +171,7 @@ impl Timeline {
         if is_due { self.flush(world) } else { None }
     }
 
-    /// Returns an entry at once if an event is waiting for one. Call it while the world's time
+    /// Returns the pending events as an entry, even if none is due. Call it while the time
     /// stands still, because no entry becomes due then.
     pub fn flush_events(&mut self, world: &World) -> Option<TimelineEntry> {
         if self.headline.is_some() { self.flush(world) } else { None }

@@ -28,6 +28,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
+          # The compatibility tests read the releases from the history.
+          fetch-depth: 0
           persist-credentials: false
       - name: Prepare the container
         run: |

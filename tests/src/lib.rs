@@ -16,6 +16,7 @@ pub mod packages;
 pub mod ports;
 pub mod probe;
 pub mod process;
+pub mod releases;
 pub mod serve;
 pub mod studio;
 pub mod toolchain;

@@ -7,7 +7,6 @@ mod clients;
 mod codegen;
 mod conformance;
 mod kafka;
-mod public_api;
 mod release;
 mod scenarios;
 mod site;

@@ -17,9 +17,8 @@ const TERMS: &[(&[&str], &str)] = &[
     (&["upkeep"], "maintenance"),
 ];
 
-/// The tests of released versions, which must not be edited, and the files that list old words.
-const EXEMPT: [&str; 3] =
-    ["tests/compatibility/", "crates/klamm-common/src/trace/former_line.rs", "xtask/src/terminology.rs"];
+/// The files that list old words.
+const EXEMPT: [&str; 2] = ["crates/klamm-common/src/trace/former_line.rs", "xtask/src/terminology.rs"];
 
 /// Checks the identifiers, comments and literals of a source file.
 pub(crate) fn check_source(name: &str, text: &str, violations: &mut Vec<String>) {
@@ -83,7 +82,7 @@ mod tests {
         let text =
             "struct FrontDoor;\nconst MAX_PATIENCE: u8 = 1;\n// A 5\" log, made anew.\nfn amend_indoors() {}";
         assert_eq!(found(check_source, "a.rs", text), ["1 Door", "2 PATIENCE", "3 anew"]);
-        assert_eq!(found(check_source, "tests/compatibility/a.rs", text), [""; 0]);
+        assert_eq!(found(check_source, "xtask/src/terminology.rs", text), [""; 0]);
     }
 
     #[test]

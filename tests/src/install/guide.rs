@@ -5,7 +5,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::page::{self, Instruction};
+use super::page::{self, Docs, Instruction};
 use super::project::Project;
 use super::recipes::{self, Recipes};
 use crate::process;
@@ -31,6 +31,14 @@ pub struct Guide {
     recipes: Option<Recipes>,
     /// The commands that check the types of the project.
     type_check: &'static [&'static str],
+}
+
+/// What a guide runs and checks, in one version of the documentation.
+#[derive(Debug, PartialEq, Eq)]
+struct Contents {
+    instructions: Vec<Instruction>,
+    /// The source file with the recipes.
+    recipes: Option<String>,
 }
 
 const RUST: Guide = Guide {
@@ -169,13 +177,51 @@ impl Guide {
         self.follow_in(&mut Project::new(self.name, binary)?).context(self.page)
     }
 
+    /// Follows a release's version of the page, unless it has today's instructions and recipes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a command fails, or does not print what the page shows.
+    pub fn follow_released(&self, released: &Docs, binary: &Path) -> Result<()> {
+        if !released.has(self.page) {
+            return Ok(());
+        }
+        let contents = self.contents(released)?;
+        if contents == self.contents(&Docs::current())? {
+            return Ok(());
+        }
+        let mut project = Project::new(self.name, Some(binary))?;
+        self.run(&mut project, &contents)?;
+        if contents.recipes.is_some() && self.type_check.is_empty() {
+            // This compiles the recipes.
+            project.run(self.test)?;
+        }
+        Ok(())
+    }
+
+    fn contents(&self, docs: &Docs) -> Result<Contents> {
+        let instructions = page::instructions(&docs.read(self.page)?)?;
+        Ok(Contents { instructions, recipes: self.recipes.map(|recipes| recipes.source(docs)).transpose()? })
+    }
+
     fn follow_in(&self, project: &mut Project<'_>) -> Result<()> {
-        let instructions = page::instructions(&page::read(self.page)?)?;
-        ensure!(instructions.contains(&Instruction::Run(self.test.to_owned())), "no `{}` command", self.test);
+        let contents = self.contents(&Docs::current())?;
+        let outputs = self.run(project, &contents)?;
+        ensure!(!outputs.is_empty(), "no `{}` command", self.test);
+        for output in outputs {
+            let has_passed = output.contains(self.passed);
+            ensure!(has_passed, "`{}` did not pass the example:\n{}", self.test, process::tail(&output));
+        }
+        self.check_example_can_fail(project, &contents.instructions)
+    }
+
+    /// Runs the instructions and the type check. Returns the output of each run of the example.
+    fn run(&self, project: &mut Project<'_>, contents: &Contents) -> Result<Vec<String>> {
+        let mut test_outputs = Vec::new();
         self.init.iter().try_for_each(|command| project.run(command).map(drop))?;
         let mut output = String::new();
         let mut has_example = false;
-        for instruction in &instructions {
+        for instruction in &contents.instructions {
             match instruction {
                 Instruction::Save { file, code } => {
                     project.save(file, code)?;
@@ -185,8 +231,9 @@ impl Guide {
                 Instruction::Run(command) if command == "cargo test" && !has_example => {}
                 Instruction::Run(command) => {
                     output = project.run(command)?;
-                    let has_passed = command != self.test || output.contains(self.passed);
-                    ensure!(has_passed, "`{command}` did not pass the example:\n{}", process::tail(&output));
+                    if command == self.test {
+                        test_outputs.push(output.clone());
+                    }
                 }
                 Instruction::Compare(shown) => {
                     // A code block does not show the blank lines that end an output.
@@ -195,11 +242,11 @@ impl Guide {
                 }
             }
         }
-        if let Some(recipes) = &self.recipes {
-            project.save(recipes.file, &recipes.source()?)?;
+        if let (Some(recipes), Some(source)) = (&self.recipes, &contents.recipes) {
+            project.save(recipes.file, source)?;
         }
         self.type_check.iter().try_for_each(|command| project.run(command).map(drop))?;
-        self.check_example_can_fail(project, &instructions)
+        Ok(test_outputs)
     }
 
     fn check_example_can_fail(&self, project: &Project<'_>, instructions: &[Instruction]) -> Result<()> {

@@ -20,10 +20,11 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-pub use examples::documented_examples;
+pub use examples::{changed_examples, documented_examples};
 pub use guide::Guide;
 pub use image::image;
 pub use javascript::npm_git;
+pub use page::{Block, Docs, Failure, blocks};
 pub use python::{pip_git, pip_sdist, pip_wheel};
 pub use rust::{cargo_add, cargo_install};
 pub use transcript::Transcripts;

@@ -1,5 +1,8 @@
 //! Extracts the commands and examples from a Markdown page.
 
+use std::fs;
+use std::path::{Path, PathBuf};
+
 use anyhow::{Context as _, Result, bail};
 
 use crate::workspace;
@@ -11,13 +14,13 @@ const OUTPUT: &str = "Its output ends with:";
 
 /// A fenced code block.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Block {
-    pub(super) language: String,
-    pub(super) code: String,
+pub struct Block {
+    pub language: String,
+    pub code: String,
     /// The paragraph before the block, on one line.
     pub(super) introduction: String,
     /// The line number of the opening fence.
-    pub(super) line: usize,
+    pub line: usize,
 }
 
 impl Block {
@@ -40,13 +43,74 @@ pub(super) enum Instruction {
     Compare(String),
 }
 
-/// Reads a page, given its path in the repository.
+/// The documentation of the working tree or of a release.
+#[derive(Debug, Clone)]
+pub struct Docs {
+    root: PathBuf,
+}
+
+/// A part of the documentation that does not work.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Failure {
+    /// The page, and the line or name in it.
+    pub place: String,
+    pub message: String,
+}
+
+impl Docs {
+    /// Returns the documentation of the working tree.
+    pub fn current() -> Self {
+        Self::at(&workspace::root())
+    }
+
+    /// Returns the documentation in a copy of the repository.
+    pub fn at(root: &Path) -> Self {
+        Self { root: root.to_owned() }
+    }
+
+    /// Reads a page, given its path in the repository.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the page does not exist.
+    pub fn read(&self, page: &str) -> Result<String> {
+        fs::read_to_string(self.root.join(page)).with_context(|| format!("cannot read {page}"))
+    }
+
+    pub(super) fn has(&self, page: &str) -> bool {
+        self.root.join(page).exists()
+    }
+
+    /// Returns the paths of the guides and the reference pages.
+    ///
+    /// # Errors
+    ///
+    /// Fails if one of their directories does not exist.
+    pub fn pages(&self) -> Result<Vec<String>> {
+        let mut pages = Vec::new();
+        for folder in ["docs/guides", "docs/reference"] {
+            for entry in fs::read_dir(self.root.join(folder)).context(folder)? {
+                pages.push(format!("{folder}/{}", entry?.file_name().display()));
+            }
+        }
+        pages.retain(|page| page.ends_with(".md"));
+        pages.sort();
+        Ok(pages)
+    }
+}
+
+/// Reads a page of the working tree.
+#[cfg(test)]
 pub(super) fn read(page: &str) -> Result<String> {
-    std::fs::read_to_string(workspace::root().join(page)).with_context(|| format!("cannot read {page}"))
+    Docs::current().read(page)
 }
 
 /// Returns a page's code blocks, including those in lists and quotes.
-pub(super) fn blocks(text: &str) -> Result<Vec<Block>> {
+///
+/// # Errors
+///
+/// Fails if a block is not fenced with backticks, or not closed.
+pub fn blocks(text: &str) -> Result<Vec<Block>> {
     let (mut blocks, mut paragraph, mut is_new_paragraph) = (Vec::new(), Vec::new(), true);
     let mut lines = (1..).zip(text.lines());
     while let Some((number, line)) = lines.next() {

@@ -3,7 +3,7 @@
 
 use anyhow::{Result, ensure};
 
-use super::page;
+use super::page::{self, Docs};
 
 const PAGE: &str = "docs/guides/faults.md";
 
@@ -53,10 +53,11 @@ pub(super) const GO: Recipes = Recipes {
 
 impl Recipes {
     /// Returns the file's content.
-    pub(super) fn source(&self) -> Result<String> {
+    pub(super) fn source(&self, docs: &Docs) -> Result<String> {
         let (before, after) = self.function_wrapper;
         let mut source = self.file_wrapper.0.to_owned();
-        for block in page::blocks(&page::read(PAGE)?)? {
+        let mut count = 0;
+        for block in page::blocks(&docs.read(PAGE)?)? {
             // The complete examples are run by `documented_examples`.
             // `snippets` checks those in Rust.
             if block.file().is_some() || matches!(block.language.as_str(), "sh" | "text" | "rust") {
@@ -65,7 +66,8 @@ impl Recipes {
             let is_known = [PYTHON, JAVA, TYPESCRIPT, GO].iter().any(|it| it.language == block.language);
             ensure!(is_known, "{PAGE}:{}: cannot check a `{}` block", block.line, block.language);
             if block.language == self.language {
-                source.push_str(&before.replace("NAME", &format!("line{}", block.line)));
+                count += 1;
+                source.push_str(&before.replace("NAME", &format!("recipe{count}")));
                 source.extend(block.code.lines().flat_map(|line| ["    ", line, "\n"]));
                 source.push_str(after);
             }

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail, ensure};
 
 use super::examples::{MARKER, first_missing_line};
-use super::page::{self, Block, Instruction};
+use super::page::{self, Block, Docs, Instruction};
 use super::project::{EXPORT_PATH, Project};
 use crate::process::Running;
 use crate::{TIMEOUT, wait_until};
@@ -73,6 +73,9 @@ impl Transcripts {
     };
     /// The guide to the Schema Registry.
     pub const SCHEMA_REGISTRY: Self = Self { name: "schema-registry", ..Self::EXPLORE };
+    /// All guides with transcripts.
+    pub const ALL: [Self; 5] =
+        [Self::EXPLORE, Self::EXPLORE_SERVICE, Self::EXPLORE_JUNIT, Self::PROXY, Self::SCHEMA_REGISTRY];
 
     /// Follows the guide in an empty project, up to its last transcript, with `binary` as `klamm`.
     ///
@@ -80,9 +83,33 @@ impl Transcripts {
     ///
     /// Fails if an installation fails, or with all commands that do not print what the page shows.
     pub fn follow(&self, binary: &Path) -> Result<()> {
+        self.follow_in(&Docs::current(), binary)
+    }
+
+    /// Follows a release's version of the guide, unless it has today's code blocks.
+    ///
+    /// # Errors
+    ///
+    /// As [`Transcripts::follow`].
+    pub fn follow_released(&self, released: &Docs, binary: &Path) -> Result<()> {
+        let code = |docs: &Docs| -> Result<Vec<String>> {
+            Ok(page::blocks(&docs.read(&self.page())?)?.into_iter().map(|block| block.code).collect())
+        };
+        if released.has(&self.page()) && code(released)? != code(&Docs::current())? {
+            self.follow_in(released, binary)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the guide's path in the repository.
+    pub fn page(&self) -> String {
+        guide_path(self.name)
+    }
+
+    fn follow_in(&self, docs: &Docs, binary: &Path) -> Result<()> {
         let mut project = Project::new(self.name, Some(binary))?;
-        self.install(&mut project)?;
-        let blocks = page::blocks(&read_guide(self.name)?)?;
+        self.install(docs, &mut project)?;
+        let blocks = page::blocks(&docs.read(&self.page())?)?;
         let last = blocks.iter().rposition(|block| Transcript::parse(block).is_some());
         let last = last.context("the guide has no `console` block with output")?;
         let (mut proxies, mut failures) = (Vec::new(), Vec::new());
@@ -111,8 +138,8 @@ impl Transcripts {
     }
 
     /// Runs the quickstart's installation commands, and saves its build file.
-    fn install(&self, project: &mut Project<'_>) -> Result<()> {
-        for instruction in page::instructions(&read_guide(self.quickstart)?)? {
+    fn install(&self, docs: &Docs, project: &mut Project<'_>) -> Result<()> {
+        for instruction in page::instructions(&docs.read(&guide_path(self.quickstart))?)? {
             match instruction {
                 Instruction::Run(command)
                     if command == EXPORT_PATH || command.starts_with("mvn install ") =>
@@ -127,8 +154,8 @@ impl Transcripts {
     }
 }
 
-fn read_guide(name: &str) -> Result<String> {
-    page::read(&format!("docs/guides/{name}.md"))
+fn guide_path(name: &str) -> String {
+    format!("docs/guides/{name}.md")
 }
 
 /// Starts a proxy, and waits until it has printed its addresses.

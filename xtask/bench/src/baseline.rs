@@ -9,9 +9,6 @@ use klamm_tests::workspace;
 
 use crate::target::run;
 
-/// The commit of the last release.
-pub(crate) const LAST_RELEASE: &str = "084698b3";
-
 /// Returns the binary of a git revision, built with the benchmark's profile. It is built only once.
 pub(crate) fn binary(root: &Path, revision: &str) -> Result<PathBuf> {
     let git = |arguments: &[&str]| {
@@ -42,16 +39,4 @@ pub(crate) fn binary(root: &Path, revision: &str) -> Result<PathBuf> {
     run(build)?;
     fs::rename(directory.join("measured/klamm"), &binary)?;
     Ok(binary)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn last_release_is_the_last_one_on_the_compatibility_page() {
-        let page = fs::read_to_string(workspace::root().join("docs/reference/compatibility.md")).unwrap();
-        let last = page.lines().rfind(|line| line.starts_with('|') && line.contains("`tests/compatibility/"));
-        assert!(last.unwrap().contains(LAST_RELEASE), "{last:?}");
-    }
 }

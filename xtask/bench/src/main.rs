@@ -57,7 +57,7 @@ struct Arguments {
     #[arg(long, conflicts_with_all = ["only", "parts", "sim", "write"])]
     instructions: bool,
     /// The git revision that `--instructions` compares with.
-    #[arg(long, value_name = "REVISION", default_value = baseline::LAST_RELEASE, requires = "instructions")]
+    #[arg(long, value_name = "REVISION", default_value = klamm_tests::releases::LAST.commit, requires = "instructions")]
     baseline: String,
     /// Existing binaries for `--instructions` to compare.
     #[arg(long, num_args = 2, value_names = ["CURRENT", "BASELINE"], action = clap::ArgAction::Set)]

@@ -13,7 +13,7 @@ use klamm_tests::workspace;
 
 use crate::cargo::{call, cargo};
 use crate::steps::{self, Step};
-use crate::{public_api, skipped, tidy, toolchains};
+use crate::{skipped, tidy, toolchains};
 
 /// The sans-IO crates, which use no clock, thread, file or socket.
 pub(crate) const CORE: &[&str] = &[
@@ -45,7 +45,6 @@ const IMPURE: &[&str] = &["getrandom", "mio", "parking_lot", "rand", "socket2", 
 pub(crate) const QUICK: &[Step] = &[
     ("formatting", formatting),
     ("tidy", || tidy::check(&workspace::root())),
-    ("released Rust API", || public_api::check(&workspace::root())),
     ("core crates are pure", purity),
     ("`cargo run` and the tests share their build", features::check),
 ];

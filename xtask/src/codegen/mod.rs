@@ -40,8 +40,6 @@ enum Target {
     Packages,
     /// Bundle the web UI, the course and the scenarios into the files that every build embeds.
     WebUi,
-    /// Record the Rust API of a release, which later changes must not break.
-    ReleasedApi,
 }
 
 /// The arguments for generating Kafka's schemas.
@@ -176,9 +174,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     match (&arguments.target, &arguments.schemas) {
         (Some(Target::Packages), _) => generate_packages(),
         (Some(Target::WebUi), _) => studio::write_bundle(),
-        (Some(Target::ReleasedApi), _) => crate::public_api::write(&klamm_tests::workspace::root()),
         (None, Some(schemas)) => generate_schemas(schemas),
-        (None, None) => bail!("specify `packages`, `web-ui`, `released-api`, or the two Kafka source trees"),
+        (None, None) => bail!("specify `packages`, `web-ui`, or the two Kafka source trees"),
     }
 }
 

@@ -3,11 +3,11 @@
 
 mod allowed_hosts;
 mod client_commands;
-mod compatibility;
 mod compose;
 mod control;
 mod doctor;
 mod doctor_authorization;
+mod exploration_protocol;
 mod explore;
 mod flags;
 mod help;
@@ -31,6 +31,7 @@ mod scenario_new;
 mod schema_records;
 mod schema_registry_server;
 mod security_settings;
+mod selection;
 mod serve;
 mod services;
 mod side_effects;

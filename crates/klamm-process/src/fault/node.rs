@@ -46,7 +46,6 @@ impl<'a> Node<'a> {
     }
 
     /// Kills the node's process.
-    #[doc(hidden)]
     #[track_caller]
     pub fn crash(self) -> Result<(), Error> {
         self.handle.api.act(self.id, "crash")
@@ -68,7 +67,6 @@ impl<'a> Node<'a> {
     }
 
     /// Starts the node again.
-    #[doc(hidden)]
     #[track_caller]
     pub fn start(self) -> Result<(), Error> {
         self.handle.api.act(self.id, "start")

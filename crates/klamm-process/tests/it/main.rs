@@ -8,6 +8,7 @@ mod both_crates;
 mod errors;
 mod faults;
 mod findings;
+mod glob_import;
 mod inspect;
 mod install;
 mod local_binary;

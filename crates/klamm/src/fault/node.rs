@@ -53,7 +53,6 @@ impl<'a> Node<'a> {
     }
 
     /// Kills the node's process.
-    #[doc(hidden)]
     pub fn crash(self) -> Result<(), Error> {
         self.fault(NodeFault::Crash).map(drop)
     }
@@ -74,7 +73,6 @@ impl<'a> Node<'a> {
     }
 
     /// Starts the node again.
-    #[doc(hidden)]
     pub fn start(self) -> Result<(), Error> {
         self.fault(NodeFault::Start).map(drop)
     }

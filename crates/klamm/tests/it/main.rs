@@ -15,6 +15,7 @@ mod fail_over;
 mod fast;
 mod faults;
 mod findings;
+mod glob_import;
 mod many;
 mod oauth;
 mod old_names;

@@ -21,6 +21,24 @@ fn produce(cluster: &Cluster, value: &str, acks: i16) -> Result<i64, i16> {
 }
 
 #[test]
+fn skipped_offsets_and_healed_outages_leave_the_partition_writable() {
+    let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
+    let mut client = Client::connect(&leader(&cluster, "t", 0));
+    let unresponsive = cluster.brokers_unresponsive().unwrap();
+    client.send(ApiKey::Metadata, 12, &klamm_wire::Request::Metadata(MetadataRequest::default()));
+    unresponsive.wait_until_fired_blocking(1, Duration::from_secs(60)).unwrap();
+    unresponsive.heal();
+    client.receive();
+
+    let expired = cluster.expire_credentials().unwrap();
+    assert!(client.is_closed());
+    expired.heal();
+
+    cluster.skip_offsets("t", 0, 3_000_000_000).unwrap();
+    assert_eq!(produce(&cluster, "a", -1), Ok(3_000_000_000));
+}
+
+#[test]
 fn metadata_and_version_faults_reach_a_client_and_the_run_replays() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("run");

@@ -1,9 +1,7 @@
 //! Classifies errors.
 //!
-//! The released error enums cannot gain variants or fields, and a call must keep returning the same
-//! variant. The variants with only a message are therefore classified by their phrases. One type
-//! writes and recognizes those of each variant: [`TracePhrase`], [`FaultPhrase`], and
-//! [`StartErrorKind`].
+//! The variants with only a message are classified by their phrases. One type writes and
+//! recognizes those of each variant: [`TracePhrase`], [`FaultPhrase`], and [`StartErrorKind`].
 
 use std::fmt::Display;
 

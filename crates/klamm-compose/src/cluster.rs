@@ -1,5 +1,6 @@
 //! Combines Kafka nodes into one cluster, whose brokers share their server properties.
 
+use klamm_common::Difference;
 use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::container::Container;
@@ -11,6 +12,7 @@ use crate::schema_registry::SchemaRegistry;
 use crate::script::Script;
 use crate::service::Service;
 use crate::topics::Topic;
+use crate::volumes::LogVolume;
 use crate::{Options, StringMap};
 
 /// The properties that [`Topology`] replaces.
@@ -42,7 +44,11 @@ pub struct Cluster {
     pub klamm_options: Vec<(String, String)>,
     /// The Schema Registry of a compose file, or the reason why klamm cannot serve it.
     pub schema_registry: Option<Result<SchemaRegistry, String>>,
-    /// What was skipped or changed.
+    /// The volume that has the first log directory that is on one.
+    pub log_volume: Option<LogVolume>,
+    /// What fails the start unless the user accepts it, apart from the results of the scripts.
+    pub differences: Vec<Difference>,
+    /// What else was skipped or changed.
     pub warnings: Vec<String>,
 }
 
@@ -56,8 +62,8 @@ pub struct Topology {
     pub broker_ids: Vec<i32>,
     /// The rack of each broker, or an empty string.
     pub racks: Vec<String>,
-    /// The number of controllers, which is 1 or 3 without combined nodes.
-    pub controllers: u16,
+    /// The number of nodes with the controller role.
+    pub voters: u16,
     /// The brokers that are voters too, as indexes of `services`.
     pub combined: Vec<usize>,
     /// The listeners, starting with the one that clients on this machine use.
@@ -150,28 +156,9 @@ impl Cluster {
         }
 
         let cluster_id = brokers.iter().chain(controllers).find_map(Broker::cluster_id);
-        let mut combined: Vec<usize> =
+        let combined: Vec<usize> =
             (0..brokers.len()).filter(|index| brokers[*index].node.has_role("controller")).collect();
         let voters = u16::try_from(controllers.len() + combined.len()).unwrap_or(u16::MAX);
-        let is_single_node = brokers.len() == 1 && voters == 1;
-        if options.dedicated_controllers || (is_single_node && !options.always_combined) {
-            combined.clear();
-        } else if voters == 1
-            && !options.always_combined
-            && let Some(index) = combined.pop()
-        {
-            warnings.push(format!("the only controller keeps running when the broker of service {} fails; add --combined to end both", brokers[index].name));
-        }
-        let controllers = if !combined.is_empty() {
-            voters
-        } else if voters >= 3 {
-            3
-        } else {
-            1
-        };
-        if voters > 1 && voters != controllers {
-            warnings.push(format!("the controller quorum has size {controllers} instead of {voters}"));
-        }
         let rack =
             |broker: &Broker<'_>| broker.node.properties.get("broker.rack").cloned().unwrap_or_default();
         let Service { image, testcontainers_image, .. } = &brokers[0].service;
@@ -181,7 +168,7 @@ impl Cluster {
             broker_ids,
             combined,
             racks: brokers.iter().map(rack).collect(),
-            controllers,
+            voters,
             listeners,
         };
         Ok(Self {

@@ -2,14 +2,17 @@
 
 use std::path::Path;
 
+use klamm_common::Difference;
+
 use crate::files::{FileSystem, Mount, Source};
 use crate::image::Image;
 use crate::listeners::{self, ADVERTISED, LISTENERS};
 use crate::node::Node;
 use crate::{Cluster, Options, StringMap};
 
-const VOTERS: &str = "controller.quorum.voters";
-const REPLICATION_FACTOR: &str = "offsets.topic.replication.factor";
+const ROLES: &str = "process.roles";
+const VOTER_KEYS: [&str; 2] = ["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
+const REPLICATION_FACTORS: [&str; 2] = ["offsets.topic.replication.factor", "default.replication.factor"];
 const ONE_CONTAINER: &str = "klamm runs all nodes of a cluster in one process, so containers cannot form a \
                              cluster";
 
@@ -56,8 +59,10 @@ pub(crate) fn read(file: &Path, brokers: u16, options: &Options) -> Result<Clust
         FileSystem::Container(&mounts),
         options,
     )?;
-    check_quorum(&node)?;
-    check_size(&node.properties, brokers)?;
+    if !node.has_role("broker") {
+        return Err(single_role(&node.properties[ROLES]));
+    }
+    let differences = signs_of_other_containers(&node, brokers);
     let Node { properties, listeners: endpoints, users, topics, warnings, log_dir } = node;
 
     let hostname = options.variables.get("HOSTNAME").map_or("localhost", String::as_str);
@@ -100,43 +105,52 @@ pub(crate) fn read(file: &Path, brokers: u16, options: &Options) -> Result<Clust
         container: Some(container),
         users,
         topics,
+        differences,
         warnings,
         ..Cluster::default()
     })
 }
 
-/// Rejects a KRaft node that expects other containers. Each would start a cluster of its own.
-fn check_quorum(node: &Node) -> Result<(), String> {
-    let value = |key: &str| node.properties.get(key).map_or("", String::as_str);
-    let roles = value("process.roles");
-    let is_combined = node.has_role("broker") && node.has_role("controller");
-    if !roles.is_empty() && !is_combined {
-        return Err(format!(
-            "process.roles={roles}: {ONE_CONTAINER}; keep one container, and give it the roles \
-             broker,controller"
-        ));
-    }
-    for key in [VOTERS, "controller.quorum.bootstrap.servers"] {
-        if value(key).split(',').filter(|voter| !voter.trim().is_empty()).count() > 1 {
-            return Err(format!(
-                "{key}={}: {ONE_CONTAINER}; keep one container with one voter, or mount the compose file \
-                 and set KLAMM_OPTS to \"--compose FILE\"",
-                value(key)
-            ));
-        }
-    }
-    Ok(())
+fn single_role(role: &str) -> String {
+    format!("{ROLES}={role}: {ONE_CONTAINER}; keep one container, and give it the roles broker,controller")
 }
 
-/// Rejects a broker whose properties show that it expects more than `brokers` brokers. With
-/// ZooKeeper, nothing else reveals the other containers.
-fn check_size(properties: &StringMap, brokers: u16) -> Result<(), String> {
-    let factor = properties.get(REPLICATION_FACTOR).and_then(|factor| factor.parse::<u16>().ok());
-    match factor.filter(|factor| *factor > brokers) {
-        Some(factor) => Err(format!(
-            "{REPLICATION_FACTOR}={factor} exceeds the number of brokers: {ONE_CONTAINER}; keep one \
-             container, and set the factor to {brokers} or KLAMM_OPTS to \"--brokers {factor}\""
-        )),
-        None => Ok(()),
+/// Returns the properties which show that a container with `brokers` brokers expects other
+/// containers. Each of those would start a cluster of its own.
+fn signs_of_other_containers(node: &Node, brokers: u16) -> Vec<Difference> {
+    let value = |key: &str| node.properties.get(key).map_or("", String::as_str);
+    let mut signs = Vec::new();
+    let mut add = |key: &str, message: String| signs.push(Difference { name: key.to_owned(), message });
+    let is_kraft = !value(ROLES).is_empty();
+    if is_kraft && !node.has_role("controller") {
+        add(ROLES, single_role(value(ROLES)));
     }
+    for key in VOTER_KEYS {
+        if value(key).split(',').filter(|voter| !voter.trim().is_empty()).count() > 1 {
+            let remedy = "keep one container with one voter, or mount the compose file and set KLAMM_OPTS to \
+                          \"--compose FILE\"";
+            add(key, format!("{key}={}: {ONE_CONTAINER}; {remedy}", value(key)));
+        }
+    }
+    for key in REPLICATION_FACTORS {
+        if let Some(factor) = value(key).parse::<u16>().ok().filter(|factor| *factor > brokers) {
+            let remedy = format!(
+                "keep one container, and set the factor to {brokers} or KLAMM_OPTS to \"--brokers {factor}\""
+            );
+            add(key, format!("{key}={factor} exceeds the number of brokers: {ONE_CONTAINER}; {remedy}"));
+        }
+    }
+    let is_one_zookeeper_broker = !is_kraft && !value("zookeeper.connect").is_empty() && brokers == 1;
+    for key in ["broker.id", "node.id"] {
+        // Brokers are numbered from 0, 1, 101 or 1001, so an id such as 2 or 102 has predecessors.
+        let has_predecessors = value(key).parse::<u32>().is_ok_and(|id| (2..=9).contains(&(id % 100)));
+        if is_one_zookeeper_broker && has_predecessors {
+            let remedy = "keep one container, and set KLAMM_OPTS to \"--brokers COUNT\"";
+            add(
+                key,
+                format!("{key}={} suggests one of several brokers: {ONE_CONTAINER}; {remedy}", value(key)),
+            );
+        }
+    }
+    signs
 }

@@ -8,6 +8,12 @@ const NOT_PROPERTIES: [&str; 8] =
 /// The prefixes of further such variables.
 const NOT_PROPERTY_PREFIXES: [&str; 6] = ["GC_LOG_", "HEAP_", "JMX_", "JVM_", "LOG4J_", "TOOLS_"];
 
+/// The variables for which `KafkaDockerWrapper` writes no property, without the prefix `KAFKA_`.
+const EXCLUDED_BY_APACHE: &str = "GC_LOG_OPTS HEAP_OPTS JMX_HOSTNAME JMX_OPTS JVM_PERFORMANCE_OPTS LOG4J_LOGGERS \
+    LOG4J_OPTS LOG4J_ROOT_LOGLEVEL OPTS TOOLS_LOG4J_LOGLEVEL VERSION";
+/// The file that Apache's image reads if neither a variable nor another file has a property.
+pub(crate) const APACHE_DEFAULT_FILE: &str = "/etc/kafka/docker/server.properties";
+
 /// The rules by which a container is configured.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Image {
@@ -59,14 +65,39 @@ impl Image {
         const SHARED: &str = "/mnt/shared/config/server.properties";
         const IN_KAFKA_HOME: &str = "/opt/kafka/config/server.properties";
         match self {
-            Self::Apache => &[SHARED, "/etc/kafka/docker/server.properties"],
             // The image generates its file from the variables alone.
             Self::Confluent | Self::Redpanda => &[],
             Self::Debezium => &["/kafka/config/server.properties", "/kafka/config/kraft/server.properties"],
             Self::Bitnami => &[bitnami::MOUNTED_PROPERTIES, "/opt/bitnami/kafka/config/server.properties"],
             Self::Wurstmeister => &[IN_KAFKA_HOME],
-            Self::Klamm | Self::Plain => &[SHARED],
+            Self::Apache | Self::Klamm | Self::Plain => &[SHARED],
             Self::Other => &[SHARED, IN_KAFKA_HOME],
+        }
+    }
+
+    /// Returns whether the image reads [`APACHE_DEFAULT_FILE`], unless another file has a property
+    /// (`KafkaDockerWrapper.prepareServerConfigs`).
+    pub(crate) fn uses_default_file(self, variables: &StringMap) -> bool {
+        let mut names = variables.keys().filter_map(|name| name.strip_prefix("KAFKA_"));
+        self == Self::Apache
+            && names.all(|name| EXCLUDED_BY_APACHE.split(' ').any(|excluded| excluded == name))
+    }
+
+    /// Returns the directories in which the image may keep its logs if no property names one.
+    pub(crate) fn default_log_dirs(self, variables: &StringMap) -> &'static [&'static str] {
+        const KAFKA: &str = "/tmp/kafka-logs";
+        const CONFLUENT: &str = "/var/lib/kafka/data";
+        const BITNAMI: &str = "/bitnami/kafka/data";
+        match self {
+            Self::Apache if self.uses_default_file(variables) => &["/tmp/kraft-combined-logs"],
+            Self::Apache | Self::Plain => &[KAFKA],
+            Self::Confluent | Self::Klamm => &[CONFLUENT],
+            Self::Bitnami => &[BITNAMI],
+            Self::Wurstmeister => &["/kafka/kafka-logs"],
+            Self::Debezium => &["/kafka/data"],
+            Self::Redpanda => &["/var/lib/redpanda/data"],
+            // It is usually built from one of the other images.
+            Self::Other => &[CONFLUENT, BITNAMI, KAFKA],
         }
     }
 

@@ -31,6 +31,7 @@ mod service_keys;
 mod shell;
 mod topics;
 mod version;
+mod volumes;
 mod yaml;
 
 use std::path::{Path, PathBuf};
@@ -41,8 +42,9 @@ pub use cluster::{Cluster, Topology};
 pub use container::{Container, ContainerListener};
 pub use listeners::Listener;
 pub use schema_registry::SchemaRegistry;
-pub use script::{Script, ToolError, Tools};
+pub use script::{Outcome, Script, ToolError, Tools};
 pub use topics::Topic;
+pub use volumes::LogVolume;
 
 /// Environment variables or server properties, by name.
 pub type StringMap = SortedMap<String, String>;
@@ -60,10 +62,6 @@ pub struct Options {
     /// The parser for mounted `server.properties` files.
     pub parse_properties: PropertiesParser,
     pub container_access: ContainerAccess,
-    /// Whether the controllers of combined nodes become nodes of their own.
-    pub dedicated_controllers: bool,
-    /// Whether a combined node stays one even if it is the only voter.
-    pub always_combined: bool,
 }
 
 /// The listeners that keep their addresses in the containers' network, such as `kafka:9092`.
@@ -85,8 +83,6 @@ impl Options {
             overrides: StringMap::new(),
             parse_properties,
             container_access: ContainerAccess::None,
-            dedicated_controllers: false,
-            always_combined: false,
         }
     }
 }
@@ -132,8 +128,7 @@ pub fn from_environment(options: &Options) -> Result<Cluster, Error> {
 ///
 /// # Errors
 ///
-/// Like [`from_environment`]. Also fails if the node expects to form a cluster with other
-/// containers.
+/// Like [`from_environment`]. Also fails if the node is only a controller.
 pub fn from_container(file: &Path, brokers: u16, options: &Options) -> Result<Cluster, Error> {
     container::read(file, brokers, options).map_err(|reason| Error(format!("container: {reason}")))
 }

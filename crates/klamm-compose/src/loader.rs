@@ -7,6 +7,7 @@ use klamm_sorted::SortedMap;
 use crate::files::{self, Mount, Source};
 use crate::interpolation::Interpolator;
 use crate::service::{Service, ServiceReader, services};
+use crate::volumes::Volume;
 use crate::yaml::{self, Yaml};
 use crate::{StringMap, env_file};
 
@@ -25,6 +26,12 @@ const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
 #[derive(Default)]
 pub(crate) struct Project {
     pub(crate) services: SortedMap<String, Service>,
+    /// The directory of the first file.
+    pub(crate) directory: PathBuf,
+    /// The top-level `name`, or the value of `COMPOSE_PROJECT_NAME`.
+    pub(crate) declared_name: Option<String>,
+    /// The top-level `volumes` that have a name of their own, or are in memory.
+    pub(crate) volumes: SortedMap<String, Volume>,
     /// The value of `COMPOSE_PROFILES`.
     profiles: String,
     /// The top-level `secrets` and `configs`, by names such as `configs.users`.
@@ -44,8 +51,12 @@ impl Project {
         let env_files = shell.get("COMPOSE_ENV_FILES").into_iter().flat_map(|list| list.split(','));
         let env_files = Vec::from_iter(env_files.filter(|file| !file.is_empty()).map(PathBuf::from));
         let mut interpolator = variables(shell, directory, &env_files)?;
-        if interpolator.variables.get(PROJECT_NAME).is_none_or(String::is_empty) {
-            let name = project_name(&files, directory, &mut interpolator);
+        directory.clone_into(&mut project.directory);
+        project.declared_name =
+            interpolator.variables.get(PROJECT_NAME).filter(|name| !name.is_empty()).cloned();
+        if project.declared_name.is_none() {
+            project.declared_name = name_in_files(&files, &mut interpolator);
+            let name = project_name(project.declared_name.as_deref(), directory);
             interpolator.variables.insert(PROJECT_NAME.to_owned(), name);
         }
         project.profiles = interpolator.variables.get("COMPOSE_PROFILES").cloned().unwrap_or_default();
@@ -138,6 +149,13 @@ impl Project {
                 reader.read(node, self.services.entry(name.to_owned()).or_default(), 0);
             }
         }
+        let volumes = reader.document.get("volumes").unwrap_or(&Yaml::Null);
+        for key in volumes.keys() {
+            if let Some(volume) = volumes.get(key).and_then(|definition| reader.volume_definition(definition))
+            {
+                self.volumes.insert(key.to_owned(), volume);
+            }
+        }
         for kind in ["secrets", "configs"] {
             let all = reader.document.get(kind).unwrap_or(&Yaml::Null);
             for (name, definition) in
@@ -213,9 +231,8 @@ impl Project {
     }
 }
 
-/// Returns the last top-level `name` in the files, or else the name of the directory, with the
-/// characters that Compose keeps. The errors in the files are reported when they are merged.
-fn project_name(files: &[PathBuf], directory: &Path, interpolator: &mut Interpolator) -> String {
+/// Returns the last top-level `name` in the files. Their errors are reported when they are merged.
+fn name_in_files(files: &[PathBuf], interpolator: &mut Interpolator) -> Option<String> {
     let mut name = String::new();
     for file in files {
         for document in files::read_text(file).and_then(|text| yaml::parse(&text)).unwrap_or_default() {
@@ -224,6 +241,12 @@ fn project_name(files: &[PathBuf], directory: &Path, interpolator: &mut Interpol
             }
         }
     }
+    Some(name).filter(|name| !name.is_empty())
+}
+
+/// Returns the declared name, or else the directory's, with the characters that Compose keeps.
+fn project_name(declared: Option<&str>, directory: &Path) -> String {
+    let mut name = declared.unwrap_or_default().to_owned();
     if name.is_empty() {
         let directory = std::path::absolute(directory.join(".")).unwrap_or_default();
         // A path that ends with `..` has no name.

@@ -1,7 +1,7 @@
 //! Computes the server properties of one Kafka node, as its image's start script does.
 
 use crate::files::{FileSystem, Source};
-use crate::image::Image;
+use crate::image::{APACHE_DEFAULT_FILE, Image};
 use crate::listeners::{self, Endpoint};
 use crate::topics::{self, Topic};
 use crate::{Options, StringMap, bitnami, jaas};
@@ -94,7 +94,11 @@ impl Node {
     ) -> Result<(), String> {
         let parse = options.parse_properties;
         if let FileSystem::Container(mounts) = files {
-            let file = files.find(image.properties_files());
+            let mut file = files.find(image.properties_files());
+            let is_blank = |file: &Source| file.read().is_ok_and(|bytes| bytes.trim_ascii().is_empty());
+            if image.uses_default_file(variables) && file.as_ref().is_none_or(is_blank) {
+                file = files.find(&[APACHE_DEFAULT_FILE]).or(file);
+            }
             if let Some(file) = &file {
                 self.properties = parse(&file.read()?).map_err(|reason| format!("{file}: {reason}"))?;
             }

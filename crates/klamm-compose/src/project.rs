@@ -2,13 +2,15 @@
 
 use std::path::PathBuf;
 
+use klamm_common::Difference;
+
 use crate::cluster::{Broker, Cluster};
 use crate::image::Image;
 use crate::loader::Project;
 use crate::role::Role;
 use crate::schema_registry::{self, SchemaRegistry};
 use crate::script::{Kind, Script};
-use crate::{Options, klamm_image, redpanda};
+use crate::{Options, klamm_image, redpanda, volumes};
 
 /// Returns the cluster in a compose project.
 pub(crate) fn read(paths: &[PathBuf], options: &Options) -> Result<Cluster, String> {
@@ -20,14 +22,23 @@ pub(crate) fn read(paths: &[PathBuf], options: &Options) -> Result<Cluster, Stri
     let roles: Vec<_> = active.map(|(name, service)| Role::new(name, service)).collect();
     let nodes = nodes(&roles);
     let (mut brokers, mut controllers, mut klamm_options) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut log_volume, mut differences) = (None, Vec::new());
     for role in &nodes {
         let in_service = |reason| format!("service {}: {reason}", role.name);
         let node = role.node(options).map_err(in_service)?;
         let broker = Broker { name: role.name, service: role.service.clone(), node };
         let mut further = Vec::new();
+        let mut own_options = klamm_image::options(&role.script.variables);
         if role.image == Image::Klamm {
             further = klamm_image::further_brokers(&broker).map_err(in_service)?;
-            klamm_options.extend(klamm_image::options(&role.script.variables));
+        } else {
+            // The classes for Testcontainers have no other way to pass this option.
+            own_options.retain(|(name, _)| name == "--accept");
+        }
+        klamm_options.extend(own_options);
+        differences.extend(role.skipped_init_script());
+        if log_volume.is_none() && broker.node.has_role("broker") {
+            log_volume = volumes::of_logs(&project, &broker, role.image);
         }
         if broker.node.has_role("broker") { &mut brokers } else { &mut controllers }.push(broker);
         brokers.extend(further);
@@ -49,7 +60,12 @@ pub(crate) fn read(paths: &[PathBuf], options: &Options) -> Result<Cluster, Stri
         }
         match &service.error {
             Some(error) if !own.is_empty() || role.image != Image::Other => {
-                warnings.push(format!("service {name} is skipped: {error}"));
+                let message = format!("service {name} is skipped: {error}");
+                if own.iter().any(|script| script.dry_run().changes > 0) {
+                    differences.push(Difference { name: name.to_owned(), message });
+                } else {
+                    warnings.push(message);
+                }
             }
             _ if own.is_empty() => continue,
             _ => scripts.extend(own),
@@ -80,6 +96,8 @@ pub(crate) fn read(paths: &[PathBuf], options: &Options) -> Result<Cluster, Stri
         scripts,
         klamm_options,
         schema_registry,
+        log_volume,
+        differences,
         ..Cluster::from_services(brokers, &controllers, warnings, options)?
     })
 }

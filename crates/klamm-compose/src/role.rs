@@ -1,5 +1,9 @@
 //! Determines from its image and its command whether a service is a Kafka node, and configures it.
 
+use std::path::Path;
+
+use klamm_common::Difference;
+
 use crate::command::Command;
 use crate::files::{FileSystem, Mount, Source};
 use crate::image::{Image, configures_node};
@@ -7,7 +11,7 @@ use crate::listeners::CONTROLLER_NAMES;
 use crate::node::Node;
 use crate::script::{Kind, Script};
 use crate::service::Service;
-use crate::shell::{Launch, Report, Start, UNKNOWN};
+use crate::shell::{Launch, Report, Start, UNKNOWN, changes_cluster};
 use crate::{Options, StringMap, debezium, klamm_image, redpanda, security};
 
 /// The directory in which Bitnami's image runs scripts before its first start.
@@ -152,16 +156,47 @@ impl<'a> Role<'a> {
         Ok(node)
     }
 
+    /// Returns a difference if the image would run a script with one of Kafka's tools by itself.
+    /// klamm runs only the scripts that a command calls.
+    pub(crate) fn skipped_init_script(&self) -> Option<Difference> {
+        let mut scripts = Vec::new();
+        if let Some(text) = self.script.variables.get("CUSTOM_INIT_SCRIPT") {
+            scripts.push(("CUSTOM_INIT_SCRIPT".to_owned(), text.clone()));
+        }
+        for Mount { source, target } in
+            self.service.mounts.iter().filter(|mount| self.skips_scripts_at(&mount.target))
+        {
+            let mut files = vec![source.clone()];
+            if let Source::Path(directory) = source {
+                let entries = directory.read_dir().into_iter().flatten().flatten();
+                files.extend(
+                    entries.map(|entry| entry.path()).filter(|path| path.is_file()).map(Source::Path),
+                );
+            }
+            let texts = files.iter().filter_map(|file| file.read_text().ok());
+            scripts.extend(texts.map(|text| (target.display().to_string(), text)));
+        }
+        let (place, _) = scripts.into_iter().find(|(_, text)| changes_cluster(text))?;
+        let name = self.name.to_owned();
+        let message = format!(
+            "service {name}: the Kafka commands in {place} are not applied; move them to `post_start`"
+        );
+        Some(Difference { name, message })
+    }
+
+    /// Returns whether the image would run the scripts at a path before it starts Kafka.
+    fn skips_scripts_at(&self, target: &Path) -> bool {
+        let is_started = self.report.launch.start.is_some() && !self.script.command.words.is_empty();
+        security::is_image_script(&target.display().to_string()) && !is_started
+            || self.image == Image::Bitnami && target.starts_with(BITNAMI_SCRIPTS)
+    }
+
     /// Returns the service's mounts, and the files that its command has written.
     fn mounts_at_start(&self, warnings: &mut Vec<String>) -> Result<Vec<Mount>, String> {
         let (name, mut mounts) = (self.name, self.service.mounts.clone());
         for Mount { source, target } in &self.service.mounts {
-            let path = target.display().to_string();
-            let is_started = self.report.launch.start.is_some() && !self.script.command.words.is_empty();
-            if security::is_image_script(&path) && !is_started
-                || self.image == Image::Bitnami && target.starts_with(BITNAMI_SCRIPTS)
-            {
-                let cause = format!("the scripts at {path} are not run");
+            if self.skips_scripts_at(target) {
+                let cause = format!("the scripts at {} are not run", target.display());
                 if source.read_text().is_ok_and(|text| security::is_mentioned(&text))
                     && !target.starts_with(BITNAMI_SCRIPTS)
                 {

@@ -3,6 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
+use klamm_common::Difference;
+
 use crate::StringMap;
 use crate::command::Command;
 use crate::files::{Mount, Source};
@@ -19,8 +21,20 @@ pub type Tools<'a> = dyn FnMut(&[String], &str) -> Result<String, ToolError> + S
 pub enum ToolError {
     /// `kafka-topics` found no topic with the given name. Scripts use this as a test.
     MissingTopic(String),
-    /// Any other failure.
+    /// The cluster is already in the requested state, such as with a topic that exists.
+    Redundant(String),
+    /// The cluster has rejected the change, as Kafka would.
+    Rejected(String),
+    /// Any other failure, which Kafka's own tool may not have.
     Other(String),
+}
+
+/// The result of a script.
+pub struct Outcome {
+    /// A warning for each command that failed or was not applied.
+    pub warnings: Vec<String>,
+    /// The first change of the cluster that was not applied, under the name of the service.
+    pub difference: Option<Difference>,
 }
 
 /// The place of a script in its service.
@@ -65,18 +79,22 @@ impl Script {
         }
     }
 
-    /// Interprets the script, without starting any program, and returns a warning for each command
-    /// that failed or was not applied.
-    pub fn run(&self, tools: &mut Tools<'_>) -> Vec<String> {
+    /// Interprets the script, without starting any program.
+    pub fn run(&self, tools: &mut Tools<'_>) -> Outcome {
         let place = match self.kind {
             Kind::Command => "service",
             Kind::Hook => "post_start of service",
             Kind::HealthCheck => "health check of service",
         };
-        let mut problems = shell::run(self, Some(tools)).problems;
+        let Report { mut problems, lost_change, .. } = shell::run(self, Some(tools));
         // A health check mostly consists of commands that have no effect.
         problems.retain(|problem| self.kind != Kind::HealthCheck || !problem.is_other_program);
-        problems.iter().map(|problem| format!("{place} {}: {}", self.service, problem.message)).collect()
+        let describe = |message: &str| format!("{place} {}: {message}", self.service);
+        Outcome {
+            warnings: problems.iter().map(|problem| describe(&problem.message)).collect(),
+            difference: lost_change
+                .map(|message| Difference { name: self.service.clone(), message: describe(&message) }),
+        }
     }
 
     /// Returns whether a path of this machine is in a mounted directory that has the same files

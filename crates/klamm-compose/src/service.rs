@@ -9,6 +9,7 @@ use crate::command::Command;
 use crate::files::{self, Mount, Source};
 use crate::interpolation::Interpolator;
 use crate::ports::PortMapping;
+use crate::volumes::Volume;
 use crate::yaml::{self, Yaml};
 use crate::{StringMap, env_file, service_keys};
 
@@ -33,6 +34,8 @@ pub(crate) struct Service {
     pub(crate) variables: SortedMap<String, Option<String>>,
     pub(crate) ports: Vec<PortMapping>,
     pub(crate) mounts: Vec<Mount>,
+    /// The items of `volumes`, by their paths in the container.
+    pub(crate) volumes: SortedMap<PathBuf, Volume>,
     /// The sources of the bind mounts that are not read-only.
     pub(crate) writable_sources: Vec<PathBuf>,
     /// The [`Service::writable_sources`] of the other services.
@@ -233,30 +236,49 @@ impl ServiceReader<'_> {
         Ok(())
     }
 
-    /// Reads an item of `volumes`, which replaces an earlier one with the same target. Only bind
-    /// mounts are kept.
-    fn mount(&mut self, volume: &Yaml, service: &mut Service) -> Result<(), String> {
-        let (source, target, is_read_only);
-        if volume.as_str().is_some() {
-            let text = self.string(volume, "volumes")?;
-            let Some((start, rest)) = text.split_once(":/") else { return Ok(()) };
+    /// Reads an item of `volumes`, which replaces an earlier one with the same target.
+    fn mount(&mut self, item: &Yaml, service: &mut Service) -> Result<(), String> {
+        let (volume, target, is_read_only);
+        if item.as_str().is_some() {
+            let text = self.string(item, "volumes")?;
+            let Some((start, rest)) = text.split_once(":/") else {
+                service.volumes.insert(text.into(), Volume::Anonymous);
+                return Ok(());
+            };
             let (path, modes) = rest.split_once(':').unwrap_or((rest, ""));
             let is_bind = start.contains(['/', '\\']) || start.starts_with(['.', '~']);
-            source = is_bind.then(|| start.to_owned());
+            volume =
+                if is_bind { Volume::Bind(self.host_path(start)) } else { Volume::Named(start.to_owned()) };
             target = format!("/{path}");
             is_read_only = modes.split(',').any(|mode| mode == "ro");
         } else {
-            let is_bind = self.field(volume, "type")?.as_deref() == Some("bind");
-            source = self.field(volume, "source")?.filter(|_| is_bind);
-            target = self.field(volume, "target")?.unwrap_or_default();
-            is_read_only = self.field(volume, "read_only")?.as_deref() == Some("true");
+            volume = match (self.field(item, "type")?.as_deref(), self.field(item, "source")?) {
+                (Some("bind"), Some(source)) => Volume::Bind(self.host_path(&source)),
+                (Some("tmpfs"), _) => Volume::Tmpfs,
+                (_, Some(name)) => Volume::Named(name),
+                (_, None) => Volume::Anonymous,
+            };
+            target = self.field(item, "target")?.unwrap_or_default();
+            is_read_only = self.field(item, "read_only")?.as_deref() == Some("true");
         }
         service.mounts.retain(|mount| mount.target != Path::new(&target));
-        if let Some(source) = source.map(|source| self.host_path(&source)) {
+        if let Volume::Bind(source) = &volume {
             service.writable_sources.extend((!is_read_only).then(|| source.clone()));
-            service.mounts.push(Mount { source: Source::Path(source), target: target.into() });
+            service
+                .mounts
+                .push(Mount { source: Source::Path(source.clone()), target: target.clone().into() });
         }
+        service.volumes.insert(target.into(), volume);
         Ok(())
+    }
+
+    /// Reads a definition in the top-level `volumes`. Returns `None` if it only declares its key.
+    pub(crate) fn volume_definition(&mut self, definition: &Yaml) -> Option<Volume> {
+        let file_system = definition.get("driver_opts").and_then(|options| options.get("type"));
+        if file_system.and_then(Yaml::as_str) == Some("tmpfs") {
+            return Some(Volume::Tmpfs);
+        }
+        self.field(definition, "name").ok()?.map(Volume::Named)
     }
 
     /// Reads a definition in the top-level `secrets` or `configs`. Returns `None` if it is
@@ -319,7 +341,7 @@ fn clear(service: &mut Service, key: &str) {
         "environment" => service.variables.clear(),
         "env_file" => (service.env_files, service.file_variables) = Default::default(),
         "ports" => service.ports.clear(),
-        "volumes" => (service.mounts, service.writable_sources) = Default::default(),
+        "volumes" => (service.mounts, service.volumes, service.writable_sources) = Default::default(),
         "secrets" | "configs" => service.file_references.retain(|(kind, ..)| *kind != key),
         _ => {}
     }

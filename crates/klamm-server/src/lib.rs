@@ -36,6 +36,7 @@ mod wait;
 pub use config::certificates::GeneratedCa;
 pub use config::initial_state::InitialState;
 pub use config::properties::Properties;
+pub use config::quorum::Roles;
 pub use config::sasl_config::User;
 pub use config::schema_registry::{SchemaRegistryAccess, SchemaRegistrySettings};
 pub use config::secure_mode::{ClientCertificates, ClientSettings, SecurityProtocol};

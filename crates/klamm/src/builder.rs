@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_server::records::file::{self, RecordsFile, RecordsOption};
 use klamm_server::{
-    ClientSettings, Properties, SecurityProtocol, Server, ServerSettings, StartError, TopicSpec,
+    ClientSettings, Properties, Roles, SecurityProtocol, Server, ServerSettings, StartError, TopicSpec,
     TopologyOverrides, User,
 };
 use klamm_test_support::ReportMode;
@@ -49,9 +49,6 @@ pub struct Builder {
     secure: Option<SecurityProtocol>,
     report: Option<bool>,
     faults_must_fire: bool,
-    is_combined: bool,
-    /// The number of controllers, if it has been set.
-    controllers: Option<u16>,
     #[cfg(feature = "scenarios")]
     pub(crate) scenario: ScenarioOptions,
 }
@@ -62,6 +59,7 @@ impl Builder {
     /// Broker ids count up from 1, or from [`Builder::first_broker_id`].
     pub const fn brokers(mut self, brokers: u16) -> Self {
         self.settings.brokers = brokers;
+        self.topology.brokers = Some(brokers);
         #[cfg(feature = "scenarios")]
         {
             self.scenario.given.brokers = Some(brokers);
@@ -87,7 +85,7 @@ impl Builder {
     /// controller. Up to five brokers are voters, unless [`Builder::controllers`] sets their
     /// number.
     pub const fn combined(mut self) -> Self {
-        self.is_combined = true;
+        self.topology.roles = Roles::Combined;
         self
     }
 
@@ -97,7 +95,7 @@ impl Builder {
     /// the first ids after the brokers'.
     pub const fn controllers(mut self, controllers: u16) -> Self {
         self.settings.controllers = controllers;
-        self.controllers = Some(controllers);
+        self.topology.controllers = Some(controllers);
         #[cfg(feature = "scenarios")]
         {
             self.scenario.given.controllers = Some(controllers);
@@ -136,10 +134,18 @@ impl Builder {
     /// Loads an unmodified Kafka `server.properties` file.
     ///
     /// Other builder settings override the file. Its `node.id` and `listeners` apply to the first
-    /// broker. Properties that have no effect are logged as a `tracing` warning, and a security
-    /// setting that klamm cannot enforce fails the start.
+    /// broker, and several combined voters give combined nodes. Properties that have no effect are
+    /// logged as a `tracing` warning. A plugin that would reject or change requests fails the
+    /// start, unless you [accept](Builder::accept) it.
     pub fn properties(mut self, file: impl Into<PathBuf>) -> Self {
         self.properties = Some(file.into());
+        self
+    }
+
+    /// Starts the cluster without the plugin that a server property selects, such as
+    /// `replica.selector.class`. klamm cannot load Java classes, so the start fails otherwise.
+    pub fn accept(mut self, name: impl Into<String>) -> Self {
+        self.settings.accepted.names.push(name.into());
         self
     }
 
@@ -463,8 +469,8 @@ impl Builder {
             tracing::warn!("server properties: {notes}");
         }
         settings.check_data_dir()?;
-        if self.is_combined {
-            settings.combine_roles(self.controllers)?;
+        if self.topology.roles == Roles::Combined && settings.combined.is_empty() {
+            settings.combine_roles(self.topology.controllers)?;
         }
         #[cfg(feature = "scenarios")]
         let scenario_topics = self.scenario.apply(&mut settings, &self.topology, self.secure.is_some())?;

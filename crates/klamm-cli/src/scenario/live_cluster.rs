@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::config::is_unsupported_class;
 use klamm_doctor::observed::Quorum;
 use klamm_doctor::{CollectOptions, Observed, collect_availability};
 use klamm_import::describe::{Description, Partition, Topic};
@@ -219,8 +220,9 @@ fn add_server_properties(
         .add("Listeners, log directories, thread pools, quotas and security settings are not copied.");
     let copied = |properties: &SortedMap<String, String>| {
         let mut copied = properties.clone();
-        copied.retain(|key, _| {
-            COPIED_PROPERTIES.iter().any(|prefix| key.starts_with(prefix)) && !key.starts_with("log.dir")
+        copied.retain(|key, value| {
+            let is_copied = COPIED_PROPERTIES.iter().any(|prefix| key.starts_with(prefix));
+            is_copied && !key.starts_with("log.dir") && !is_unsupported_class(key, value)
         });
         copied
     };
@@ -245,6 +247,9 @@ fn add_server_properties(
         description.notes.omit("the server properties");
     }
     let first = first.unwrap_or_default();
+    for (key, _) in first.iter().filter(|(key, value)| is_unsupported_class(key, value)) {
+        description.notes.list("These properties select plugins that klamm cannot load", key);
+    }
     description.config = copied(&first);
     first
 }

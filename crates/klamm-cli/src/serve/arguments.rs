@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 
 use clap::{Arg, Args};
+use klamm_common::Accepted;
 use klamm_compose::ContainerAccess;
 use klamm_import::logs::Topology;
 use klamm_scenario_live::application::{GivenTopology, apply_header};
 use klamm_server::records::file::RecordsOption;
 use klamm_server::{
-    ListenerSpec, Properties, SecurityProtocol, ServerSettings, StartError, TopologyOverrides, User,
+    ListenerSpec, Properties, Roles, SecurityProtocol, ServerSettings, StartError, TopologyOverrides, User,
 };
 use klamm_sorted::SortedSet;
 
@@ -35,6 +36,7 @@ pub(crate) const OPTION_GROUPS: &[Group] = &[
             "properties",
             "compose",
             "from_env",
+            "accept",
             "fast",
         ],
     },
@@ -58,7 +60,7 @@ pub(crate) const OPTION_GROUPS: &[Group] = &[
     },
     Group {
         heading: "Topics and storage",
-        members: &["topic", "records", "start_offset", "data_dir", "max_memory"],
+        members: &["topic", "records", "start_offset", "data_dir", "in_memory", "max_memory"],
     },
     Group {
         heading: "Import",
@@ -113,8 +115,8 @@ pub(crate) struct Arguments {
     /// controller
     #[arg(long)]
     pub(super) combined: bool,
-    /// Run the controllers as nodes of their own, even if a compose file or an imported cluster has
-    /// combined nodes
+    /// Run the controllers as nodes of their own, even if a properties file, a compose file or an
+    /// imported cluster has combined nodes
     #[arg(long, conflicts_with_all = ["combined", "scenario"])]
     pub(super) dedicated_controllers: bool,
     /// Comma-separated ids of the brokers, such as 11,25,27
@@ -205,6 +207,15 @@ pub(crate) struct Arguments {
     /// container images do
     #[arg(long, conflicts_with_all = ["compose", "properties"])]
     pub(super) from_env: bool,
+    /// Start despite a difference from the configuration; can be repeated
+    ///
+    /// The error of the start has the name: the property of a plugin, the service of an init script
+    /// that is not applied, or kafka-version for another release than the image's.
+    #[arg(long, value_name = "NAME")]
+    pub(super) accept: Vec<String>,
+    /// The environment variable that these options come from.
+    #[arg(skip)]
+    pub(super) variable: Option<&'static str>,
     /// Set a server property; can be repeated
     #[arg(long, value_name = "KEY=VALUE")]
     pub(super) config: Vec<String>,
@@ -225,6 +236,9 @@ pub(crate) struct Arguments {
     /// Store the logs in this directory, in Kafka's layout [default: in memory]
     #[arg(long, value_name = "DIR")]
     pub(super) data_dir: Option<PathBuf>,
+    /// Keep the logs in memory, even if the compose file has them on a volume
+    #[arg(long, conflicts_with = "data_dir")]
+    pub(super) in_memory: bool,
     /// Limit the memory of the process, such as 512M or 2G. At the limit, the brokers' in-memory
     /// disks are full, and each broker stops at its next write [default: no limit]
     #[arg(long, value_name = "SIZE", value_parser = super::size::size, conflicts_with = "data_dir")]
@@ -257,7 +271,7 @@ pub(crate) struct Arguments {
     #[arg(long, requires = "http")]
     pub(super) report: bool,
     /// Exit when the parent process exits, so that a crashed test does not leave the cluster
-    /// running
+    /// running. A test's cluster keeps no data for the volume of a compose file
     #[arg(long)]
     pub(super) exit_with_parent: bool,
     /// Shut down gracefully when standard input is closed; replaces SIGTERM on Windows
@@ -266,6 +280,9 @@ pub(crate) struct Arguments {
     /// Print the startup information as one line of JSON
     #[arg(long)]
     pub(crate) json: bool,
+    /// A note on where the data of a compose file's volume is.
+    #[arg(skip)]
+    pub(super) storage_note: Option<String>,
     /// The configuration of the container that klamm runs in, or of compose files that have been
     /// read.
     #[arg(skip)]
@@ -282,6 +299,19 @@ impl Arguments {
             .and_then(|scenario| scenario.cluster().brokers.len().try_into().ok());
         let listed = self.broker_ids.len().try_into().ok().filter(|count| *count > 0);
         self.brokers.or(listed).or(of_scenario).unwrap_or(3)
+    }
+
+    /// Returns the differences that `--accept` names.
+    pub(super) fn accepted(&self) -> Accepted {
+        Accepted { names: self.accept.clone(), variable: self.variable }
+    }
+
+    const fn roles(&self) -> Roles {
+        match (self.combined, self.dedicated_controllers) {
+            (true, _) => Roles::Combined,
+            (_, true) => Roles::Dedicated,
+            _ => Roles::AsConfigured,
+        }
     }
 
     fn check_node_counts(&self) -> Result<(), UsageError> {
@@ -347,7 +377,8 @@ impl Arguments {
             set(&mut properties, pair)?;
         }
         let mut import = self.import.scan(self.data_dir.as_deref())?;
-        let keeps_quorum = !self.combined && !self.dedicated_controllers && self.controllers.is_none();
+        let (roles, accepted) = (self.roles(), self.accepted());
+        let keeps_quorum = roles == Roles::AsConfigured && self.controllers.is_none();
         let stored: Option<Topology> = match &mut import {
             Some(import) => Some(import.topology(keeps_quorum)),
             None if containers.is_none() => self.resumed_topology()?,
@@ -369,6 +400,7 @@ impl Arguments {
         let brokers = containers.and_then(ContainerConfig::brokers).unwrap_or_else(|| self.brokers());
         let topics = self.topic.iter().map(|spec| topic(spec, brokers)).collect::<Result<_, _>>()?;
         let has_http = self.has_http();
+        let has_broker_count = self.brokers.is_some() || !self.broker_ids.is_empty();
         let mut settings = ServerSettings {
             brokers,
             controllers: self.controllers.unwrap_or(1),
@@ -379,6 +411,7 @@ impl Arguments {
             listeners: self.listener,
             users: self.user,
             topics,
+            accepted,
             kafka_version: self.kafka_version,
             fast: self.fast,
             legacy_behaviors: self.legacy_behavior,
@@ -400,6 +433,9 @@ impl Arguments {
             port: self.port,
             first_broker_id: self.first_broker_id,
             racks: self.racks.iter().map(|rack| rack.trim().to_owned()).collect(),
+            brokers: has_broker_count.then_some(brokers),
+            controllers: self.controllers,
+            roles,
         };
         let mut warnings = match containers {
             // Its properties include those of `--config`.
@@ -409,6 +445,7 @@ impl Arguments {
                 Vec::from_iter(notes.map(|notes| format!("server properties: {notes}")))
             }
         };
+        warnings.extend(self.storage_note);
         settings.check_data_dir().map_err(usage_error)?;
         if self.combined && settings.combined.is_empty() {
             settings.combine_roles(self.controllers).map_err(usage_error)?;
@@ -441,7 +478,9 @@ impl Arguments {
         // The topics of a compose file come after those of `--topic`, and have Kafka's defaults.
         set_default_replication(&mut settings.topics[..self.topic.len()], factor);
         match containers.filter(|containers| containers.has_scripts()) {
-            Some(containers) => settings.setup = Some(containers.setup(unspecified)),
+            Some(containers) => {
+                settings.setup = Some(containers.setup(unspecified, settings.accepted.clone()))
+            }
             None => settings.topics.extend(unspecified),
         }
         settings.on_journal_entry = self.on_journal_entry;

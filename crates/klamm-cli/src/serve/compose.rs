@@ -1,8 +1,9 @@
 //! Applies a Docker Compose file (`--compose`) or the variables of Kafka's images (`--from-env`) to
 //! the server settings.
 
+use klamm_common::Accepted;
 use klamm_common::config::read_properties;
-use klamm_compose::{Cluster, ContainerAccess, Listener, Options, SchemaRegistry, StringMap};
+use klamm_compose::{Cluster, ContainerAccess, Listener, LogVolume, Options, SchemaRegistry, StringMap};
 use klamm_server::{
     ListenerSpec, Properties, Server, ServerSettings, Setup, StartError, TopicSpec, TopologyOverrides, User,
 };
@@ -26,8 +27,6 @@ impl ContainerConfig {
     pub(super) fn read(arguments: &mut Arguments, access: ContainerAccess) -> Result<Self, UsageError> {
         let mut options = options(&arguments.config);
         options.container_access = access;
-        options.dedicated_controllers = arguments.dedicated_controllers;
-        options.always_combined = arguments.combined;
         let (source, cluster) = match &arguments.compose[..] {
             files @ [first, ..] => {
                 (first.display().to_string(), klamm_compose::from_compose_files(files, &options))
@@ -40,6 +39,8 @@ impl ContainerConfig {
                 UsageError(format!("{source}: KLAMM_OPTS: {name}: {reason}"))
             };
             match name.as_str() {
+                "--accept" => arguments.accept.push(value),
+                "--in-memory" => arguments.in_memory = true,
                 "--topic" => arguments.topic.push(value),
                 "--user" => arguments.user.push(value.parse().map_err(|error| invalid(&error))?),
                 "--secure" => {
@@ -50,14 +51,35 @@ impl ContainerConfig {
                 _ => cluster.warnings.push(format!("KLAMM_OPTS: {name} is ignored; pass it to klamm itself")),
             }
         }
+        Self::new(source, cluster, arguments)
+    }
+
+    /// Fails if the cluster has a difference that `arguments` do not accept.
+    pub(super) fn new(
+        source: String,
+        mut cluster: Cluster,
+        arguments: &Arguments,
+    ) -> Result<Self, UsageError> {
+        let checked = arguments.accepted().check(&cluster.differences);
+        checked.map_err(|reason| UsageError(format!("{source}: {reason}")))?;
+        cluster.warnings.extend(cluster.differences.iter().map(|difference| difference.message.clone()));
         Ok(Self { source, cluster })
+    }
+
+    /// Returns whether the brokers' image has an older release than klamm can emulate.
+    pub(super) fn has_unsupported_release(&self) -> bool {
+        self.cluster.kafka_version.is_some_and(|version| version < (3, 3))
+    }
+
+    pub(super) const fn log_volume(&self) -> Option<&LogVolume> {
+        self.cluster.log_volume.as_ref()
     }
 
     /// Returns the release that is closest to the one in the brokers' image, unless that is the
     /// newest.
     pub(super) fn kafka_version(&self) -> Option<KafkaVersion> {
         let (major, minor) = self.cluster.kafka_version?;
-        let is_older = (major, minor) < (3, 3);
+        let is_older = self.has_unsupported_release();
         let version =
             if is_older { Some(KafkaVersion::V3_3) } else { format!("{major}.{minor}").parse().ok() };
         version.filter(|version| *version != KafkaVersion::NEWEST)
@@ -90,13 +112,8 @@ impl ContainerConfig {
 
     /// Returns the setting that runs the scripts, and then creates those of `topics` that are
     /// missing.
-    pub(super) fn setup(&self, topics: Vec<TopicSpec>) -> Setup {
-        super::setup::from_scripts(self.source.clone(), self.cluster.scripts.clone(), topics)
-    }
-
-    /// Wraps the configuration of the container that klamm runs in.
-    pub(super) fn in_container(cluster: Cluster) -> Self {
-        Self { source: "container".to_owned(), cluster }
+    pub(super) fn setup(&self, topics: Vec<TopicSpec>, accepted: Accepted) -> Setup {
+        super::setup::from_scripts(self.source.clone(), self.cluster.scripts.clone(), topics, accepted)
     }
 
     /// Returns the number of brokers, if the configuration determines it.
@@ -127,13 +144,9 @@ impl ContainerConfig {
             warnings
                 .push("the brokers keep the consecutive ids that they have in the data directory".to_owned());
         }
-        match (&cluster.cluster_id, &settings.data_dir) {
-            (Some(id), None) => _ = settings.cluster_id.get_or_insert_with(|| id.clone()),
-            // A container writes the id to its data directory itself.
-            (Some(id), Some(_)) if cluster.container.is_none() => {
-                warnings.push(format!("cluster id {id} is not used, because --data-dir has its own"));
-            }
-            _ => {}
+        // A container writes the id to its data directory itself.
+        if settings.cluster_id.is_none() && cluster.container.is_none() {
+            settings.cluster_id.clone_from(&cluster.cluster_id);
         }
         for (name, password) in &cluster.users {
             if !settings.users.iter().any(|user| user.name == *name) {
@@ -157,14 +170,18 @@ impl ContainerConfig {
         &self,
         settings: &mut ServerSettings,
         given: &TopologyOverrides,
-    ) -> Result<Option<String>, String> {
+    ) -> Result<Vec<String>, String> {
         let mut properties = known_properties(&self.cluster.properties)?;
         if let Some(container) = &self.cluster.container {
             let values = &self.cluster.properties;
-            return super::container_listeners::apply(container, values, properties, settings, given);
+            return super::container_listeners::apply(container, values, properties, settings, given)
+                .map(Vec::from_iter);
         }
         let Some(topology) = &self.cluster.topology else {
-            return settings.apply_properties(properties, given).map_err(|error| error.to_string());
+            return settings
+                .apply_properties(properties, given)
+                .map(Vec::from_iter)
+                .map_err(|error| error.to_string());
         };
         // The server validates the listeners' names and security. Their addresses are set below.
         let listeners = topology.listeners.iter().map(|listener| format!("{}://{LOOPBACK}:0", listener.name));
@@ -175,14 +192,11 @@ impl ContainerConfig {
         let free_ports = TopologyOverrides { port: Some(0), ..TopologyOverrides::default() };
         let notes = settings.apply_properties(properties, &free_ports).map_err(|error| error.to_string())?;
 
-        settings.controllers = topology.controllers;
         settings.first_broker_id = given.first_broker_id.unwrap_or(topology.broker_ids[0]);
         if given.first_broker_id.is_none() && !has_renumbered_data(settings, &topology.broker_ids) {
             settings.broker_ids.clone_from(&topology.broker_ids);
         }
-        let brokers = settings.broker_nodes();
-        settings.combined =
-            topology.combined.iter().filter_map(|index| brokers.get(*index).copied()).collect();
+        let quorum_note = settings.apply_quorum(topology.voters, &topology.combined, given.roles);
         settings.racks.clone_from(&topology.racks);
         settings.listeners = from_options;
         let mut bound = Vec::new();
@@ -206,7 +220,7 @@ impl ContainerConfig {
                 settings.listeners.push(spec);
             }
         }
-        Ok(notes)
+        Ok(quorum_note.into_iter().chain(notes).collect())
     }
 
     /// Explains an error that this configuration caused during startup.

@@ -9,6 +9,7 @@ use klamm_compose::{Container, ContainerAccess, ContainerListener};
 use klamm_server::{Server, StartError, User};
 
 use super::compose::{self, ContainerConfig};
+use super::volume::IN_MEMORY;
 use super::{Arguments, Banner, Cluster, Defaults};
 use crate::errors::UsageError;
 use crate::kafka_tools::Storage;
@@ -16,8 +17,8 @@ use crate::output;
 
 /// The variable with further options of `klamm serve`.
 const OPTIONS: &str = "KLAMM_OPTS";
-/// The variable that keeps the logs in memory.
-const IN_MEMORY: &str = "KLAMM_IN_MEMORY";
+/// The origin of the configuration, as named in messages.
+const SOURCE: &str = "container";
 
 /// Start a broker from a properties file, which the KAFKA_* variables override
 #[derive(Parser)]
@@ -48,15 +49,17 @@ pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Resul
         return serve(arguments, &[], &[]);
     }
     let (config, container) = read(&file, &arguments)?;
-    if config.properties.contains_key("zookeeper.connect") {
+    let uses_zookeeper = config.properties.contains_key("zookeeper.connect");
+    let cluster_id = arguments.cluster_id.take().or_else(|| config.cluster_id.clone());
+    arguments.container = Some(ContainerConfig::new(SOURCE.to_owned(), config, &arguments)?);
+    if uses_zookeeper {
         output::warn(
             "ZooKeeper is not used: this container is a complete cluster, which no other broker can join",
         );
     }
     let storage = Storage::of(&container);
     let mut users = storage.bootstrap_users()?;
-    let cluster_id = arguments.cluster_id.take().or_else(|| config.cluster_id.clone());
-    if is_in_memory()? {
+    if arguments.is_in_memory()? {
         arguments.cluster_id = cluster_id;
     } else if arguments.max_memory.is_some() {
         return Err(UsageError(format!("{OPTIONS}: --max-memory requires {IN_MEMORY}=true")).into());
@@ -67,7 +70,6 @@ pub(crate) fn run(ServerStart { file, overrides }: ServerStart) -> anyhow::Resul
         store_users(&file, &arguments, &std::mem::take(&mut users))?;
         storage.remove_bootstrap_users()?;
     }
-    arguments.container = Some(ContainerConfig::in_container(config));
     serve(arguments, &users, &container.listeners)
 }
 
@@ -94,7 +96,7 @@ fn serve(arguments: Arguments, users: &[User], listeners: &[ContainerListener]) 
 fn store_users(file: &Path, given: &Arguments, users: &[User]) -> anyhow::Result<()> {
     let mut arguments = options()?;
     (arguments.config, arguments.data_dir) = (given.config.clone(), given.data_dir.clone());
-    let config = ContainerConfig::in_container(read(file, &arguments)?.0);
+    let config = ContainerConfig::new(SOURCE.to_owned(), read(file, &arguments)?.0, &arguments)?;
     let (mut settings, _secured, _) = arguments.settings(0, Some(&config))?;
     (settings.host, settings.port, settings.controller_port) = ("127.0.0.1".to_owned(), 0, 0);
     for listener in &mut settings.listeners {
@@ -130,13 +132,14 @@ fn options() -> Result<Arguments, UsageError> {
     let has_compose = words.split_whitespace().any(|word| word.starts_with("--compose"));
     let start = [OPTIONS].into_iter().chain((!has_compose).then_some("--from-env"));
     let parsed = Options::try_parse_from(start.chain(words.split_whitespace()));
-    let arguments = parsed
+    let mut arguments = parsed
         .map_err(|error| {
             let message = error.to_string();
             let reason = message.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
             UsageError(format!("{OPTIONS}: {reason}; see `klamm serve --help`"))
         })?
         .serve;
+    arguments.variable = Some(OPTIONS);
     let replaced = [
         (arguments.host.is_some(), "--host", "KAFKA_LISTENERS"),
         (arguments.port.is_some(), "--port", "KAFKA_LISTENERS"),
@@ -148,14 +151,6 @@ fn options() -> Result<Arguments, UsageError> {
             Err(UsageError(format!("{OPTIONS}: {option} does not apply in this image; set {variable}")))
         }
         None => Ok(arguments),
-    }
-}
-
-fn is_in_memory() -> Result<bool, UsageError> {
-    match &*std::env::var_os(IN_MEMORY).unwrap_or_default().to_string_lossy() {
-        "true" | "1" => Ok(true),
-        "" | "false" | "0" => Ok(false),
-        other => Err(UsageError(format!("{IN_MEMORY}={other}: expected true or false"))),
     }
 }
 

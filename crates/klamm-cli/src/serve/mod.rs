@@ -33,6 +33,7 @@ mod shutdown;
 mod size;
 mod start;
 mod topic;
+mod volume;
 mod warnings;
 
 pub(crate) use allowed_hosts::AllowedHosts;
@@ -49,9 +50,10 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<()> {
 }
 
 /// Like [`run`], and calls `on_web_ui` with the web UI's URL once it is served.
-pub(crate) fn run_with(arguments: Arguments, on_web_ui: impl FnOnce(String)) -> anyhow::Result<()> {
+pub(crate) fn run_with(mut arguments: Arguments, on_web_ui: impl FnOnce(String)) -> anyhow::Result<()> {
     let started = Instant::now();
     let json = arguments.json;
+    arguments.storage_note = arguments.use_volume()?;
     // One thread is enough to wait for a signal. The cluster has its own runtime.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let _entered = runtime.enter();

@@ -28,14 +28,32 @@ impl Project {
         self.0.path().join(name).display().to_string()
     }
 
+    /// Returns a command whose state directory is in the project.
+    fn klamm(&self) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_klamm"));
+        command.env("XDG_STATE_HOME", self.path("state")).env_remove("KLAMM_IN_MEMORY");
+        command
+    }
+
     fn serve(&self, arguments: &[&str]) -> KlammProcess {
-        KlammProcess::run(&[&["serve", "--json", "--compose", &self.path("compose.yml")], arguments].concat())
+        let file = self.path("compose.yml");
+        KlammProcess::spawn(self.klamm(), &[&["serve", "--json", "--compose", &file], arguments].concat())
+    }
+
+    /// Returns the stderr of a `klamm run` that must fail to start.
+    fn rejection(&self, arguments: &[&str]) -> String {
+        let mut command = self.klamm();
+        command.args(["run", "--port", "0", "--compose", &self.path("compose.yml")]).args(arguments);
+        let output = command.args(["--", env!("CARGO_BIN_EXE_klamm"), "--version"]).output().unwrap();
+        let printed = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2), "{printed}");
+        printed
     }
 
     /// Returns the error of a start that must fail, without the name of the compose file.
     fn error(&self) -> String {
         let file = self.path("compose.yml");
-        let output = klamm(&["serve", "--compose", &file]);
+        let output = self.klamm().args(["serve", "--compose", &file]).output().unwrap();
         let printed = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(2), "{printed}");
         let message = printed.lines().last().and_then(|line| line.strip_prefix(&format!("klamm: {file}: ")));
@@ -174,9 +192,16 @@ fn cluster_id_applies_unless_a_data_directory_has_its_own() {
     let id = |served: &KlammProcess| stdout(&format!("kafka-cluster cluster-id -b {}", served.bootstrap()));
     assert_eq!(id(&project.serve(&["--port", "0"])), "Cluster ID: mine\n");
     assert_eq!(id(&project.serve(&["--port", "0", "--cluster-id", "other"])), "Cluster ID: other\n");
-    let stored = project.serve(&["--port", "0", "--data-dir", &project.path("data")]);
-    assert_ne!(id(&stored), "Cluster ID: mine\n");
-    assert!(stored.line["warnings"].to_string().contains("cluster id mine is not used"), "{}", stored.line);
+    let stored = ["--port", "0", "--data-dir", &project.path("data")];
+    assert_eq!(id(&project.serve(&stored)), "Cluster ID: mine\n");
+    project.write("compose.yml", "services: {kafka: {image: apache/kafka, environment: [CLUSTER_ID=new]}}");
+    let reopened = project.serve(&stored);
+    assert_eq!(id(&reopened), "Cluster ID: mine\n");
+    assert!(
+        reopened.line["warnings"].to_string().contains("cluster id new is not used"),
+        "{}",
+        reopened.line
+    );
 }
 
 #[test]
@@ -306,7 +331,7 @@ fn containers_get_their_own_address_and_the_host_keeps_its_one() {
 
 #[cfg(unix)]
 #[test]
-fn image_tag_selects_the_kafka_version_unless_that_fails() {
+fn release_of_the_image_is_replaced_only_if_that_is_accepted() {
     let has_share_groups = |served: &KlammProcess| {
         let versions = crate::kafka_tools::stdout(&format!(
             "kafka-broker-api-versions --bootstrap-server {}",
@@ -320,7 +345,13 @@ fn image_tag_selects_the_kafka_version_unless_that_fails() {
     let newest = project.serve(&[&stored[..], &["--kafka-version", "4.4"]].concat());
     assert!(has_share_groups(&newest));
     newest.signal("TERM");
-    let reopened = project.serve(&stored);
+    for arguments in [&stored[2..], &["--config", "cordoned.log.dirs=*"]] {
+        let error = project.rejection(arguments);
+        assert!(error.ends_with("add --accept kafka-version\n"), "{error}");
+    }
+    let older = Project::new("kafka: {image: 'confluentinc/cp-kafka:6.2.0'}");
+    assert!(has_share_groups(&older.serve(&stored)));
+    let reopened = project.serve(&[&stored[..], &["--accept", "kafka-version"]].concat());
     assert!(has_share_groups(&reopened));
     assert!(
         reopened.line["warnings"].to_string().contains("instead of the image's, 3.6"),
@@ -375,4 +406,81 @@ fn combined_voters_lose_their_quorum_and_former_data_still_opens() {
         &["--data-dir", &data],
         "expect-eventually { partition leader=12 log-end=1; controller 101 up=#true; }",
     );
+}
+
+#[test]
+fn plugins_and_skipped_changes_fail_the_start_until_each_is_accepted() {
+    let project = Project::new(
+        "
+services:
+  kafka:
+    image: confluentinc/cp-server
+    environment:
+      KAFKA_BROKER_INTERCEPTOR_CLASS: com.example.Interceptor
+      KAFKA_METRIC_REPORTERS: com.example.Reporter
+      KLAMM_OPTS: --accept quotas
+  quotas:
+    image: apache/kafka
+    command: kafka-configs --alter --user a --add-config producer_byte_rate=1
+  topics: {image: apache/kafka, command: kafka-topics --create --topic a --replication-factor 3}
+  acls: {image: apache/kafka, command: [bash, -c, 'kafka-acls --add --topic $$(date)']}
+  connector: {image: apache/kafka, command: curl connect}",
+    );
+    let mut accepted = Vec::new();
+    for (name, remedy) in [
+        ("broker.interceptor.class", "--accept broker.interceptor.class"),
+        ("acls", "--accept acls --accept topics"),
+        ("topics", "--accept topics"),
+    ] {
+        let error = project.rejection(&accepted);
+        assert!(error.ends_with(&format!("; to start anyway, add {remedy}\n")), "{error}");
+        accepted.extend(["--accept", name]);
+    }
+    let served = project.serve(&[&accepted[..], &["--port", "0"]].concat());
+    assert!(served.line["warnings"].to_string().contains("service topics: "), "{}", served.line);
+}
+
+#[cfg(unix)]
+#[test]
+fn serve_keeps_the_data_of_a_volume_and_a_test_does_not() {
+    let project = Project::new(
+        "
+services:
+  kafka: {image: 'confluentinc/cp-kafka:7.9.0', volumes: [./mounted:/var/lib/kafka/data]}
+  init:
+    image: confluentinc/cp-kafka
+    command:
+      - bash
+      - -ec
+      - |
+        kafka-topics --create --topic orders
+        kafka-topics --alter --topic orders --partitions 2
+        echo seed | kafka-console-producer --topic orders",
+    );
+    std::fs::create_dir(project.path("mounted")).unwrap();
+    let start = |arguments: &[&str]| {
+        let served = project.serve(&[&["--port", "0"], arguments].concat());
+        let records =
+            klamm_ok(&["consume", "orders", "-e", "--raw", "--bootstrap-server", served.bootstrap()], "");
+        (records.lines().count(), served.log())
+    };
+    let (records, log) = start(&[]);
+    assert!(
+        records == 1 && log.contains(&project.path("state/klamm/compose")) && log.contains("--in-memory"),
+        "{log}"
+    );
+    for arguments in [&["--in-memory"][..], &["--exit-with-parent"], &["--record", &project.path("run.rec")]]
+    {
+        assert_eq!(start(arguments).0, 1, "{arguments:?}");
+    }
+    let mut run = project.klamm();
+    run.args(["run", "--port", "0", "--compose", &project.path("compose.yml"), "--"]);
+    let output =
+        run.args([env!("CARGO_BIN_EXE_klamm"), "consume", "orders", "-e", "--raw"]).output().unwrap();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "seed\n");
+    let (records, log) = start(&[]);
+    assert!(records == 2 && !log.contains("WARN"), "{log}");
+    assert_eq!(std::fs::read_dir(project.path("mounted")).unwrap().count(), 0);
+    std::fs::remove_dir_all(project.path("state/klamm/compose")).unwrap();
+    assert_eq!(start(&[]).0, 1);
 }

@@ -283,6 +283,28 @@ fn broker_rejects_settings_that_it_cannot_honor() {
 }
 
 #[test]
+fn one_of_several_brokers_starts_only_if_that_is_accepted() {
+    let dir = tempfile::tempdir().unwrap();
+    let start = format!("kafka-server-start {}", empty_properties(dir.path()));
+    // This directory stops a start that has passed the check.
+    let common = [("KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181"), ("KAFKA_LOG_DIRS", "/dev/null/logs")];
+    let passed = "cannot read /dev/null/logs";
+    for (variable, value, key) in [
+        ("KAFKA_BROKER_ID", "2", "broker.id"),
+        ("KAFKA_BROKER_ID", "1003", "broker.id"),
+        ("KAFKA_DEFAULT_REPLICATION_FACTOR", "2", "default.replication.factor"),
+        ("KAFKA_PROCESS_ROLES", "broker", "process.roles"),
+    ] {
+        let (variables, option) = ([&common[..], &[(variable, value)]].concat(), format!("--accept {key}"));
+        fails(&start, &variables, &format!("add {option} to KLAMM_OPTS"));
+        fails(&start, &[&variables[..], &[("KLAMM_OPTS", &option)]].concat(), passed);
+    }
+    for id in ["0", "1", "42", "101", "1001", "-1"] {
+        fails(&start, &[&common[..], &[("KAFKA_BROKER_ID", id)]].concat(), passed);
+    }
+}
+
+#[test]
 fn overlapping_port_ranges_are_explained() {
     let dir = tempfile::tempdir().unwrap();
     let variables = [

@@ -123,10 +123,57 @@ fn topics_without_a_replication_factor_get_the_configured_default() {
 }
 
 #[test]
-fn plugin_class_config_is_ignored_with_a_note() {
-    let class = "replica.selector.class=com.example.NearestReplica";
-    let log = KlammProcess::start(&["--brokers", "1", "--config", class]).log();
-    assert_eq!(log, "klamm: server properties: ignored by klamm: replica.selector.class\n");
+fn plugin_fails_the_start_unless_it_is_accepted() {
+    for key in ["replica.selector.class", "client.quota.callback.class", "create.topic.policy.class.name"] {
+        let class = format!("{key}=com.example.Plugin");
+        let output = klamm(&["run", "--config", &class, "--accept", "other", "--", "true"]);
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(
+            output.status.code() == Some(2) && error.ends_with(&format!("add --accept {key}\n")),
+            "{error}"
+        );
+        let log = KlammProcess::start(&["--brokers", "1", "--config", &class, "--accept", key]).log();
+        assert_eq!(log, format!("klamm: server properties: ignored by klamm: {key}\n"));
+    }
+}
+
+#[test]
+fn scenario_with_a_plugin_is_invalid() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "scenario \"A\"\nconfig replica.selector.class=\"com.example.Plugin\"\ntopic t")
+        .unwrap();
+    let output = klamm(&["scenario", "run", file.path().to_str().unwrap()]);
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(2) && error.contains("klamm cannot load"), "{output:?}");
+}
+
+#[test]
+fn properties_with_combined_voters_give_combined_nodes() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("server.properties");
+    for (voters, options, brokers, keeps_quorum) in [
+        (3, &[][..], 3, false),
+        (3, &["--dedicated-controllers"], 3, true),
+        (3, &["--controllers", "1"], 3, true),
+        (1, &[], 3, true),
+        (5, &[], 5, true),
+        (5, &["--brokers", "4"], 4, false),
+    ] {
+        let voters = Vec::from_iter((1..=voters).map(|id| format!("{id}@node{id}:9093"))).join(",");
+        std::fs::write(&file, format!("process.roles=broker,controller\ncontroller.quorum.voters={voters}"))
+            .unwrap();
+        let served = KlammProcess::start(
+            &[&["--http", "0", "--properties", file.to_str().unwrap()], options].concat(),
+        );
+        assert_eq!(served.line["brokers"].as_array().unwrap().len(), brokers);
+        let leader = if keeps_quorum { 3 } else { 1 };
+        let steps = format!(
+            "create-topic t replicas=\"1,2,3\"; crash 1 2; advance 1m; expect {{ partition leader={leader}; }}"
+        );
+        let response = served.http("localhost", "POST /v1/steps", &steps);
+        let has_passed = response.contains("\"passed\":true") && !response.contains("\"passed\":false");
+        assert!(has_passed, "{voters} {options:?}: {response}");
+    }
 }
 
 #[test]

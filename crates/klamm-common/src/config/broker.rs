@@ -291,7 +291,7 @@ config_keys! {
         REPLICA_LAG_TIME_MAX_MS: i64 = "replica.lag.time.max.ms", default "30000", Valid::Any, High, ReadOnly;
         /// The selector for the replica that a consumer fetches from. If unset, consumers fetch
         /// from the leader. `org.apache.kafka.common.replica.RackAwareReplicaSelector` selects an
-        /// in-sync replica in the consumer's `client.rack`. Other classes are ignored.
+        /// in-sync replica in the consumer's `client.rack`. Another class fails the start.
         REPLICA_SELECTOR_CLASS: Option<String> = "replica.selector.class", default null, Valid::NonEmpty, Medium, ReadOnly;
         /// The number of samples used to measure the rate of throttled replication.
         REPLICATION_QUOTA_WINDOW_NUM: i32 = "replication.quota.window.num", default "11", Valid::AtLeast(1), Low, ReadOnly;

@@ -52,7 +52,7 @@ mod view;
 
 pub use authorizer::{ALLOW_EVERYONE_IF_NO_ACL_IS_FOUND, STANDARD_AUTHORIZER, SUPER_USERS, super_users};
 pub use broker::BROKER_KEYS;
-pub use classes::{RACK_AWARE_REPLICA_SELECTOR, is_unsupported_class};
+pub use classes::{RACK_AWARE_REPLICA_SELECTOR, is_unsupported_class, validate_enforceable};
 pub use client_metrics::{CLIENT_METRICS_KEYS, client_metrics_key, describe_client_metrics};
 pub use def::{
     ConfigError, ConfigKey, ConfigKind, ConfigType, Importance, Key, Password, Scope, Synonym, Valid, Value,

@@ -41,7 +41,7 @@ impl Shell<'_, '_> {
                 let streams = self.open(redirects);
                 self.with_streams(streams, |shell| shell.run(inner))
             }
-            Command::If { condition, then, otherwise } => match self.condition(condition)?.is_success() {
+            Command::If { condition, then, otherwise } => match self.handled(condition)?.is_success() {
                 Some(is_true) => self.run(if is_true { then } else { otherwise }),
                 None => Ok(self.branch(then).or(self.branch(otherwise))),
             },
@@ -97,6 +97,14 @@ impl Shell<'_, '_> {
         flow
     }
 
+    /// Interprets a condition for whose failure the script has an alternative.
+    fn handled(&mut self, command: &Command) -> Flow {
+        let outer = std::mem::replace(&mut self.handles_failure, true);
+        let flow = self.condition(command);
+        self.handles_failure = outer;
+        flow
+    }
+
     /// Interprets a branch whose condition is not known.
     fn branch(&mut self, command: &Command) -> Status {
         let before = self.status;
@@ -108,9 +116,13 @@ impl Shell<'_, '_> {
     fn chain(&mut self, commands: &[(Link, Command)]) -> Flow {
         let mut status = Status::SUCCESS;
         self.spend(commands.len());
+        let last_alternative = commands.iter().rposition(|(link, _)| matches!(link, Link::Or)).unwrap_or(0);
         for (index, (link, command)) in commands.iter().enumerate() {
-            let is_last = index + 1 == commands.len();
-            let run = |shell: &mut Self| if is_last { shell.run(command) } else { shell.condition(command) };
+            let run = |shell: &mut Self| match index {
+                _ if index < last_alternative => shell.handled(command),
+                _ if index + 1 < commands.len() => shell.condition(command),
+                _ => shell.run(command),
+            };
             status = match (link, status) {
                 (Link::And, Status::SUCCESS) | (Link::Or, Status::Code(1..)) => run(self)?,
                 (Link::And, Status::Assumed) => run(self)?.or(Status::Assumed),

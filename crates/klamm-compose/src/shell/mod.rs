@@ -12,6 +12,7 @@
 
 mod arithmetic;
 mod builtins;
+mod changes;
 mod conditions;
 mod control;
 mod frames;
@@ -30,6 +31,7 @@ use std::rc::Rc;
 use klamm_sorted::{SortedMap, SortedSet};
 use regex::Regex;
 
+pub(crate) use self::changes::changes_cluster;
 use self::frames::{Doubt, Flow, Frames, Kind, Status};
 pub(crate) use self::io::OLD_CONTENTS;
 use self::io::{File, Streams};
@@ -71,6 +73,10 @@ struct Shell<'a, 'tools> {
     is_condition: bool,
     /// Whether a change of the cluster has failed.
     has_failed: bool,
+    /// Whether `if` or `||` handles a failure of the current command.
+    handles_failure: bool,
+    /// The warning for the first change whose rejection the script has handled.
+    handled_rejection: Option<String>,
     /// Whether a background job never ends.
     has_endless_job: bool,
     /// Whether a background job that sleeps has changed the cluster, and no `wait` has followed.
@@ -107,6 +113,8 @@ pub(crate) fn run(script: &Script, tools: Option<&mut Tools<'_>>) -> Report {
             status_before_test: Status::SUCCESS,
             is_condition: false,
             has_failed: false,
+            handles_failure: false,
+            handled_rejection: None,
             has_endless_job: false,
             has_late_change: false,
             sleeps: 0,

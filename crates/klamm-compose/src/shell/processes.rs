@@ -181,6 +181,9 @@ impl Shell<'_, '_> {
             if is_error && !is_condition && shell.tools.is_some() && shell.frames.current_doubt().is_none() {
                 shell
                     .warn("the script exits with an error, so any later commands are not applied".to_owned());
+                // The script has not recovered from the rejection.
+                shell.report.lost_change =
+                    shell.report.lost_change.take().or_else(|| shell.handled_rejection.take());
             }
             flow
         });

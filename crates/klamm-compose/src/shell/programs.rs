@@ -40,7 +40,7 @@ pub(super) fn program_name(path: &str) -> &str {
     name.strip_suffix(".sh").unwrap_or(name)
 }
 
-fn is_among(names: &str, name: &str) -> bool {
+pub(super) fn is_among(names: &str, name: &str) -> bool {
     names.split_whitespace().any(|own| own == name)
 }
 
@@ -205,15 +205,15 @@ impl Shell<'_, '_> {
                 self.print(&output);
                 return Status::SUCCESS;
             }
-            Err(ToolError::MissingTopic(error) | ToolError::Other(error)) if is_change => {
-                self.fail(&command, &error);
+            Err(error) if is_change => {
+                self.fail(&command, error, has("delete"));
                 self.print(UNKNOWN);
             }
             Err(ToolError::MissingTopic(error)) => {
                 self.print(&format!("Error while executing topic command : {error}\n"))
             }
             // Kafka's own tool may support the query.
-            Err(ToolError::Other(_)) => return self.unknown_result(&command),
+            Err(_) => return self.unknown_result(&command),
         }
         Status::Code(1)
     }

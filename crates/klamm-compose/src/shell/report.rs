@@ -1,11 +1,12 @@
 //! Reports what a script has done, and the commands that are not applied.
 
+use super::changes::{self, changes_cluster};
 use super::frames::{Doubt, PROCESSES, Status};
 use super::io::Entry;
 use super::programs::{program_name, starts_kafka};
 use super::variables::POSIX;
 use super::{Shell, UNKNOWN};
-use crate::{StringMap, security};
+use crate::{StringMap, ToolError, security};
 
 const MAX_PROBLEMS: usize = 100;
 /// The maximum number of characters of a command in a warning.
@@ -19,6 +20,8 @@ pub(crate) struct Report {
     pub(crate) calls_tools: bool,
     /// The number of commands that change the cluster, or may do so.
     pub(crate) changes: usize,
+    /// The warning for the first change of the cluster that was not applied.
+    pub(crate) lost_change: Option<String>,
     /// Whether a program in front of the node's start was not run.
     pub(crate) skips_preparation: bool,
     /// The reason why the node may have a security setting that klamm cannot see.
@@ -64,6 +67,12 @@ impl Shell<'_, '_> {
         self.add_problem(message, false);
     }
 
+    /// Reports a change of the cluster that is not applied.
+    fn lose_change(&mut self, message: String) {
+        self.report.lost_change.get_or_insert_with(|| message.clone());
+        self.warn(message);
+    }
+
     fn add_problem(&mut self, message: String, is_other_program: bool) {
         let problems = &mut self.report.problems;
         if problems.len() == MAX_PROBLEMS {
@@ -79,16 +88,16 @@ impl Shell<'_, '_> {
 
     /// Reports text that is not interpreted, and returns the warning.
     pub(super) fn skip(&mut self, text: &str, reason: &str) -> String {
-        let words = Vec::from_iter(
-            text.split_whitespace().map(|word| word.trim_matches(['"', '\'', '(', '$', '`', ';'])),
-        );
-        let changes_cluster = changes_cluster(&words);
+        let changes_cluster = changes_cluster(text);
         self.spend(8 * text.len());
         self.report.changes += usize::from(changes_cluster);
-        self.report.mentions_start |= words.iter().any(|word| starts_kafka(word));
+        self.report.mentions_start |= changes::words(text).into_iter().any(starts_kafka);
         let message = format!("not applied, because {reason}: {}", quote(text));
-        let hint = if changes_cluster { format!("; {ALTERNATIVE}") } else { String::new() };
-        self.add_problem(format!("{message}{hint}"), !changes_cluster);
+        if changes_cluster {
+            self.lose_change(format!("{message}; {ALTERNATIVE}"));
+        } else {
+            self.add_problem(message.clone(), true);
+        }
         self.report.skips_preparation |= self.report.launch.start.is_none();
         if self.report.launch.start.is_none() && security::is_mentioned(text) {
             self.report.hides_security.get_or_insert_with(|| message.clone());
@@ -111,6 +120,13 @@ impl Shell<'_, '_> {
         let mut is_risky = security::may_configure(words)
             || starts_with_unseen_options(words)
             || security::is_mentioned(&self.forget_input());
+        for script in words.iter().filter(|word| word.ends_with(".sh")) {
+            if self.read_bytes(script).is_some_and(|bytes| changes_cluster(&String::from_utf8_lossy(&bytes)))
+            {
+                self.report.changes += 1;
+                self.lose_change(format!("the Kafka commands in {} are {message}", quote(script)));
+            }
+        }
         for (index, word) in words.iter().enumerate() {
             let entry = self.find(word);
             if self.report.launch.start.is_none() {
@@ -153,21 +169,33 @@ impl Shell<'_, '_> {
             }
             _ => String::new(),
         };
-        self.warn(format!("not applied, because {reason}: {}{hint}", quote(&call.join(" "))));
+        self.lose_change(format!("not applied, because {reason}: {}{hint}", quote(&call.join(" "))));
     }
 
     pub(super) fn report_abort(&mut self, reason: &str) {
         let message = format!("the rest of the script is not applied, because {reason}");
-        self.report
-            .problems
-            .push(Problem { message: format!("{message}; {ALTERNATIVE}"), is_other_program: false });
+        let warning = format!("{message}; {ALTERNATIVE}");
+        self.report.lost_change.get_or_insert_with(|| warning.clone());
+        self.report.problems.push(Problem { message: warning, is_other_program: false });
         self.report.last_unsupported = Some(message);
     }
 
     /// Reports that a change of the cluster has failed.
-    pub(super) fn fail(&mut self, command: &str, error: &str) {
+    pub(super) fn fail(&mut self, command: &str, error: ToolError, is_deletion: bool) {
         self.has_failed = true;
-        self.warn(format!("{} failed: {error}", quote(command)));
+        let message = |reason: String| format!("{} failed: {reason}", quote(command));
+        match error {
+            ToolError::Redundant(reason) => self.warn(message(reason)),
+            ToolError::MissingTopic(reason) if is_deletion => self.warn(message(reason)),
+            ToolError::MissingTopic(reason) | ToolError::Rejected(reason) if self.handles_failure => {
+                let message = message(reason);
+                self.handled_rejection.get_or_insert_with(|| message.clone());
+                self.warn(message);
+            }
+            ToolError::MissingTopic(reason) | ToolError::Rejected(reason) | ToolError::Other(reason) => {
+                self.lose_change(message(reason));
+            }
+        }
     }
 
     /// Notes a condition whose result is not known.
@@ -207,18 +235,6 @@ impl Shell<'_, '_> {
 fn starts_with_unseen_options(words: &[String]) -> bool {
     let has_unknown = words.iter().any(|word| word.starts_with(UNKNOWN) && !word.contains('/'));
     words.iter().any(|word| program_name(word) == "kafka-server-start" || starts_kafka(word) && has_unknown)
-}
-
-/// Returns whether the words of a command, or of a script, suggest that it changes the cluster.
-fn changes_cluster(words: &[&str]) -> bool {
-    let has_program = |is_meant: fn(&str) -> bool| words.iter().any(|word| is_meant(program_name(word)));
-    let has_word = |list: &str| words.iter().any(|word| list.split(' ').any(|own| own == *word));
-    let is_kafka_tool = has_program(|name| name.starts_with("kafka-")) || has_word("--topic");
-    has_program(|name| name.starts_with("kafka-") && name.ends_with("-producer"))
-        || is_kafka_tool
-            && has_word("--add --alter --create --delete --delete-offsets --remove --reset-offsets")
-        || has_program(|name| name == "rpk") && has_word("create produce set")
-        || has_program(|name| matches!(name, "kcat" | "kafkacat")) && has_word("-P")
 }
 
 /// Formats a command for a warning: on one line, shortened, and without what may be a secret.

@@ -130,3 +130,22 @@ fn listener_for_containers_keeps_its_address() {
         assert_eq!(listeners(&cluster), [("OUT", "localhost", &[1, 2][..]), ("IN", "a", &[9092, 0])]);
     }
 }
+
+#[test]
+fn apache_image_reads_its_default_file_only_without_other_properties() {
+    let default = "./default:/etc/kafka/docker/server.properties";
+    let files = [("default", "num.partitions=7"), ("shared", "num.io.threads=2"), ("blank", " \n")];
+    for (variable, other_file, is_read) in [
+        ("KAFKA_HEAP_OPTS", "", true),
+        ("KAFKA_NODE_ID", "", false),
+        ("KAFKA_JMX_PORT", "", false),
+        ("CLUSTER_ID", "./shared:/mnt/shared/config/server.properties", false),
+        ("CLUSTER_ID", "./blank:/mnt/shared/config/server.properties", true),
+    ] {
+        let compose = format!(
+            "kafka: {{image: apache/kafka, environment: [{variable}=1], volumes: [{default}, {other_file}]}}"
+        );
+        let has_property = translate(&compose, &files).properties.contains_key("num.partitions");
+        assert_eq!(has_property, is_read, "{compose}");
+    }
+}

@@ -7,6 +7,7 @@ mod differential;
 mod images;
 mod scripts;
 mod specification;
+mod volumes;
 
 use std::fs;
 
@@ -206,7 +207,7 @@ services:
     );
     assert_eq!(lines(&cluster.properties), ["create.topic.policy.class.name=Policy"]);
     let topology = cluster.topology.unwrap();
-    assert_eq!((topology.controllers, topology.services.len()), (3, 1));
+    assert_eq!((topology.voters, topology.services.len()), (3, 1));
 }
 
 #[test]

@@ -1,14 +1,20 @@
 //! Tests of the interpreter for init containers, hooks and health checks.
 
-use klamm_compose::{Cluster, ToolError, from_compose_file};
+use klamm_compose::{Cluster, Outcome, ToolError, from_compose_file};
 
 use crate::{directory, options, translate};
 
 const KAFKA: &str = "services:\n  kafka: {image: apache/kafka, ports: ['9092:9092']}\n";
 
-/// Runs the scripts with tools for which only the topic `old` exists. Returns the calls that change
-/// something, with their input, and the warnings.
+/// Runs the scripts. Returns the calls that change something, with their input, and the warnings.
 pub(crate) fn calls(cluster: &Cluster) -> (Vec<String>, Vec<String>) {
+    let (calls, outcomes) = outcomes(cluster);
+    (calls, outcomes.into_iter().flat_map(|outcome| outcome.warnings).collect())
+}
+
+/// Runs the scripts with tools for which only the topic `old` exists, that reject the topic
+/// `invalid`, and that do not support `--unknown`.
+fn outcomes(cluster: &Cluster) -> (Vec<String>, Vec<Outcome>) {
     let mut calls = Vec::new();
     let mut tools = |words: &[String], input: &str| {
         let has = |expected: &str| words.iter().any(|word| word == expected);
@@ -16,16 +22,20 @@ pub(crate) fn calls(cluster: &Cluster) -> (Vec<String>, Vec<String>) {
             calls.push(words.join("|") + input);
         }
         let is_old = words.windows(2).any(|pair| pair == ["--topic", "old"]);
-        if words[0] == "kafka-configs" && has("--describe") || has("--create") && is_old {
-            Err(ToolError::Other("rejected".to_owned()))
-        } else if has("--describe") && !is_old {
+        if words[0] == "kafka-configs" && has("--describe") || has("--unknown") {
+            Err(ToolError::Other("not supported".to_owned()))
+        } else if has("--create") && is_old {
+            Err(ToolError::Redundant("rejected".to_owned()))
+        } else if has("invalid") {
+            Err(ToolError::Rejected("invalid".to_owned()))
+        } else if (has("--describe") || has("absent")) && !is_old {
             Err(ToolError::MissingTopic("Topic does not exist as expected".to_owned()))
         } else {
             Ok(if has("--list") { "old\n" } else { "" }.to_owned())
         }
     };
-    let warnings = cluster.scripts.iter().flat_map(|script| script.run(&mut tools)).collect();
-    (calls, warnings)
+    let outcomes = cluster.scripts.iter().map(|script| script.run(&mut tools)).collect();
+    (calls, outcomes)
 }
 
 /// Runs a script that is mounted into an init container, in which `new NAME` creates a topic.
@@ -196,6 +206,71 @@ fn commands_that_are_not_applied_are_listed() {
         assert!(
             warnings.iter().any(|text| text.starts_with("service init: ") && text.contains(warning)),
             "{script}: {warnings:?}"
+        );
+    }
+}
+
+#[test]
+fn only_a_lost_change_of_a_kafka_tool_is_a_difference() {
+    let difference = |script: &str| {
+        let init = "  init: {image: apache/kafka, volumes: ['.:/setup'], command: bash /setup/init.sh}";
+        let directory = directory(&format!("{KAFKA}{init}"), &[("init.sh", &format!("{NEW}\n{script}"))]);
+        let cluster = from_compose_file(&directory.path().join("compose.yml"), &options(&[])).unwrap();
+        outcomes(&cluster).1.into_iter().find_map(|outcome| Some(outcome.difference?.name))
+    };
+    for script in [
+        "new $(date)",
+        "[ -d /data ] && new a",
+        "declare -i n; new a",
+        "new 'a; kafka-acls --add",
+        "echo a | xargs -n1 kafka-topics --create --topic",
+        "$(locate tool) --create --topic a",
+        "kafka-reassign-partitions.sh --execute",
+        "kafka-avro-console-producer --topic a",
+        "kcat -P -t a",
+        "dockerize -wait tcp://kafka:9092 /setup/init.sh",
+        "rpk cluster config set a b",
+        "new invalid",
+        "new invalid && echo done",
+        "new invalid || exit 1",
+        "new a --unknown || true",
+        "kafka-topics --alter --topic absent",
+        "for n in $(seq 200); do curl $n; done; new $(date)",
+    ] {
+        assert_eq!(difference(script).as_deref(), Some("init"), "{script}");
+    }
+    for script in [
+        "curl -X POST http://kafka-connect:8083/connectors && new a",
+        "./kafka-producer --topic a; python load.py --create --topic a",
+        "/opt/topics.sh",
+        "kafka-reassign-partitions.sh --verify; kafka-console-consumer --topic a; rpk profile create a",
+        "kafka-topics --describe --topic $(date)",
+        "new old",
+        "kafka-topics --delete --topic absent; new a",
+        "new invalid || true",
+        "if new invalid; then echo created; fi",
+    ] {
+        assert_eq!(difference(script), None, "{script}");
+    }
+}
+
+#[test]
+fn kafka_tool_in_a_script_that_never_runs_is_a_difference() {
+    let hook = "kafka: {image: bitnami/kafka, volumes: ['./init:/docker-entrypoint-initdb.d']}";
+    let skipped = |command: &str| {
+        format!("{KAFKA}  init: {{image: apache/kafka, env_file: absent.env, command: {command}}}")
+    };
+    for (compose, script, expected) in [
+        (hook, "kafka-topics.sh --create --topic a &", &["kafka"][..]),
+        (hook, "# kafka-topics.sh --create --topic a\necho starting", &[]),
+        (&skipped("kafka-topics --create --topic a"), "", &["init"]),
+        (&skipped("curl kafka"), "", &[]),
+    ] {
+        let differences = translate(compose, &[("init/a.sh", script)]).differences;
+        assert_eq!(
+            Vec::from_iter(differences.iter().map(|difference| &*difference.name)),
+            expected,
+            "{compose}"
         );
     }
 }

@@ -12,7 +12,7 @@ impl Planner<'_> {
     pub(super) fn server_configs(&mut self, line: &Line) {
         for (name, value) in line.configs() {
             let validated = config::validate_static_broker_config(self.run.cluster.release, &name, &value);
-            if let Err(error) = validated.and_then(|()| config::validate_security_config(&name, &value)) {
+            if let Err(error) = validated.and_then(|()| config::validate_enforceable(&name, &value)) {
                 self.report_error(error.to_string(), span_of(line, &name), "invalid server property");
             }
         }

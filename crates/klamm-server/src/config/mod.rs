@@ -8,6 +8,7 @@ pub(crate) mod initial_state;
 pub(crate) mod listener_properties;
 mod nodes;
 pub(crate) mod properties;
+pub(crate) mod quorum;
 pub(crate) mod resolve_settings;
 pub(crate) mod sasl_config;
 pub(crate) mod schema_registry;

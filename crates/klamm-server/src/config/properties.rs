@@ -4,14 +4,15 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
-use klamm_common::LegacyBehavior;
 use klamm_common::config::{
-    ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_unsupported_class, is_unused, listener_key,
-    read_properties, validate_security_config, validate_static_broker_config,
+    ConfigError, ConfigKey, Scope, broker, broker_key, is_foreign, is_unsupported_class, is_unused,
+    listener_key, read_properties, validate_enforceable, validate_static_broker_config,
 };
+use klamm_common::{Accepted, Difference, LegacyBehavior};
 use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
 
+use crate::config::quorum;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::config::topology::{self, TopologyOverrides};
 
@@ -63,6 +64,11 @@ impl Properties {
     /// Returns an error if Kafka would reject the value.
     pub fn set_if_known(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         match self.set(name, value) {
+            // The start must not ignore a plugin of another distribution.
+            Err(ConfigError::UnknownBrokerKey { name, .. }) if is_unsupported_class(&name, value) => {
+                self.values.insert(name, value.to_owned());
+                Ok(())
+            }
             Err(ConfigError::UnknownBrokerKey { name, nearest }) => {
                 let nearest = nearest.filter(|_| !is_foreign(&name));
                 self.unknown.insert(name, nearest);
@@ -105,21 +111,20 @@ impl ServerSettings {
     ///
     /// # Errors
     ///
-    /// Returns an error if the listeners are inconsistent, klamm cannot enforce a security setting,
-    /// or a value is a reference (`${file:…}`) that needs `config.providers`.
+    /// Returns an error if the listeners are inconsistent, a plugin is neither implemented nor in
+    /// [`ServerSettings::accepted`], or a value is a reference (`${file:…}`) that needs
+    /// `config.providers`.
     pub fn apply_properties(
         &mut self,
         properties: Properties,
         given: &TopologyOverrides,
     ) -> Result<Option<String>, StartError> {
         let Properties { mut values, unknown, has_paths } = properties;
-        for (name, value) in &values {
-            validate_security_config(name, value).map_err(|error| StartError::Settings(error.to_string()))?;
-        }
+        let plugins = remove_plugins(&mut values, &self.accepted).map_err(StartError::Settings)?;
+        let voters = quorum::take_combined_voters(&mut values, given);
         let mut notes = Vec::new();
-        let has_no_effect =
-            |(name, value): &(&String, &String)| is_unused(name) || is_unsupported_class(name, value);
-        let unused: Vec<&str> = values.iter().filter(has_no_effect).map(|(name, _)| name.as_str()).collect();
+        let unused: Vec<&str> =
+            values.keys().filter(|name| is_unused(name)).chain(&plugins).map(String::as_str).collect();
         if !unused.is_empty() {
             notes.push(format!("ignored by klamm: {}", unused.join(", ")));
         }
@@ -152,7 +157,13 @@ impl ServerSettings {
                  value"
             )));
         }
+        if let Some(voters) = voters.filter(|_| given.brokers.is_none()) {
+            self.brokers = self.brokers.max(voters);
+        }
         topology::apply(self, &values, given, &mut notes)?;
+        if let Some(voters) = voters {
+            notes.extend(self.apply_combined_voters(voters, given.roles));
+        }
         if has_paths && self.data_dir.is_none() {
             notes.push("log.dirs: ignored, because logs are kept in memory".to_owned());
         }
@@ -160,6 +171,27 @@ impl ServerSettings {
         self.config.extend(values);
         Ok((!notes.is_empty()).then(|| notes.join("; ")))
     }
+}
+
+/// Removes the plugins that klamm cannot load, and returns their keys. Fails unless the user
+/// accepts each of them.
+fn remove_plugins(
+    values: &mut SortedMap<String, String>,
+    accepted: &Accepted,
+) -> Result<Vec<String>, String> {
+    let mut plugins = Vec::new();
+    for (name, value) in &*values {
+        let Err(error) = validate_enforceable(name, value) else { continue };
+        // The map selects no plugin, and the listeners need it.
+        if name == broker::LISTENER_SECURITY_PROTOCOL_MAP.name() {
+            return Err(error.to_string());
+        }
+        plugins.push(Difference { name: name.clone(), message: error.to_string() });
+    }
+    accepted.check(&plugins)?;
+    let names: Vec<String> = plugins.into_iter().map(|plugin| plugin.name).collect();
+    values.retain(|name, _| !names.contains(name));
+    Ok(names)
 }
 
 /// Returns whether a property's value must be hidden: a password, or an unknown key that may belong

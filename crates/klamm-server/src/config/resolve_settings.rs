@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::config::{self, validate_security_config, validate_static_broker_config};
+use klamm_common::config::{self, validate_enforceable, validate_static_broker_config};
 use klamm_common::{LegacyBehaviors, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
@@ -26,7 +26,7 @@ pub(crate) fn properties(
                 Err(_) => error.to_string(),
             })
         })?;
-        validate_security_config(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
+        validate_enforceable(key, value).map_err(|error| StartError::Settings(error.to_string()))?;
     }
     let mut properties: SortedMap<_, _> = config::defaults_for_cluster_size(usize::from(settings.brokers))
         .into_iter()

@@ -9,7 +9,7 @@ use std::sync::mpsc::Sender;
 use std::time::Duration;
 
 use klamm_common::config::{broker, declared_replication_factor};
-use klamm_common::{NodeId, WallTime};
+use klamm_common::{Accepted, NodeId, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 
@@ -76,6 +76,8 @@ pub struct ServerSettings {
     pub schema_registry: Option<SchemaRegistrySettings>,
     /// Server properties, the same for every node.
     pub config: SortedMap<String, String>,
+    /// The differences from the user's configuration with which the cluster may start.
+    pub accepted: Accepted,
     /// The Kafka release to emulate, such as `3.6`. Defaults to the latest.
     pub kafka_version: Option<String>,
     /// Whether to shorten the waits of clients that the broker controls. `KLAMM_FAST` overrides it.
@@ -96,7 +98,7 @@ pub struct ServerSettings {
     pub initial_disks: Option<InitialDisks>,
     /// The state that belongs to those disks, or to the data directory.
     pub initial_state: InitialState,
-    /// The cluster id, unless the data directory provides it. Defaults to one derived from
+    /// The cluster id, unless the data directory already has one. Defaults to one derived from
     /// [`Self::seed`], or else to a random one.
     pub cluster_id: Option<String>,
     /// A file to record every input to.
@@ -157,6 +159,7 @@ impl Default for ServerSettings {
             records: None,
             schema_registry: None,
             config: SortedMap::new(),
+            accepted: Accepted::default(),
             kafka_version: None,
             fast: false,
             legacy_behaviors: Vec::new(),

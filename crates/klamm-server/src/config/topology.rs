@@ -4,6 +4,7 @@ use klamm_sorted::SortedMap;
 
 use crate::config::broker_listeners;
 use crate::config::listener_properties::{self, is_controller_only};
+use crate::config::quorum::Roles;
 use crate::config::settings::{ServerSettings, StartError};
 
 /// Topology settings given outside the server properties, which they override.
@@ -19,6 +20,12 @@ pub struct TopologyOverrides {
     pub first_broker_id: Option<i32>,
     /// Overrides [`ServerSettings::racks`], unless it is empty.
     pub racks: Vec<String>,
+    /// The number of brokers, if the user has set it. Otherwise, each combined voter gets a broker.
+    pub brokers: Option<u16>,
+    /// The number of controllers, if the user has set it. The properties' voters are then ignored.
+    pub controllers: Option<u16>,
+    /// Where the controllers of combined nodes run.
+    pub roles: Roles,
 }
 
 /// Sets the topology in `settings`. `given` takes precedence over the properties, and those over
@@ -213,6 +220,7 @@ mod tests {
             port: Some(0),
             first_broker_id: Some(0),
             racks: vec!["a".to_owned()],
+            ..TopologyOverrides::default()
         };
         let notes = "broker.rack: 1 rack for 3 brokers, so brokers 1 to 2 have no rack".to_owned();
         let expected = ("0, 127.0.0.1, localhost, 0".to_owned(), vec!["a".to_owned()], notes);

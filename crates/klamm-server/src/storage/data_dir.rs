@@ -10,7 +10,6 @@ use klamm_log::disk::FileDisk;
 use klamm_log::{ClosedLog, Disk, LogError, META_PROPERTIES, MetaProperties, closed_logs, offset_of};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
-use klamm_world::cluster_id;
 
 use crate::config::settings::{ServerSettings, StartError};
 use crate::storage::disk_errors::DiskErrors;
@@ -28,7 +27,7 @@ pub const NODE_DIR_PREFIX: &str = "node-";
 /// A data directory, locked for exclusive use.
 #[derive(Debug)]
 pub(crate) struct DataDir {
-    path: PathBuf,
+    pub(super) path: PathBuf,
     pub(crate) cluster_id: StrBytes,
     /// The disks of the nodes that have run here, and of those added by `add_nodes`.
     pub(crate) disks: SortedMap<NodeId, Box<dyn Disk>>,
@@ -53,8 +52,8 @@ pub(crate) struct LogDir {
 }
 
 impl DataDir {
-    /// Opens a data directory. Creates it if needed, with a cluster id derived from `seed`.
-    pub(crate) fn open(path: &Path, seed: u64) -> Result<Self, StartError> {
+    /// Opens a data directory. Creates it if needed, with the cluster id `new_id`.
+    pub(crate) fn open(path: &Path, new_id: StrBytes) -> Result<Self, StartError> {
         let io_error = |source| StartError::DataDir { path: path.to_owned(), source };
         fs::create_dir_all(path).map_err(io_error)?;
         let lock = lock_data_dir(path).map_err(io_error)?;
@@ -86,7 +85,7 @@ impl DataDir {
             if stored_id.is_empty() { owners.first().map(|(_, meta)| meta.cluster_id.clone()) } else { None };
         dir.cluster_id = match id_from_nodes {
             Some(id) => StrBytes::from(id),
-            None if stored_id.is_empty() => cluster_id(seed),
+            None if stored_id.is_empty() => new_id,
             None => StrBytes::from(stored_id.clone()),
         };
         if stored_id.is_empty() {

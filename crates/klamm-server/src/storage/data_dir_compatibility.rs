@@ -4,6 +4,7 @@
 //! logged.
 
 use std::fmt::Display;
+use std::io;
 
 use klamm_common::config::{DEFAULT_LOG_DIR, log_dir_paths};
 use klamm_common::{LegacyBehaviors, NodeId};
@@ -81,7 +82,7 @@ fn ensure_no_orphaned_logs(dir: &DataDir) -> Result<(), StartError> {
     )))
 }
 
-/// Rejects a release that cannot read the cluster's metadata.
+/// Rejects a release that cannot read the cluster's metadata, with [`io::ErrorKind::Unsupported`].
 fn check_release(dir: &DataDir, image: &MetadataImage, release: KafkaVersion) -> Result<(), StartError> {
     let Some(level) = unsupported(image, release) else { return Ok(()) };
     let compatible: Vec<_> =
@@ -91,9 +92,13 @@ fn check_release(dir: &DataDir, image: &MetadataImage, release: KafkaVersion) ->
         [only] => format!("start it as Kafka {only}, or use another directory"),
         [first, .., last] => format!("start it as Kafka {first} to {last}, or use another directory"),
     };
-    Err(dir.unusable(&format!(
+    let reason = format!(
         "it was written with {METADATA_VERSION} {level}, which Kafka {release} does not support; {hint}"
-    )))
+    );
+    Err(StartError::DataDir {
+        path: dir.path.clone(),
+        source: io::Error::new(io::ErrorKind::Unsupported, reason),
+    })
 }
 
 /// Returns the cluster's `metadata.version` if `release` does not support it

@@ -126,3 +126,17 @@ fn added_controller_accepts_connections() {
     cluster.controller(103).unwrap().crash().unwrap();
     assert!(Client::try_connect(&addresses[1]).is_err(), "the port is closed");
 }
+
+#[test]
+fn properties_give_combined_nodes_and_start_only_without_their_plugin() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let properties = "process.roles=broker,controller\ncontroller.quorum.voters=1@a:9093,2@b:9093\n\
+                      replica.selector.class=com.example.Selector";
+    std::fs::write(&file, properties).unwrap();
+    let builder = klamm::Cluster::builder().properties(file.path());
+    let error = builder.clone().start_blocking().unwrap_err().to_string();
+    assert!(error.ends_with("--accept replica.selector.class"), "{error}");
+    let cluster = builder.accept("replica.selector.class").start_blocking().unwrap();
+    let combined = cluster.inspect(|world| world.settings().combined.brokers());
+    assert_eq!(Vec::from_iter(combined.iter().map(|broker| broker.0)), [1, 2]);
+}

@@ -2,6 +2,7 @@
 
 use std::ffi::OsStr;
 use std::io;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::os::unix::process::parent_id;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -20,6 +21,16 @@ pub(crate) use tree::{ProcessTree, connect_to_input, detach, reply_to_input, she
 
 /// The separator of the commands in the `BROWSER` variable.
 pub(crate) const LIST_SEPARATOR: char = ':';
+
+/// Creates a directory below klamm's state directory, as the XDG Base Directory Specification
+/// defines it. Only the user can access it.
+pub(crate) fn create_state_dir(relative: &Path) -> io::Result<PathBuf> {
+    let configured = std::env::var_os("XDG_STATE_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
+    let base = configured.or_else(|| Some(std::env::home_dir()?.join(".local/state")));
+    let dir = base.ok_or_else(|| io::Error::other("HOME is not set"))?.join("klamm").join(relative);
+    std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&dir)?;
+    Ok(dir)
+}
 
 /// The signals that request a shutdown: SIGINT and SIGTERM.
 pub(crate) struct StopSignals {

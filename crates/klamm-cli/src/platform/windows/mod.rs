@@ -23,6 +23,16 @@ const SIGTERM: i32 = 15;
 /// The extensions of the files that can be started as a process, in the order of `PATHEXT`.
 const PROGRAM_EXTENSIONS: [&str; 4] = ["com", "exe", "bat", "cmd"];
 
+/// Creates a directory below klamm's state directory, which is in the user's local application data
+/// unless `XDG_STATE_HOME` is set.
+pub(crate) fn create_state_dir(relative: &Path) -> io::Result<PathBuf> {
+    let bases = ["XDG_STATE_HOME", "LOCALAPPDATA"].into_iter().filter_map(env::var_os);
+    let base = bases.map(PathBuf::from).find(|path| path.is_absolute());
+    let dir = base.ok_or_else(|| io::Error::other("LOCALAPPDATA is not set"))?.join("klamm").join(relative);
+    std::fs::create_dir_all(&dir)?;
+    Ok(dir)
+}
+
 /// The console events that request a shutdown: Ctrl-C, Ctrl-Break and closing the window.
 pub(crate) struct StopSignals {
     interrupt: CtrlC,

@@ -37,8 +37,15 @@ impl Storage {
         config: &mut ResolvedConfig,
         cluster_id_seed: u64,
     ) -> Result<Self, StartError> {
-        let Some(path) = &settings.data_dir else { return Ok(Self::in_memory(settings, cluster_id_seed)) };
-        let mut dir = DataDir::open(path, cluster_id_seed)?;
+        let cluster_id = match &settings.cluster_id {
+            Some(id) => id.clone().into(),
+            None => klamm_world::cluster_id(cluster_id_seed),
+        };
+        let Some(path) = &settings.data_dir else { return Ok(Self::in_memory(settings, cluster_id)) };
+        let mut dir = DataDir::open(path, cluster_id)?;
+        if let Some(id) = settings.cluster_id.as_deref().filter(|id| *id != dir.cluster_id.as_str()) {
+            tracing::warn!("cluster id {id} is not used, because the data directory has {}", dir.cluster_id);
+        }
         let is_new = dir.is_new();
         if !is_new && let Some(recording) = &settings.record {
             let source = io::Error::other(
@@ -63,12 +70,9 @@ impl Storage {
         })
     }
 
-    fn in_memory(settings: &ServerSettings, cluster_id_seed: u64) -> Self {
+    fn in_memory(settings: &ServerSettings, cluster_id: StrBytes) -> Self {
         Self {
-            cluster_id: match &settings.cluster_id {
-                Some(id) => id.clone().into(),
-                None => klamm_world::cluster_id(cluster_id_seed),
-            },
+            cluster_id,
             disks: settings.initial_disks.as_ref().map(InitialDisks::copy).unwrap_or_default(),
             disk_errors: Arc::default(),
             metadata_end: 0,

@@ -212,4 +212,10 @@ func RenameGroup(name string) Option {
 	return option("rename-group", name)
 }
 
+// Accept starts the cluster despite a difference from its configuration, such as a plugin or an init script that klamm cannot
+// run. The error of the start has the name to pass.
+func Accept(name string) Option {
+	return option("accept", name)
+}
+
 // End of the generated methods.

@@ -215,6 +215,12 @@ impl Builder {
         self.with_flag("rename-group", name.into())
     }
 
+    /// Starts the cluster despite a difference from its configuration, such as a plugin or an init
+    /// script that klamm cannot run. The error of the start has the name to pass.
+    pub fn accept(self, name: impl Into<String>) -> Self {
+        self.with_flag("accept", name.into())
+    }
+
     // End of the generated methods.
 
     /// Adds a topic to create at startup, with the given number of partitions and replication

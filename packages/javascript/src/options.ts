@@ -123,6 +123,11 @@ export interface Settings {
   renameTopic?: string;
   /** Renames the only group of `scenario`. */
   renameGroup?: string;
+  /**
+   * Starts the cluster despite a difference from its configuration, such as a plugin or an init
+   * script that klamm cannot run. The error of the start has the name to pass.
+   */
+  accept?: string[];
 }
 
 /** The conversion of each option to arguments, in the order of the arguments. */
@@ -159,5 +164,6 @@ export const CONVERSIONS: { [Name in keyof Required<Settings>]: (value: Required
   brokerIds: joined("broker-ids"),
   renameTopic: single("rename-topic"),
   renameGroup: single("rename-group"),
+  accept: repeated("accept"),
   args: verbatim,
 };

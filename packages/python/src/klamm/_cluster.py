@@ -104,6 +104,7 @@ class Cluster(Recipes, Waits):
         broker_ids: Sequence[int] = (),
         rename_topic: str | None = None,
         rename_group: str | None = None,
+        accept: Sequence[str] = (),
     ) -> None:
         """Configures the cluster.
 
@@ -166,6 +167,9 @@ class Cluster(Recipes, Waits):
         rename_topic: Renames the only topic of `scenario`. If it has several topics, pass
             `OLD=NEW,OLD=NEW`.
         rename_group: Renames the only group of `scenario`.
+        accept: Starts the cluster despite a difference from its configuration, such as a
+            plugin or an init script that klamm cannot run. The error of the start has the name
+            to pass.
         """
         arguments = ServeArguments()
         arguments.repeated("legacy-behavior", era, parameter="era")
@@ -200,6 +204,7 @@ class Cluster(Recipes, Waits):
         arguments.joined("broker-ids", broker_ids)
         arguments.single("rename-topic", rename_topic)
         arguments.single("rename-group", rename_group)
+        arguments.repeated("accept", accept, parameter="accept")
         arguments.verbatim(args, parameter="args")
         self._configure(arguments, shared)
 

@@ -244,4 +244,10 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
         "Renames the only topic of <scenario>. If it has several topics, pass `OLD=NEW,OLD=NEW`.",
     ),
     option("rename-group", Value::Text("name"), "Renames the only group of <scenario>."),
+    option(
+        "accept",
+        Value::Repeated { field: "accept", parameter: "name" },
+        "Starts the cluster despite a difference from its configuration, such as a plugin or an init \
+         script that klamm cannot run. The error of the start has the name to pass.",
+    ),
 ];

@@ -354,6 +354,7 @@ public final class KlammExtension
         options.publishedPorts();
       }
       Arrays.stream(test.listeners()).forEach(options::listener);
+      Arrays.stream(test.accept()).forEach(options::accept);
       options.args(test.args());
       Arrays.stream(test.topics()).map(resolve).distinct().forEach(options::topic);
       Arrays.stream(test.config()).map(resolve).forEach(options::config);

@@ -402,6 +402,17 @@ public final class KlammOptions {
     return add("rename-group", name);
   }
 
+  /**
+   * Starts the cluster despite a difference from its configuration, such as a plugin or an init script that klamm
+   * cannot run. The error of the start has the name to pass.
+   *
+   * @param name the name
+   * @return these options
+   */
+  public KlammOptions accept(String name) {
+    return add("accept", name);
+  }
+
   // End of the generated methods.
 
   List<String> arguments() {

@@ -183,6 +183,14 @@ public @interface KlammTest {
   boolean combined() default false;
 
   /**
+   * The differences from its configuration with which the cluster may start, such as a plugin or an
+   * init script that klamm cannot run.
+   *
+   * @return the names from the error of the start
+   */
+  String[] accept() default {};
+
+  /**
    * Arguments that are passed to {@code klamm serve} unchanged.
    *
    * @return arguments such as {@code --max-memory=1G}

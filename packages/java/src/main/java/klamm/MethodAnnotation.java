@@ -38,6 +38,7 @@ final class MethodAnnotation {
     require("firstBrokerId", firstBrokerId == DEFAULT_FIRST_BROKER_ID || firstBrokerId == ofClass.firstBrokerId());
     require("brokerIds", method.brokerIds().length == 0 || Arrays.equals(method.brokerIds(), ofClass.brokerIds()));
     require("combined", !method.combined() || ofClass.combined());
+    require("accept", List.of(ofClass.accept()).containsAll(List.of(method.accept())));
     require("args", List.of(ofClass.args()).containsAll(List.of(method.args())));
     long replication = klamm.api().get("/v1/cluster").get("declared_replication_factor").number();
     for (String topic : method.topics()) {

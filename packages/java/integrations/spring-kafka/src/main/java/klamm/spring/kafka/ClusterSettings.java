@@ -18,6 +18,9 @@ import org.springframework.core.io.support.PropertiesLoaderUtils;
 
 /** Starts a cluster with the settings and defaults of Spring's embedded brokers. */
 final class ClusterSettings {
+  /** The system property with the comma-separated names for {@link KlammOptions#accept}. */
+  private static final String ACCEPT_PROPERTY = "klamm.embedded-kafka.accept";
+
   private final int[] ports;
   private final int partitions;
   private final Set<String> topics;
@@ -57,7 +60,8 @@ final class ClusterSettings {
       return startOnAvailablePorts(options -> configure(options, file));
     } catch (KlammException e) {
       String message = e.getMessage().replaceFirst("\\Q" + file + "\\E(: line \\d+)?", "broker properties");
-      throw new IllegalStateException(message + "\nCorrect the embedded broker's settings; " + EmbeddedKafkaSelector.OPT_OUT, e);
+      String remedy = "Correct the embedded broker's settings, or accept a plugin with -D" + ACCEPT_PROPERTY + "=NAME; ";
+      throw new IllegalStateException(message + "\n" + remedy + EmbeddedKafkaSelector.OPT_OUT, e);
     }
   }
 
@@ -79,6 +83,8 @@ final class ClusterSettings {
   private void configure(KlammOptions options, Path file) {
     // Spring runs the broker of the same release as the client.
     options.brokers(ports.length).properties(file).closestKafkaVersion(clientVersion());
+    String accepted = System.getProperty(ACCEPT_PROPERTY, "");
+    Arrays.stream(accepted.split(",")).map(String::strip).filter(name -> !name.isEmpty()).forEach(options::accept);
     topics.forEach(topic -> options.topic(topic, partitions, ports.length));
     if (!properties.containsKey("broker.id") && !properties.containsKey("node.id")) {
       options.firstBrokerId(0);

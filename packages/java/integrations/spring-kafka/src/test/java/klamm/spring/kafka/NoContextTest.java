@@ -78,6 +78,20 @@ class NoContextTest {
     assertTrue(message.contains("broker properties: Invalid value 0 for configuration min.insync.replicas"), message);
   }
 
+  @Test
+  void startsWithoutPluginOnlyIfItIsAccepted() {
+    String key = "replica.selector.class";
+    var rejected = new KlammEmbeddedKafkaBroker(1, 1).brokerProperty(key, "com.example.Selector");
+    String message = assertThrows(IllegalStateException.class, rejected::afterPropertiesSet).getMessage();
+    assertTrue(message.contains("-Dklamm.embedded-kafka.accept"), message);
+    System.setProperty("klamm.embedded-kafka.accept", key);
+    try {
+      assertTrue(address(new KlammEmbeddedKafkaBroker(1, 1).brokerProperty(key, "com.example.Selector")).contains(":"));
+    } finally {
+      System.clearProperty("klamm.embedded-kafka.accept");
+    }
+  }
+
   private static String address(KlammEmbeddedKafkaBroker broker) {
     broker.afterPropertiesSet();
     broker.destroy();

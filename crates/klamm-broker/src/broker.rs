@@ -12,6 +12,7 @@ use klamm_common::{
     TopicPartition, WaitReason, WallTime,
 };
 use klamm_coordinator::group::{GroupCoordinator, GroupTimer};
+use klamm_coordinator::host::GROUP_METADATA_TOPIC;
 use klamm_coordinator::share_coordinator::{ShareCoordinator, ShareCoordinatorTimer};
 use klamm_coordinator::transaction::{TransactionCoordinator, TransactionTimer};
 use klamm_coordinator::{CoordinatorEvent, CoordinatorTimer};
@@ -105,7 +106,10 @@ impl Broker {
         let mut replica_manager = ReplicaManager::new(&config);
         replica_manager.replicas.set_verify_crcs(disk.is_real());
         let coordinators = Coordinators {
-            groups: GroupCoordinator::new(config.layers()),
+            groups: GroupCoordinator::new(
+                config.layers(),
+                config.settings.load_times.get(GROUP_METADATA_TOPIC).copied(),
+            ),
             share_coordinator: ShareCoordinator::new(config.layers()),
             transactions: TransactionCoordinator::new(config.layers(), ctx.now),
         };

@@ -43,6 +43,8 @@ pub struct BrokerSettings {
     pub is_combined: bool,
     /// Whether the broker starts with [its expiry held](crate::Broker::hold_expiry).
     pub holds_expiry: bool,
+    /// The [`LogConfig::loaded_at_ms`] of the topics that have one.
+    pub load_times: SortedMap<String, i64>,
 }
 
 #[derive(Debug, Clone)]
@@ -260,6 +262,7 @@ impl BrokerConfig {
             .collect();
         // The controller has validated the values. Those that it could not check (from a newer
         // release) fall back to the defaults.
-        Arc::new(LogConfig::from_map(&values).unwrap_or_default())
+        let config = LogConfig::from_map(&values).unwrap_or_default();
+        Arc::new(LogConfig { loaded_at_ms: self.settings.load_times.get(topic).copied(), ..config })
     }
 }

@@ -1,6 +1,6 @@
 //! `klamm consume`: prints a topic's records.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::Write as _;
 
 use anyhow::{Context as _, bail};
 use clap::Args;
@@ -291,7 +291,7 @@ impl OutputFormat {
     /// Prints a record. `decoded` has its key and its value, if they have a schema id.
     fn print(self, fetched: &ConsumerRecord<'_>, decoded: [Option<Decoded<'_>>; 2]) -> anyhow::Result<()> {
         let &ConsumerRecord { partition, offset, timestamp, ref record, .. } = fetched;
-        let mut stdout = std::io::stdout().lock();
+        let mut stdout = crate::output::stdout();
         match self {
             Self::Json => {
                 // The fields are joined as text, because a `Value` would sort Avro fields.
@@ -328,6 +328,6 @@ impl OutputFormat {
                 }
             }
         }
-        Ok(())
+        Ok(crate::output::ensure_open()?)
     }
 }

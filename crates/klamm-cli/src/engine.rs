@@ -8,7 +8,7 @@ use klamm_http::EngineCommand;
 use klamm_studio_engine::Engine;
 use serde_json::json;
 
-use crate::{platform, serve};
+use crate::{output, platform, serve};
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
@@ -32,7 +32,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         std::process::exit(0);
     });
     // `fail` must not be the first user of stdout, because its buffer is allocated then.
-    let mut stdout = io::stdout();
+    drop(output::stdout());
     std::panic::set_hook(Box::new(|panic| fail(&format!("internal error in klamm: {panic}"))));
     platform::limit_allocations(arguments.max_memory, |limit| {
         let limit_mib = limit >> 20;
@@ -44,7 +44,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let mut engine = Engine::default();
     for request in requests {
         let response = engine.handle(&String::from_utf8_lossy(&request));
-        writeln!(stdout, "{response}")?;
+        output::line(&response)?;
     }
     Ok(())
 }

@@ -1,21 +1,19 @@
 //! Error reporting and exit codes.
 
-use std::io;
 use std::process::ExitCode;
+
+use crate::output::ClosedStdout;
 
 /// Invalid input, or another problem that only the user can fix. Exits with code 2.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct UsageError(pub(crate) String);
 
-/// Prints an error as one line on stderr and returns the exit code: 0 for success, 2 for a
-/// [`UsageError`], 1 otherwise.
+/// Prints an error as one line on stderr and returns the exit code: 0 for success and for
+/// [`ClosedStdout`], 2 for a [`UsageError`], 1 otherwise.
 pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
-    let closed_pipe =
-        error.downcast_ref::<io::Error>().is_some_and(|e| e.kind() == io::ErrorKind::BrokenPipe);
-    if closed_pipe {
-        // The reader (such as `| head`) closed the pipe, which is not an error.
+    if error.is::<ClosedStdout>() {
         return ExitCode::SUCCESS;
     }
     let line = format!("{error:#}").split_whitespace().collect::<Vec<_>>().join(" ");

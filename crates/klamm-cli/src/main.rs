@@ -1,5 +1,8 @@
 //! The `klamm` command line: runs a test cluster, and provides client tools for any Kafka cluster.
 
+#[macro_use]
+mod stderr_macros;
+
 mod application;
 mod browser;
 mod client;

@@ -1,9 +1,58 @@
 //! Tables, JSON and plain lines on standard output.
 
-use std::io::{IsTerminal, Write as _};
+use std::io::{self, IsTerminal, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(crate) use klamm_common::printable;
 use serde_json::{Map, Value};
+
+/// Whether the reader of standard output, such as `head`, has closed the pipe.
+static IS_CLOSED: AtomicBool = AtomicBool::new(false);
+
+/// Standard output that discards what is written after its reader has closed the pipe. The command
+/// therefore continues to its result and its exit code.
+pub(crate) struct Stdout(io::StdoutLock<'static>);
+
+/// Locks standard output.
+pub(crate) fn stdout() -> Stdout {
+    Stdout(io::stdout().lock())
+}
+
+impl Stdout {
+    pub(crate) fn is_terminal(&self) -> bool {
+        self.0.is_terminal()
+    }
+}
+
+impl Write for Stdout {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        ignore_closed_pipe(self.0.write_all(bytes)).map(|()| bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        ignore_closed_pipe(self.0.flush())
+    }
+}
+
+fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
+    let Err(error) = result else { return Ok(()) };
+    if error.kind() != io::ErrorKind::BrokenPipe {
+        return Err(io::Error::new(error.kind(), format!("cannot write to stdout: {error}")));
+    }
+    IS_CLOSED.store(true, Ordering::Relaxed);
+    Ok(())
+}
+
+/// The end of a command that only prints, because its output has no reader. Exits with code 0.
+#[derive(Debug, thiserror::Error)]
+#[error("stdout was closed")]
+pub(crate) struct ClosedStdout;
+
+/// Returns an error if earlier output was discarded. A command that prints without an end calls
+/// this to stop.
+pub(crate) fn ensure_open() -> Result<(), ClosedStdout> {
+    if IS_CLOSED.load(Ordering::Relaxed) { Err(ClosedStdout) } else { Ok(()) }
+}
 
 /// Rows of typed cells with named columns, printed as a table or as JSON objects.
 pub(crate) struct Table {
@@ -49,7 +98,7 @@ fn print_aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     let width =
         |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max();
     let widths: Vec<usize> = (0..columns).map(|column| width(column).unwrap_or(0)).collect();
-    let mut stdout = std::io::stdout().lock();
+    let mut stdout = stdout();
     for row in rows {
         let cells: Vec<_> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
         writeln!(stdout, "{}", cells.join("  ").trim_end())?;
@@ -64,9 +113,7 @@ pub(crate) fn warn(text: &str) {
 
 /// Prints one line.
 pub(crate) fn line(text: &str) -> anyhow::Result<()> {
-    let mut stdout = std::io::stdout().lock();
-    writeln!(stdout, "{text}")?;
-    Ok(())
+    Ok(writeln!(stdout(), "{text}")?)
 }
 
 /// Reports the result of deleting the `kind` (topic or group) called `name`. Returns the error, if

@@ -14,7 +14,7 @@ use crate::{output, recording_file};
 /// Replay a recording (from `klamm serve --record FILE`) and print the final cluster state
 ///
 /// Exits with 0 if the replay matches the recorded run, 1 if it diverges, and 2 if the file cannot
-/// be replayed.
+/// be replayed or the runs cannot be compared.
 #[derive(clap::Args)]
 #[command(examples = &["klamm replay run.rec"])]
 pub(crate) struct Arguments {
@@ -45,7 +45,7 @@ pub(crate) fn usage_error(file: &Path, error: &RecordingError) -> UsageError {
 pub(crate) fn print_warnings() {
     let warnings =
         tracing_subscriber::fmt().with_max_level(tracing::Level::WARN).with_writer(std::io::stderr);
-    warnings.without_time().with_target(false).with_ansi(false).init();
+    warnings.without_time().with_target(false).with_ansi(false).log_internal_errors(false).init();
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
@@ -55,7 +55,16 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let replayed = klamm_server::replay_from(&mut recording, file, extent(arguments.allow_truncated))
         .map_err(|error| usage_error(file, &error))?;
     output::line(replayed.world.status().to_string().trim_end())?;
-    check_fidelity(file, &replayed.fidelity)
+    let fidelity = match replayed.fidelity {
+        Fidelity::Same if replayed.matched_digests == 0 => {
+            Fidelity::Unknown { why: "the recording has no digest that can be compared".to_owned() }
+        }
+        fidelity => fidelity,
+    };
+    if matches!(fidelity, Fidelity::Unknown { .. }) {
+        return Err(UsageError(format!("{}: {fidelity}", file.display())).into());
+    }
+    check_fidelity(file, &fidelity)
 }
 
 /// Returns an error if the replay diverged from the recorded run, and warns on stderr if that

@@ -325,7 +325,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
         false => StateDetail::Abbreviated,
     };
     let render = if run.quiet { text::render_quiet } else { text::render };
-    let mut stream = run.json.then(|| json::Stream::start(BufWriter::new(std::io::stdout()))).transpose()?;
+    let mut stream = run.json.then(|| json::Stream::start(BufWriter::new(output::stdout()))).transpose()?;
     for (name, text) in &files {
         for round in 0..run.repeat {
             let seed = match run.seed {
@@ -416,7 +416,7 @@ fn check_reachable(run: &Run, security: &ClientSecurityConfig) -> Result<(), Str
 }
 
 fn print_line(text: &str) -> std::io::Result<()> {
-    writeln!(std::io::stdout().lock(), "{text}")
+    writeln!(output::stdout(), "{text}")
 }
 
 fn print_error(text: &str) {

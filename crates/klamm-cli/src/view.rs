@@ -12,13 +12,14 @@ use std::process::ExitCode;
 use klamm_report::{Page, PageError, StartData, TestReport};
 use klamm_scenario::report::json;
 use klamm_scenario::{Options, ScenarioErrors, StateDetail};
-use klamm_world::recording::RecordingReader;
+use klamm_world::recording::{RecordingReader, is_recording};
 use serde_json::Value;
 
 use crate::errors::UsageError;
 use crate::help::HelpLayout as _;
+use crate::recording_file::is_html;
 use crate::scenario::MAX_REPORT_MIB;
-use crate::trace::file::{self, is_recording, is_trace};
+use crate::trace::file::{self, is_trace};
 use crate::{browser, output, scenario};
 
 /// Maximum file size in bytes. A browser keeps several copies of the embedded data in memory.
@@ -110,7 +111,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     }
     match &arguments.output {
         Some(to) => {
-            let written = fs::write(to, page);
+            let written = check_report_file(to).and_then(|()| fs::write(to, page));
             written.map_err(|error| UsageError(format!("cannot write {}: {error}", to.display())))?;
             output::line(&to.display().to_string())?;
         }
@@ -118,6 +119,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         None => show(&write_temp_file(&page)?)?,
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Checks that an HTML report may be written to `path`.
+pub(crate) fn check_report_file(path: &Path) -> std::io::Result<()> {
+    let is_report = |start: &[u8]| is_html(start) && Page::is_web_ui(&String::from_utf8_lossy(start));
+    klamm_server::check_replaceable(path, "an HTML report", is_report)
 }
 
 /// Embeds a scenario for the engine to run or, without the engine, the results of running it here.

@@ -5,6 +5,7 @@
 
 pub mod describe;
 pub mod logs;
+mod platform;
 
 use std::fmt::Display;
 

@@ -71,6 +71,9 @@ pub struct LogConfig {
     pub leader_replication_throttled_replicas: Vec<String>,
     /// `follower.replication.throttled.replicas`
     pub follower_replication_throttled_replicas: Vec<String>,
+    /// The time at which the topic's records were imported or loaded from a file. The age of older
+    /// records counts from this time. Kafka has no such setting.
+    pub loaded_at_ms: Option<i64>,
 }
 
 const HOUR_MS: i64 = 60 * 60 * 1000;
@@ -107,6 +110,7 @@ impl Default for LogConfig {
             message_timestamp_after_max_ms: HOUR_MS,
             leader_replication_throttled_replicas: Vec::new(),
             follower_replication_throttled_replicas: Vec::new(),
+            loaded_at_ms: None,
         }
     }
 }
@@ -284,6 +288,7 @@ impl LogConfig {
             follower_replication_throttled_replicas: s
                 .list("follower.replication.throttled.replicas")
                 .unwrap_or_default(),
+            loaded_at_ms: None,
         };
         if config.min_compaction_lag_ms > config.max_compaction_lag_ms {
             return Err(ConfigError {
@@ -295,10 +300,22 @@ impl LogConfig {
         Ok(config)
     }
 
+    /// Returns the time from which the age of a record with this timestamp counts.
+    pub fn age_origin(&self, timestamp: i64) -> i64 {
+        self.loaded_at_ms.map_or(timestamp, |loaded_at| loaded_at.max(timestamp))
+    }
+
+    /// Returns the time from which compaction removes the tombstones or the marker of a batch with
+    /// this delete horizon.
+    pub(crate) fn effective_delete_horizon(&self, horizon: i64) -> i64 {
+        let earliest = self.loaded_at_ms.map(|loaded_at| loaded_at.saturating_add(self.delete_retention_ms));
+        earliest.map_or(horizon, |earliest| earliest.max(horizon))
+    }
+
     /// Returns the time from which `retention.ms` lets a segment be deleted, or `None` for never.
     pub fn expires_at(&self, largest_timestamp: i64) -> Option<i64> {
         (self.retention_ms >= 0)
-            .then(|| largest_timestamp.saturating_add(self.retention_ms).saturating_add(1))
+            .then(|| self.age_origin(largest_timestamp).saturating_add(self.retention_ms).saturating_add(1))
     }
 
     /// Returns `true` if `retention.bytes` lets a segment be deleted, given the size of the later

@@ -42,10 +42,13 @@ impl Log {
         }
         let closed = &self.segments[..self.segments.len() - 1];
         let lag = self.config.min_compaction_lag_ms.max(0);
-        let old_enough = closed.iter().map(|segment| segment.largest_timestamp().saturating_add(lag));
+        let old_enough = closed
+            .iter()
+            .map(|segment| self.config.age_origin(segment.largest_timestamp()).saturating_add(lag));
         let limit = self.config.max_compaction_lag_ms.max(0);
         let overdue = closed.iter().filter_map(Segment::first_batch_timestamp);
-        let overdue = overdue.map(|first| first.saturating_add(limit).saturating_add(1));
+        let overdue =
+            overdue.map(|first| self.config.age_origin(first).saturating_add(limit).saturating_add(1));
         old_enough.chain(overdue).filter(|at| *at > now_ms).min()
     }
 }

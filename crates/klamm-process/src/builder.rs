@@ -175,6 +175,12 @@ impl Builder {
         self.with_path_flag(&format!("records={topic}"), file.into())
     }
 
+    /// Counts the age of [loaded records](Builder::records) from their timestamps, as Kafka does,
+    /// so that retention deletes old ones. By default, their age counts from the first start.
+    pub fn expire_by_timestamp(self) -> Self {
+        self.arg("--expire-by-timestamp")
+    }
+
     /// Shortens the clients' waits for pending fetches, heartbeats and members that were never
     /// closed, which can hide bugs that depend on them. `KLAMM_FAST` overrides this, and
     /// explorations ignore it.

@@ -16,6 +16,7 @@ mod jwks;
 mod memory;
 mod net;
 mod os_error;
+mod output_file;
 mod platform;
 mod recording;
 pub mod records;
@@ -49,6 +50,7 @@ pub use net::bind::resolve_bind_and_advertised;
 pub use net::endpoint::{BrokerEndpoint, Listener};
 pub use net::local_request::AdminConnection;
 pub use net::origin_check::check_origin;
+pub use output_file::check_replaceable;
 pub use platform::raise_file_limit;
 pub use recording::mirror::{Mirror, MirrorMessage};
 pub use recording::network_capture::NetworkCapture;
@@ -67,6 +69,9 @@ pub use server::restore::RestoreError;
 pub use server::setup::{Setup, SetupConnection};
 pub use server::waits::Changes;
 pub use server::{NodeError, Server};
-pub use storage::data_dir::{CLUSTER_ID_FILE, IMPORT_STAGING_DIR, NODE_DIR_PREFIX, lock_data_dir};
+pub use storage::data_dir::{
+    CLUSTER_ID_FILE, IMPORT_STAGING_DIR, LOCK_FILE, NODE_DIR_PREFIX, SECURE_DIR, lock_data_dir,
+};
 pub use storage::initial_disks::InitialDisks;
+pub use storage::load_times::store_imported_topics;
 pub use wait::{WaitError, summarize_state};

@@ -44,6 +44,10 @@ pub struct WorldSettings {
     pub link: LinkSettings,
     /// The wall clock time at which the world starts.
     pub wall_epoch: WallTime,
+    /// The wall clock time, in milliseconds, at which each topic was imported or loaded from a
+    /// file. The age of its older records counts from that time. The entry of `__consumer_offsets`
+    /// also applies to commits.
+    pub load_times: SortedMap<String, i64>,
     /// The number of trace events to keep. 0 disables tracing.
     pub trace_capacity: usize,
     /// The number of entries kept in the scripted clients' history, and of operation results kept
@@ -72,6 +76,7 @@ impl Default for WorldSettings {
             eras: LegacyBehaviors::NEWEST,
             link: LinkSettings::default(),
             wall_epoch: WallTime(0),
+            load_times: SortedMap::new(),
             trace_capacity: 0,
             client_history: 1 << 16,
             deferred_flush: false,

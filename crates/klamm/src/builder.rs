@@ -279,6 +279,13 @@ impl Builder {
         self
     }
 
+    /// Counts the age of [loaded records](Builder::records) from their timestamps, as Kafka does,
+    /// so that retention deletes old ones. By default, their age counts from the first start.
+    pub const fn expire_by_timestamp(mut self) -> Self {
+        self.settings.expire_by_timestamp = true;
+        self
+    }
+
     /// Records the run to a file, which [`klamm_server::replay_world`] can replay.
     pub fn record(mut self, path: impl Into<PathBuf>) -> Self {
         self.settings.record = Some(path.into());
@@ -457,6 +464,7 @@ impl Builder {
         for option in &self.records {
             files.push(RecordsFile::read(option).map_err(StartError::Settings)?);
         }
+        settings.loaded_topics = self.records.iter().map(|option| option.topic.clone()).collect();
         settings.records = (!files.is_empty()).then(|| file::initial(files));
         let mut properties = match &self.properties {
             Some(file) => Properties::read(file)?,
@@ -484,7 +492,7 @@ impl Builder {
         }
         let needs_default_sasl = !settings.users.is_empty() && settings.is_unauthenticated();
         let secure = self.secure.or_else(|| needs_default_sasl.then_some(SecurityProtocol::SaslPlaintext));
-        let secure_dir = settings.data_dir.as_ref().map(|dir| dir.join("secure"));
+        let secure_dir = settings.data_dir.as_ref().map(|dir| dir.join(klamm_server::SECURE_DIR));
         let clients = match secure {
             Some(protocol) => settings.secure(protocol, secure_dir.as_deref())?,
             None => settings.clients(),

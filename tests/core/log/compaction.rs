@@ -151,6 +151,26 @@ fn tombstone_is_retained_for_delete_retention_ms_after_first_compaction() {
 }
 
 #[test]
+fn delete_retention_ms_of_an_imported_tombstone_counts_from_the_import() {
+    let mut disk = MemoryDisk::new();
+    let mut log = open(&mut disk, compacted());
+    write(&mut log, &mut disk, &[(1, None)], Compression::None, NOW);
+    let mut survives_compaction_at = |log: &mut Log, now: i64| {
+        write(log, &mut disk, &[(2, Some(2))], Compression::None, now);
+        log.roll(&mut disk, now).unwrap();
+        log.clean(&mut disk, &CleanerSettings::default(), now).unwrap();
+        read_records(log, &disk).iter().any(|record| record.1 == "key 1")
+    };
+    assert!(survives_compaction_at(&mut log, NOW));
+    let imported_at = NOW + 10 * DAY;
+    log.update_config(
+        klamm_log::LogConfig { loaded_at_ms: Some(imported_at), ..(*compacted()).clone() }.into(),
+    );
+    assert!(survives_compaction_at(&mut log, imported_at + DAY - 1));
+    assert!(!survives_compaction_at(&mut log, imported_at + DAY));
+}
+
+#[test]
 fn compaction_is_due_above_min_dirty_ratio() {
     let mut disk = MemoryDisk::new();
     let mut log = open(&mut disk, config(&[("cleanup.policy", "compact")]));

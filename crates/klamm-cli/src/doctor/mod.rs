@@ -78,9 +78,8 @@ impl Diagnosis {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     // Every failure to inspect the cluster has the same exit code.
-    diagnose(arguments).map_err(|error| match error.downcast_ref::<std::io::Error>() {
-        Some(broken) if broken.kind() == std::io::ErrorKind::BrokenPipe => error,
-        _ => UsageError(format!("{error:#}")).into(),
+    diagnose(arguments).map_err(|error| {
+        if error.is::<output::ClosedStdout>() { error } else { UsageError(format!("{error:#}")).into() }
     })
 }
 

@@ -10,7 +10,7 @@ use klamm_doctor::findings::Area;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::{Diagnosis, text};
-use crate::output::{line, printable, warn};
+use crate::output::{ensure_open, line, printable, warn};
 
 /// Moves the cursor to the top left and clears the screen.
 const CLEAR: &str = "\x1b[H\x1b[J";
@@ -41,6 +41,7 @@ pub(super) fn run(
                 } else {
                     changes(&previous, &now).iter().try_for_each(|change| line(change))?;
                 }
+                ensure_open()?;
                 previous = now;
             }
             // Keep watching: the cluster may become reachable again.

@@ -1,8 +1,21 @@
 //! The results of an exploration as JUnit XML, with one test case for each plan.
 
+use std::path::Path;
+
+use anyhow::Context as _;
 use klamm_explore::{Summary, Test, Trial, Verdict, text};
 
 use crate::output::printable;
+
+/// The start of the file, up to the attributes that vary.
+const START: &str =
+    "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n<testsuite name=\"klamm explore\"";
+
+/// Checks that the results may be written to `file`.
+pub(super) fn check_file(file: &Path) -> anyhow::Result<()> {
+    klamm_server::check_replaceable(file, "a JUnit XML report", |start| start.starts_with(START.as_bytes()))
+        .with_context(|| format!("--junit: cannot write {}", file.display()))
+}
 
 pub(super) fn render(summary: &Summary<'_>) -> String {
     let tried = summary.trials().map(|(test, trial)| {
@@ -28,8 +41,7 @@ pub(super) fn render(summary: &Summary<'_>) -> String {
     let (failures, undecided) = (summary.count(Verdict::is_failed), summary.count(Verdict::is_undecided));
     let planned = summary.coverage.planned;
     format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n<testsuite name=\"klamm explore\" \
-         tests=\"{}\" failures=\"{failures}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3}\">\n{cases}</testsuite>\n\
+        "{START} tests=\"{}\" failures=\"{failures}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3}\">\n{cases}</testsuite>\n\
          </testsuites>\n",
         planned + gaps.len(),
         undecided + gaps.len(),

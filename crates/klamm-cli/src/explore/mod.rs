@@ -96,6 +96,7 @@ pub(crate) fn run(mut arguments: Arguments) -> ExitCode {
 }
 
 fn explore_command(arguments: &Arguments) -> anyhow::Result<ExitCode> {
+    arguments.junit.as_deref().map(junit::check_file).transpose()?;
     let options = arguments.options()?;
     let workspace = Workspace::new()?;
     let guard = Guard::start(workspace.path())?;
@@ -160,6 +161,8 @@ fn conclude(
     let mut summary = Summary::new(options, results, language);
     reports.attach(&mut summary);
     if let Some(file) = &arguments.junit {
+        // The tests may have written this file in the meantime.
+        junit::check_file(file)?;
         std::fs::write(file, junit::render(&summary))
             .with_context(|| format!("cannot write {}", file.display()))?;
     }

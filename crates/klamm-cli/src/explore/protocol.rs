@@ -21,7 +21,7 @@ impl PipeRunner {
 impl Runner for PipeRunner {
     fn run(&self, job: &Job<'_>) -> Result<TestResult, Error> {
         let (started, mut line) = (Instant::now(), String::new());
-        let is_sent = output::line(&request(job).to_string()).is_ok();
+        let is_sent = output::line(&request(job).to_string()).is_ok() && output::ensure_open().is_ok();
         if !is_sent || !std::io::stdin().read_line(&mut line).is_ok_and(|length| length > 0) {
             return Err(Error::new("the test framework closed its pipe before it returned a result"));
         }

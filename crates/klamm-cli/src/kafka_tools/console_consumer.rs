@@ -106,7 +106,8 @@ pub(super) fn run(arguments: Arguments, session: &mut Session<'_>) -> anyhow::Re
             break;
         }
     }
-    Ok(writeln!(std::io::stderr(), "Processed a total of {} messages", limit - consumer.remaining)?)
+    eprintln!("Processed a total of {} messages", limit - consumer.remaining);
+    Ok(())
 }
 
 /// The output format (`DefaultMessageFormatter`).
@@ -167,11 +168,12 @@ impl MessageFormatter {
         ];
         let columns: Vec<_> =
             columns.into_iter().zip(self.prints).filter_map(|(it, prints)| prints.then_some(it)).collect();
-        let mut stdout = std::io::stdout().lock();
+        let mut stdout = output::stdout();
         if !columns.is_empty() {
             stdout.write_all(&columns.join(self.key_separator.as_bytes()))?;
             stdout.write_all(self.line_separator.as_bytes())?;
         }
-        Ok(stdout.flush()?)
+        stdout.flush()?;
+        Ok(output::ensure_open()?)
     }
 }

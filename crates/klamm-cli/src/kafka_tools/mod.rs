@@ -129,7 +129,7 @@ fn parse<A: Parser>(words: &[OsString]) -> Result<A, clap::Error> {
 fn explain(name: &str, error: &clap::Error) -> anyhow::Result<()> {
     let unknown = error.get(ContextKind::InvalidArg).or_else(|| error.get(ContextKind::InvalidSubcommand));
     let reason = match (error.kind(), unknown) {
-        (ErrorKind::DisplayHelp, _) => return Ok(error.print()?),
+        (ErrorKind::DisplayHelp, _) => return crate::output::line(error.to_string().trim_end()),
         (ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand, Some(unknown)) => {
             format!("klamm's version of this tool does not support {unknown}")
         }

@@ -94,7 +94,7 @@ fn run_with_cluster(
     let start = job.start(cluster, report::is_enabled(), |banner, warnings| {
         first_seed = banner.server.seed();
         if json {
-            writeln!(std::io::stderr(), "{}", banner.json(warnings)?)?;
+            eprintln!("{}", banner.json(warnings)?);
         } else {
             note(&format!("cluster started at {}", banner.server.bootstrap_servers()));
         }

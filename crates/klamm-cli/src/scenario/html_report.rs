@@ -10,6 +10,7 @@ use klamm_scenario::{Report, syntax};
 
 use super::{NamedText, Run};
 use crate::errors::UsageError;
+use crate::view::check_report_file;
 
 /// A report whose runs are added one at a time.
 pub(super) struct HtmlReport<'a> {
@@ -27,6 +28,7 @@ enum Content<'a> {
 
 impl<'a> HtmlReport<'a> {
     pub(super) fn start(path: &'a Path, run: &Run, files: &'a [NamedText]) -> Result<Self, UsageError> {
+        check_report_file(path).map_err(|error| write_error(path, &error))?;
         let page = Page::load().map_err(|error| UsageError(error.to_string()))?;
         let content = match files {
             // The source is embedded only if it contains no passwords.
@@ -53,6 +55,7 @@ impl<'a> HtmlReport<'a> {
 
     pub(super) fn finish(self) -> Result<(), UsageError> {
         let Self { path, page, content } = self;
+        check_report_file(path).map_err(|error| write_error(path, &error))?;
         let written = match content {
             Content::Source((name, text)) => fs::write(path, page.render(&StartData::Text { name, text })),
             Content::Runs { stream, mut file } => {
@@ -66,9 +69,7 @@ impl<'a> HtmlReport<'a> {
                 })
             }
         };
-        written.map_err(|error| {
-            UsageError(format!("cannot write the HTML report to {}: {error}", path.display()))
-        })
+        written.map_err(|error| write_error(path, &error))
     }
 }
 
@@ -77,6 +78,10 @@ impl Content<'_> {
         let file = tempfile::tempfile()?;
         Ok(Self::Runs { stream: json::Stream::start(BufWriter::new(file.try_clone()?))?, file })
     }
+}
+
+fn write_error(path: &Path, error: &io::Error) -> UsageError {
+    UsageError(format!("cannot write the HTML report to {}: {error}", path.display()))
 }
 
 fn temporary_file_error(error: &io::Error) -> UsageError {

@@ -70,5 +70,5 @@ fn title(line: &Line) -> Option<String> {
 }
 
 pub(super) fn show(id: &str) -> anyhow::Result<()> {
-    Ok(std::io::stdout().write_all(text_of_id(id)?.as_bytes())?)
+    Ok(crate::output::stdout().write_all(text_of_id(id)?.as_bytes())?)
 }

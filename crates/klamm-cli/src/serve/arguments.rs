@@ -60,7 +60,15 @@ pub(crate) const OPTION_GROUPS: &[Group] = &[
     },
     Group {
         heading: "Topics and storage",
-        members: &["topic", "records", "start_offset", "data_dir", "in_memory", "max_memory"],
+        members: &[
+            "topic",
+            "records",
+            "expire_by_timestamp",
+            "start_offset",
+            "data_dir",
+            "in_memory",
+            "max_memory",
+        ],
     },
     Group {
         heading: "Import",
@@ -178,6 +186,12 @@ pub(crate) struct Arguments {
     /// TOPIC:offsets=FILE keeps a dump's offsets and gaps. Can be repeated.
     #[arg(long, value_name = "TOPIC=FILE")]
     pub(crate) records: Vec<RecordsOption>,
+    /// Count the age of loaded and imported records and commits from their timestamps
+    ///
+    /// Old ones then expire soon after the start, as on Kafka. By default, their age counts from
+    /// the first start.
+    #[arg(long)]
+    expire_by_timestamp: bool,
     /// Start the empty partitions of a topic at this offset; can be repeated
     #[arg(long, value_name = "TOPIC=OFFSET", value_parser = start_offset)]
     start_offset: Vec<(String, i64)>,
@@ -492,6 +506,8 @@ impl Arguments {
                 option.topic
             )));
         }
+        settings.loaded_topics = self.records.iter().map(|option| option.topic.clone()).collect();
+        settings.expire_by_timestamp = self.expire_by_timestamp;
         if !self.records.is_empty() && !self.feeds_records {
             let files = self.records.iter().map(records::read).collect::<Result<_, _>>()?;
             settings.records = Some(klamm_server::records::file::initial(files));

@@ -1,6 +1,5 @@
 //! `klamm serve`: runs a cluster with TCP listeners until it receives a signal.
 
-use std::io::Write as _;
 use std::net::TcpListener;
 use std::thread::JoinHandle;
 use std::time::Instant;
@@ -96,18 +95,14 @@ fn spawn_trace_writer(
                 }
             };
             if print {
-                writeln!(std::io::stderr(), "{}", klamm_common::printable(&format!("{event:#}")))?;
+                eprintln!("{}", klamm_common::printable(&format!("{event:#}")));
             }
             if let Some(file) = &mut file {
                 file.event(&event)?;
             }
         }
         if events.missed() > 0 {
-            writeln!(
-                std::io::stderr(),
-                "klamm: dropped {} trace events because the writer fell behind",
-                events.missed()
-            )?;
+            eprintln!("klamm: dropped {} trace events because the writer fell behind", events.missed());
         }
         file.as_mut().map_or(Ok(()), Writer::flush)
     })
@@ -125,6 +120,8 @@ fn stderr_log() -> FmtSubscriber<DefaultFields, Format, LevelFilter, fn() -> std
         .with_writer::<fn() -> _>(std::io::stderr)
         .with_target(false)
         .with_ansi(false)
+        // It would report a failed write with the standard `eprintln!`, which panics.
+        .log_internal_errors(false)
         .finish()
 }
 

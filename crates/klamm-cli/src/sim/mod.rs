@@ -165,6 +165,7 @@ pub(crate) fn execute(arguments: &Arguments) -> anyhow::Result<ExitCode> {
         }
         return Ok(ExitCode::SUCCESS);
     }
+    arguments.output.as_deref().map(report::check_case_file).transpose()?;
     let summary = SummaryPrinter::start(Totals::default(), arguments.json)?;
     let run = if arguments.brief { klamm_sim::run_until_recovered } else { klamm_sim::run };
     let run_seeds = if arguments.keep_going { report_every_failure } else { report_first_failure };

@@ -1,6 +1,6 @@
 //! Reports a run that violated an invariant or panicked, and replays the file written for it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::Context as _;
@@ -8,6 +8,7 @@ use klamm_sim::{Outcome, Plan, PlanFile, ShrinkResult, run, run_with_full_trace}
 use serde_json::json;
 
 use super::Arguments;
+use crate::errors::UsageError;
 
 /// Writes the shrunk case to a file and prints the violations.
 pub(super) fn write(
@@ -75,10 +76,18 @@ pub(super) fn describe_panic(plan: &Plan, message: &str) -> String {
     format!("seed {} (profile {}) panicked: {message}", plan.options.seed, plan.options.profile.name())
 }
 
+/// Checks that a failing plan may be written to `file`.
+pub(super) fn check_case_file(file: &Path) -> Result<(), UsageError> {
+    let is_plan = |start: &[u8]| PlanFile::is_plan_file(&String::from_utf8_lossy(start));
+    klamm_server::check_replaceable(file, "a simulator plan", is_plan)
+        .map_err(|error| UsageError(format!("cannot write the failing case to {}: {error}", file.display())))
+}
+
 /// Writes a failing plan to a file, and returns its path.
 fn write_case(arguments: &Arguments, plan: &Plan, violated: Option<&str>) -> anyhow::Result<PathBuf> {
     let file = arguments.output.clone();
     let file = file.unwrap_or_else(|| format!("klamm-sim-{}.kdl", plan.options.seed).into());
+    check_case_file(&file)?;
     std::fs::write(&file, PlanFile { plan: plan.clone(), breaks: violated.map(str::to_owned) }.render())
         .with_context(|| format!("cannot write the failing case to {}", file.display()))?;
     Ok(file)

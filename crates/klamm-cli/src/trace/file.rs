@@ -6,7 +6,7 @@ use std::path::Path;
 
 use klamm_common::{NarrativeEvent, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
-use klamm_world::recording::Fidelity;
+use klamm_world::recording::{Fidelity, is_recording};
 use serde_json::{Map, Value, json};
 
 use crate::errors::UsageError;
@@ -16,8 +16,6 @@ use crate::replay::{extent, usage_error};
 /// The trace file format version.
 const VERSION: u64 = 1;
 const HEADER_KEY: &str = "klamm_trace";
-/// The magic bytes at the start of a recording.
-const RECORDING_MAGIC: &[u8] = b"KLAMMREC";
 
 /// A trace event as stored in a trace file.
 #[derive(Debug, Clone, PartialEq)]
@@ -109,6 +107,7 @@ pub(crate) struct Writer(BufWriter<File>);
 impl Writer {
     pub(crate) fn create(path: &Path) -> Result<Self, UsageError> {
         let create = || {
+            klamm_server::check_replaceable(path, "a trace file", is_trace)?;
             let mut out = BufWriter::new(File::create(path)?);
             writeln!(out, "{}", json!({ HEADER_KEY: VERSION }))?;
             out.flush()?;
@@ -124,11 +123,6 @@ impl Writer {
     pub(crate) fn flush(&mut self) -> std::io::Result<()> {
         self.0.flush()
     }
-}
-
-/// Returns whether `bytes` is the start of a recording.
-pub(crate) fn is_recording(bytes: &[u8]) -> bool {
-    bytes.starts_with(RECORDING_MAGIC)
 }
 
 /// Returns whether `bytes` is the start of a trace file.

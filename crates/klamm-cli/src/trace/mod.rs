@@ -90,7 +90,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
             entries.into_iter().filter(|entry| arguments.matches(entry)).collect()
         }
     };
-    let mut stdout = std::io::stdout().lock();
+    let mut stdout = crate::output::stdout();
     if arguments.why.is_some() && !arguments.json {
         let scenes: Option<Vec<_>> = shown.iter().map(Entry::scene).collect();
         for sentence in scenes.iter().flat_map(|scenes| narrate(scenes)) {

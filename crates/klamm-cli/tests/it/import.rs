@@ -267,17 +267,41 @@ fn repairs_work_on_a_frozen_import() {
     Evidence::from_kafka().shows("--import kafka --import-frozen", script, &[]);
 }
 
-#[test]
-fn frozen_import_keeps_old_records_and_commits() {
-    let evidence = Evidence::of(
+/// One broker with a record and a commit that are ten days old, in a topic that retains one day.
+fn old_record_and_commit() -> Evidence {
+    Evidence::of(
         "--brokers 1",
-        r#"skew 1 behind=10d; create-topic t replicas="1" retention.ms=60000 message.timestamp.type=LogAppendTime
+        r#"skew 1 behind=10d; create-topic t replicas="1" retention.ms=86400000 message.timestamp.type=LogAppendTime
            producer p; produce p a
            consumer c group=g; assign c t-0; commit c t-0 offset=1"#,
+    )
+}
+
+const ARE_KEPT: &str = "'expect { replica 1 of=t-0 log-start=0; committed g t-0 1; }'";
+const HAVE_EXPIRED: &str = "'expect { replica 1 of=t-0 log-start=1; committed g t-0; }'";
+
+#[test]
+fn age_of_imported_records_and_commits_counts_from_the_first_start() {
+    let evidence = old_record_and_commit();
+    evidence.ok("klamm run --import k1 --data-dir copy -- true");
+    for options in ["--import k1", "--data-dir copy"] {
+        let script = format!("klamm step 'advance 23h' {ARE_KEPT} 'advance 7d' {HAVE_EXPIRED}");
+        evidence.shows(options, &script, &[]);
+    }
+}
+
+#[test]
+fn imported_records_and_commits_expire_by_their_timestamps_on_request() {
+    let script = format!("klamm step 'advance 1h' {HAVE_EXPIRED}");
+    old_record_and_commit().shows("--import k1 --expire-by-timestamp", &script, &[]);
+}
+
+#[test]
+fn frozen_import_keeps_old_records_and_commits() {
+    let script = format!(
+        "klamm step 'advance 8d' {ARE_KEPT} heal 'advance 1m' 'expect {{ replica 1 of=t-0 log-start=1; }}'"
     );
-    let script = "klamm step 'advance 1d' 'expect { replica 1 of=t-0 log-start=0; committed g t-0 1; }'
-                  klamm step heal 'advance 1m' 'expect { replica 1 of=t-0 log-start=1; }'";
-    evidence.shows("--import k1 --import-frozen", script, &[]);
+    old_record_and_commit().shows("--import k1 --import-frozen", &script, &[]);
 }
 
 #[test]
@@ -366,4 +390,26 @@ fn archives_and_several_clusters_get_advice() {
     evidence.prints(&format!("{command}; klamm run --import unpacked -- klamm topics"), &["\npay "]);
     evidence.ok("sed -i.old 's/cluster.id=.*/cluster.id=other/' unpacked/kafka/k1/meta.properties");
     evidence.rejects("--import .", &["2 clusters", "cluster other: "]);
+}
+
+#[test]
+fn only_the_owner_can_read_the_copy() {
+    let evidence = Evidence::simple();
+    let output = evidence.ok("umask 022; mkdir empty used; touch used/notes
+         for dir in new empty used; do klamm run --import k1 --data-dir $dir -- true 2>warnings; done
+         ls -ld new empty used used/node-1 | cut -c1-10");
+    assert_eq!(Vec::from_iter(output.lines()), ["drwx------", "drwx------", "drwxr-xr-x", "drwx------"]);
+}
+
+#[test]
+fn import_keeps_the_files_of_the_user_in_the_data_directory() {
+    let evidence = Evidence::simple();
+    for file in ["topology.json", "load-times.json", ".lock"] {
+        let script = format!(
+            "rm -rf copy; mkdir copy; echo mine > copy/{file}
+             if klamm run --import k1 --data-dir copy -- true; then exit 1; fi
+             grep -x mine copy/{file}"
+        );
+        evidence.prints(&script, &[file]);
+    }
 }

@@ -132,19 +132,64 @@ fn log_of(file: &str, options: &[&str]) -> String {
     run(&[("f", file.as_bytes())], &[&["--brokers=1"], options].concat(), "false").unwrap_err()
 }
 
+const OLD_RECORD: &str = r#"{"key":"k","value":"v","timestamp":1700000000000}"#;
+
+/// Returns a script that advances the clock, and then expects this log start offset.
+fn log_starts_after(time: &str, partition: &str, offset: i64) -> String {
+    format!(
+        "\"$KLAMM\" step 'advance {time}' 'expect {{ replica 1 of={partition} log-start={offset}; }}' >&2"
+    )
+}
+
 #[test]
-fn records_that_retention_deletes_get_a_warning_with_the_remedy() {
-    let old = r#"{"key":"k","value":"v","timestamp":1700000000000}"#;
-    for (topic, remedy) in [
-        ("t", Some("--topic t:retention.ms=-1")),
-        ("t:retention.ms=-1,retention.bytes=0", Some("--topic t:retention.bytes=-1")),
-        ("t:retention.ms=-1,retention.bytes=1", None),
-        ("t:cleanup.policy=compact", None),
-        ("t:message.timestamp.type=LogAppendTime", None),
-    ] {
-        let log = log_of(old, &["--topic", topic, "--records=t=f"]);
-        assert_eq!(log.contains(remedy.unwrap_or("to keep them")), remedy.is_some(), "{topic}: {log}");
+fn records_above_retention_bytes_get_a_warning_with_the_remedy() {
+    for (topic, has_warning) in [("t", false), ("t:retention.bytes=0", true), ("t:retention.bytes=1", false)]
+    {
+        let log = log_of(OLD_RECORD, &["--topic", topic, "--records=t=f"]);
+        assert_eq!(log.contains("--topic t:retention.bytes=-1"), has_warning, "{topic}: {log}");
     }
+}
+
+#[test]
+fn age_of_loaded_records_counts_from_the_start() {
+    let script = [
+        r#""$KLAMM" produce other --json < f"#,
+        &log_starts_after("10m", "other-0", 1),
+        &log_starts_after("6d", "t-0", 0),
+        r#""$KLAMM" consume t --exit --json"#,
+        &log_starts_after("1d", "t-0", 1),
+    ];
+    let options = ["--brokers=1", "--http=0", "--topic=other", "--records=t=f"];
+    let output = run(&[("f", OLD_RECORD.as_bytes())], &options, &script.join(" && ")).unwrap();
+    assert!(output.contains(r#""timestamp":1700000000000"#), "{output}");
+}
+
+#[test]
+fn loaded_records_expire_by_their_timestamps_on_request() {
+    let options = ["--brokers=1", "--http=0", "--records=t=f", "--expire-by-timestamp"];
+    run(&[("f", OLD_RECORD.as_bytes())], &options, &log_starts_after("1m", "t-0", 1)).unwrap();
+}
+
+#[test]
+fn run_with_old_loaded_records_replays_exactly() {
+    let script = format!(
+        r#""$KLAMM" run --brokers 1 --http 0 --records t=f --record rec -- {} && "$KLAMM" replay rec"#,
+        log_starts_after("1m", "t-0", 0)
+    );
+    run(&[("f", OLD_RECORD.as_bytes())], &["--brokers=1"], &script).unwrap();
+}
+
+#[test]
+fn data_directory_keeps_the_time_of_the_first_start() {
+    let start = r#""$KLAMM" run --brokers 1 --http 0 --data-dir d"#;
+    let script = [
+        format!("{start} --records t=f -- true"),
+        format!("{start} -- {}", log_starts_after("1m", "t-0", 0)),
+        // As if the first start had been long ago. The file is not loaded again.
+        r#"echo '{"version":1,"topics":{"t":1700000000000}}' > d/load-times.json"#.to_owned(),
+        format!("{start} --records t=f -- {}", log_starts_after("1m", "t-0", 1)),
+    ];
+    run(&[("f", OLD_RECORD.as_bytes())], &["--brokers=1"], &script.join(" && ")).unwrap();
 }
 
 #[test]
@@ -197,4 +242,15 @@ fn indented_objects_are_records_and_another_encoding_is_named() {
     let load = |bytes| run(&[("f.json", bytes)], &["--records", "t=f.json"], &format!("{CONSUME} --raw"));
     assert_eq!(load(b"{\n  \"id\": 1\n}\n{\n  \"id\": 2\n}\n").unwrap(), "{\"id\": 1}\n{\"id\": 2}\n");
     assert!(load(b"{\"name\": \"Ann\xe9\"}\n").unwrap_err().contains("line 1: invalid UTF-8"));
+}
+
+#[test]
+fn yaml_file_needs_a_stated_format() {
+    let script = format!("{CONSUME} --raw");
+    for name in ["seed.yaml", "seed.YML"] {
+        let files = [(name, &b"- tea\n"[..])];
+        let error = run(&files, &["--records", &format!("t={name}")], &script).unwrap_err();
+        assert!(error.contains("YAML is not supported") && error.contains("t:values"), "{error}");
+        assert_eq!(run(&files, &["--records", &format!("t:values={name}")], &script).unwrap(), "- tea\n");
+    }
 }

@@ -35,6 +35,8 @@ pub(crate) struct GroupConfig {
     pub(crate) metadata_max_size: usize,
     /// `offsets.retention.minutes`, in milliseconds.
     pub(crate) offsets_retention_ms: i64,
+    /// The time from which the age of imported commits counts.
+    pub(crate) imported_at_ms: Option<i64>,
     /// `offsets.retention.check.interval.ms`.
     pub(crate) offsets_retention_check_interval_ms: u64,
     /// `offsets.commit.timeout.ms`.
@@ -196,7 +198,7 @@ impl MigrationPolicy {
 impl GroupConfig {
     /// Reads the settings from the broker configuration. The assignment intervals can change at run
     /// time.
-    pub(crate) fn new(config: &BrokerConfig) -> Self {
+    pub(crate) fn new(config: &BrokerConfig, imported_at_ms: Option<i64>) -> Self {
         let unsigned = |key: Key<i32>| u64::try_from(config.get(key)).unwrap_or(0);
         let size = |key: Key<i32>| usize::try_from(config.get(key)).unwrap_or(0);
         Self {
@@ -209,6 +211,7 @@ impl GroupConfig {
             max_size: size(group::GROUP_MAX_SIZE),
             metadata_max_size: size(group::OFFSET_METADATA_MAX_BYTES),
             offsets_retention_ms: i64::from(config.get(group::OFFSETS_RETENTION_MINUTES)) * 60_000,
+            imported_at_ms,
             offsets_retention_check_interval_ms: config
                 .get(group::OFFSETS_RETENTION_CHECK_INTERVAL_MS)
                 .unsigned_abs(),

@@ -77,9 +77,10 @@ pub struct GroupCoordinator {
 }
 
 impl GroupCoordinator {
-    /// Creates a coordinator with no partitions loaded.
-    pub fn new(config: &BrokerConfig) -> Self {
-        let config = GroupConfig::new(config);
+    /// Creates a coordinator with no partitions loaded. If its commits were imported, their age
+    /// counts from `imported_at_ms`.
+    pub fn new(config: &BrokerConfig, imported_at_ms: Option<i64>) -> Self {
+        let config = GroupConfig::new(config, imported_at_ms);
         let shards = CoordinatorRuntime::new(&TOPIC, config.partitions);
         Self { config, shards, aggregator: ResponseAggregator::default() }
     }
@@ -104,7 +105,9 @@ impl GroupCoordinator {
                 }
             }
             CoordinatorEvent::TopicsDeleted { topics } => self.on_topics_deleted(host, ctx, &topics),
-            CoordinatorEvent::ConfigChanged => self.config = GroupConfig::new(host.config()),
+            CoordinatorEvent::ConfigChanged => {
+                self.config = GroupConfig::new(host.config(), self.config.imported_at_ms)
+            }
             CoordinatorEvent::Elected { .. }
             | CoordinatorEvent::Resigned { .. }
             | CoordinatorEvent::HighWatermark { .. }
@@ -147,7 +150,7 @@ impl GroupCoordinator {
     /// if its groups stay idle, or `None` if they never do.
     pub fn next_expiry_ms(&self, partition: i32) -> Option<i64> {
         match self.shards.serving(partition) {
-            Ok(owned) => owned.state.next_expiry_ms(self.config.offsets_retention_ms),
+            Ok(owned) => owned.state.next_expiry_ms(&self.config),
             Err(_) => Some(i64::MIN),
         }
     }

@@ -7,13 +7,14 @@ use anyhow::{Context as _, ensure};
 use klamm_common::NodeId;
 use klamm_log::{Disk, FileDisk, MemoryDisk};
 use klamm_server::{
-    CLUSTER_ID_FILE, IMPORT_STAGING_DIR, InitialDisks, NODE_DIR_PREFIX, ServerSettings, available_memory,
-    lock_data_dir,
+    CLUSTER_ID_FILE, IMPORT_STAGING_DIR, InitialDisks, LOCK_FILE, NODE_DIR_PREFIX, SECURE_DIR,
+    ServerSettings, available_memory, lock_data_dir, store_imported_topics,
 };
 use klamm_sorted::SortedMap;
 
 use super::Topology;
 use super::replica::complete_writes;
+use crate::platform;
 
 pub(super) struct Destination {
     staging: Option<PathBuf>,
@@ -37,6 +38,7 @@ pub(super) fn check_data_dir(data_dir: &Path, sources: &[PathBuf]) -> anyhow::Re
             source.display()
         );
     }
+    Topology::check_file(data_dir)?;
     if data_dir.join(IMPORT_STAGING_DIR).exists() && !data_dir.join(CLUSTER_ID_FILE).exists() {
         return remove_interrupted_import(data_dir);
     }
@@ -68,10 +70,21 @@ fn lock(data_dir: &Path) -> anyhow::Result<File> {
     locked.with_context(|| format!("cannot use the data directory {}", data_dir.display()))
 }
 
+/// Returns whether a data directory has only what this start has written.
+fn is_unused(data_dir: &Path) -> bool {
+    let mut entries = fs::read_dir(data_dir).into_iter().flatten().flatten();
+    entries.all(|entry| entry.file_name() == LOCK_FILE || entry.file_name() == SECURE_DIR)
+}
+
 impl Destination {
     /// Prepares for logs of this total size.
     pub(super) fn open(data_dir: Option<&Path>, bytes: u64) -> anyhow::Result<Self> {
         let lock = data_dir.map(lock).transpose()?;
+        if let Some(dir) = data_dir.filter(|dir| is_unused(dir)) {
+            // This also covers the nodes that are added later. It fails for a directory of another
+            // user, such as a volume, in which the imported nodes' directories are private anyway.
+            let _ = platform::make_private(dir);
+        }
         let staging = data_dir.map(|dir| dir.join(IMPORT_STAGING_DIR));
         if let Some(dir) = &staging {
             fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
@@ -91,17 +104,23 @@ impl Destination {
     /// Creates a node's empty disk.
     pub(super) fn add_disk(&mut self, node: NodeId) -> anyhow::Result<&mut dyn Disk> {
         let disk: Box<dyn Disk> = match &self.staging {
-            Some(dir) => Box::new(FileDisk::open(dir.join(format!("{NODE_DIR_PREFIX}{node}")))?),
+            Some(dir) => {
+                let dir = dir.join(format!("{NODE_DIR_PREFIX}{node}"));
+                platform::create_private_dir(&dir)
+                    .with_context(|| format!("cannot create {}", dir.display()))?;
+                Box::new(FileDisk::open(dir)?)
+            }
             None => Box::new(MemoryDisk::new()),
         };
         Ok(self.disks.entry(node).or_insert(disk).as_mut())
     }
 
-    /// Makes the cluster start with the disks.
-    pub(super) fn finish(mut self, settings: &mut ServerSettings) -> anyhow::Result<()> {
+    /// Makes the cluster start with the disks, which have these topics.
+    pub(super) fn finish(mut self, settings: &mut ServerSettings, topics: Vec<String>) -> anyhow::Result<()> {
         let disks = std::mem::take(&mut self.disks);
         let Some(staging) = &self.staging else {
             settings.initial_disks = Some(InitialDisks::new(disks));
+            settings.loaded_topics.extend(topics);
             return Ok(());
         };
         for (node, mut disk) in disks {
@@ -110,7 +129,9 @@ impl Destination {
             let name = format!("{NODE_DIR_PREFIX}{node}");
             fs::rename(staging.join(&name), staging.with_file_name(&name))?;
         }
-        Topology::of(settings).write(staging.parent().context("the data directory has no name")?)?;
+        let data_dir = staging.parent().context("the data directory has no name")?;
+        Topology::of(settings).write(data_dir)?;
+        store_imported_topics(data_dir, &topics)?;
         // This marks the import as complete.
         let cluster_id = settings.cluster_id.as_deref().unwrap_or_default();
         Ok(fs::write(staging.with_file_name(CLUSTER_ID_FILE), format!("{cluster_id}\n"))?)

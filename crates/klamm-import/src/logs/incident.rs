@@ -131,8 +131,7 @@ impl<'a> Incident<'a> {
         }
     }
 
-    /// Returns the report. `expired_topics` have records that retention is due to delete.
-    pub(super) fn report(self, expired_topics: &[StrBytes]) -> Notes {
+    pub(super) fn report(self) -> Notes {
         let mut notes = self.problems;
         if notes.notes.is_empty() {
             notes.add(if self.start.has_live_isrs {
@@ -157,14 +156,11 @@ impl<'a> Incident<'a> {
         if self.has_open_transactions {
             changes.push("the open transactions time out".to_owned());
         }
-        changes.push("leaders are balanced, and old members, commits and records expire".to_owned());
+        changes.push("leaders are balanced, and the sessions of old members expire".to_owned());
         notes.add(format!(
             "as on a restarted Kafka, {}; to prevent that, add --import-frozen",
             changes.join(", ")
         ));
-        for topic in expired_topics {
-            notes.list("retention will delete the expired records of these topics from the copy", topic);
-        }
         notes
     }
 }

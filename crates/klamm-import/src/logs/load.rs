@@ -3,18 +3,18 @@
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use klamm_common::config::{BrokerConfig, DEFAULT_LOG_DIR, log_dir_paths, topic};
+use klamm_common::config::{BrokerConfig, DEFAULT_LOG_DIR, log_dir_paths};
 use klamm_common::{NodeId, Rng, TopicPartition, is_internal_topic};
 use klamm_controller::StoredMetadata;
 use klamm_log::checkpoint::{Offsets, encode_uuid};
 use klamm_log::{Disk, LogConfig, LogManager, LogManagerSettings, MetaProperties};
 use klamm_metadata::features::METADATA_VERSION;
 use klamm_metadata::record::{ProducerIdsRecord, RegisterBrokerRecord};
-use klamm_metadata::{ConfigResource, MetadataImage, MetadataRecord, TopicImage, supported_features};
+use klamm_metadata::{MetadataImage, MetadataRecord, supported_features};
 use klamm_server::records::record::now;
 use klamm_server::{InitialState, ServerSettings};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
-use klamm_wire::{KafkaVersion, StrBytes};
+use klamm_wire::KafkaVersion;
 use klamm_world::{CombinedNodes, FaultSpec};
 
 use super::destination::Destination;
@@ -59,7 +59,8 @@ impl Import {
             Some(image) => check_release(image, release).map(|()| image.clone())?,
             None => derived::image(&self.logs, &settings.config, &mut notes)?,
         };
-        let config = BrokerConfig::for_release(release, settings.config.clone())?;
+        // Reject invalid server properties before any record is copied.
+        BrokerConfig::for_release(release, settings.config.clone())?;
         let controllers: Vec<NodeId> = settings.controller_nodes()?;
         let mut records = settings::records(&image, &self.options, settings, release, &mut notes)?;
         records.extend(self.registrations(&image, &mut notes));
@@ -97,29 +98,22 @@ impl Import {
         let start = self.start();
         let mut initial = initial_state(&start, settings, &controllers, &mut notes);
         let mut incident = Incident::new(&image, &start, &transactional_ids);
-        let mut expired_topics: Vec<StrBytes> = Vec::new();
         let mut topics =
             Vec::from_iter(image.topics.iter().filter(|topic| self.options.selects(&topic.name)));
         // A long list of partitions is cut short.
         topics.dyn_sort_by_key(|topic| is_internal_topic(&topic.name));
+        let topic_names = Vec::from_iter(topics.iter().map(|topic| topic.name.to_string()));
         for topic in topics {
-            let mut timestamps: Vec<i64> = Vec::new();
             for (index, stored) in topic.iter() {
                 let name = TopicPartition::new(topic.name.clone(), index);
                 let replicas: &[Replica] = replicas.get(&name).map_or(&[], Vec::as_slice);
-                timestamps.extend(replicas.iter().filter_map(|replica| replica.contents.oldest_segment_ms));
                 let partition = Partition { name, topic_id: topic.id, stored, replicas };
                 records.push(partition.record(&start, &mut notes).into());
                 partition.add_followers(&start, &mut initial);
                 incident.add(&partition);
             }
-            let is_expired =
-                |retention: i64| timestamps.iter().any(|timestamp| now() - timestamp > retention);
-            if retention_ms(&image, topic, &config).is_some_and(is_expired) {
-                expired_topics.push(topic.name.clone());
-            }
         }
-        notes.extend(incident.report(&expired_topics));
+        notes.extend(incident.report());
         if start.is_frozen && settings.data_dir.is_some() {
             notes.add("a later start from the data directory is not frozen");
         }
@@ -128,7 +122,7 @@ impl Import {
             StoredMetadata::create(destination.add_disk(*controller)?, &records, &controllers, now())?;
         }
         settings.cluster_id = Some(cluster_id);
-        destination.finish(settings)?;
+        destination.finish(settings, topic_names)?;
         Ok(notes)
     }
 
@@ -255,20 +249,4 @@ fn check_release(image: &MetadataImage, release: KafkaVersion) -> anyhow::Result
         "the metadata log has {METADATA_VERSION} {level}, which Kafka {release} does not support; change --kafka-version, or import a copy without __cluster_metadata-0"
     );
     Ok(())
-}
-
-/// Returns the age at which a topic's records are deleted, if there is one.
-fn retention_ms(image: &MetadataImage, of: &TopicImage, config: &BrokerConfig) -> Option<i64> {
-    let mut overrides: SortedMap<String, String> = SortedMap::new();
-    for key in [topic::RETENTION_MS.name(), topic::CLEANUP_POLICY.name()] {
-        let own = image.configs.value(&ConfigResource::topic(of.name.clone()), key);
-        if let Some(value) =
-            own.or_else(|| image.configs.value(&ConfigResource::broker_default(), &format!("log.{key}")))
-        {
-            overrides.insert(key.to_owned(), value.to_string());
-        }
-    }
-    let config = config.topic(&overrides);
-    let deletes = config.get(topic::CLEANUP_POLICY).iter().any(|policy| policy == "delete");
-    Some(config.get(topic::RETENTION_MS)).filter(|retention| deletes && *retention >= 0)
 }

@@ -27,8 +27,6 @@ pub(super) struct Replica {
 /// What was seen while a log was copied.
 #[derive(Default)]
 pub(super) struct Contents {
-    /// The largest timestamp of the first segment that has one. Retention deletes that first.
-    pub(super) oldest_segment_ms: Option<i64>,
     /// The number of records that the topic's coordinator cannot decode.
     pub(super) undecodable: usize,
     /// The base offset of the first batch with such a record.
@@ -118,10 +116,8 @@ impl Copier<'_> {
             };
             let mut reader = SegmentReader::open(segment, unflushed)?;
             let file = disk.open(&format!("{dir}/{:020}.log", segment.base_offset), FileKind::Log)?;
-            let mut largest_ms: i64 = -1;
             while let Some(chunk) = reader.next(self.notes)? {
                 for batch in &chunk.batches {
-                    largest_ms = largest_ms.max(batch.header.max_timestamp);
                     self.inspect(&source.partition.topic, batch, &mut contents);
                 }
                 (self.on_copied)(chunk.bytes.len() as u64);
@@ -139,8 +135,6 @@ impl Copier<'_> {
             }
             disk.flush(file)?;
             disk.close(file);
-            contents.oldest_segment_ms =
-                contents.oldest_segment_ms.or_else(|| (largest_ms >= 0).then_some(largest_ms));
             end_offset = reader.next_offset;
             if segment.is_swap {
                 replaced_below = end_offset.max(segment.base_offset + 1);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use klamm_common::NodeId;
-use klamm_server::ServerSettings;
+use klamm_server::{ServerSettings, check_replaceable};
 use serde::{Deserialize, Serialize};
 
 use super::source::read_file;
@@ -73,6 +73,13 @@ impl Topology {
             topology.version
         );
         Ok(Some(topology))
+    }
+
+    /// Checks that a topology may be written to a data directory.
+    pub(super) fn check_file(data_dir: &Path) -> anyhow::Result<()> {
+        let path = data_dir.join(FILE);
+        check_replaceable(&path, "a topology", |start| serde_json::from_slice::<Self>(start).is_ok())
+            .with_context(|| format!("cannot write {}", path.display()))
     }
 
     pub(super) fn write(&self, data_dir: &Path) -> anyhow::Result<()> {

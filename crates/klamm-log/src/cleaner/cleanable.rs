@@ -19,7 +19,9 @@ impl Log {
         let closed = &self.segments[..self.segments.len() - 1];
         let dirty_closed = &closed[self.floor_segment(dirty).unwrap_or(0).min(closed.len())..];
         let lag = self.config.min_compaction_lag_ms;
-        let too_new = |s: &&Segment| lag > 0 && s.largest_timestamp() > now_ms.saturating_sub(lag);
+        let too_new = |s: &&Segment| {
+            lag > 0 && self.config.age_origin(s.largest_timestamp()) > now_ms.saturating_sub(lag)
+        };
         let too_new = dirty_closed.iter().find(too_new).map_or(i64::MAX, |s| s.base_offset);
         let limit = self.last_stable_offset().min(active).min(too_new).max(dirty);
         // Only whole segments are compacted, so exclude the segment that contains the limit.
@@ -38,6 +40,7 @@ impl Log {
         }
         let ratio = dirty_bytes as f64 / (clean + dirty_bytes) as f64;
         let oldest = dirty_closed.iter().filter_map(Segment::first_batch_timestamp).filter(|t| *t > 0).min();
+        let oldest = oldest.map(|timestamp| self.config.age_origin(timestamp));
         let overdue =
             oldest.is_some_and(|t| t < now_ms.saturating_sub(self.config.max_compaction_lag_ms.max(0)));
         let is_due = (overdue && dirty_bytes > 0) || ratio > self.config.min_cleanable_dirty_ratio;

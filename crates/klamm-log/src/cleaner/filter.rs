@@ -56,7 +56,7 @@ impl RecordFilter<'_> {
         let header = batch.header;
         // Retain an obsolete marker for another `delete.retention.ms`, because a consumer may have
         // read the transaction's records but not yet the marker.
-        let horizon_passed = header.delete_horizon_ms().is_some_and(|at| at <= self.now_ms);
+        let horizon_passed = self.has_horizon_passed(&header);
         let discard_records = discard && (!header.is_control() || horizon_passed);
         // Kafka retains an empty batch in two cases: a producer's last batch preserves its sequence
         // and epoch, and the last batch below the high watermark preserves the end offset.
@@ -110,8 +110,11 @@ impl RecordFilter<'_> {
         }
         let Some(key) = record.key else { return false };
         let is_last = record.offset >= self.map.get(key);
-        let retain_tombstone = header.delete_horizon_ms().is_none_or(|at| self.now_ms < at);
-        is_last && (!record.is_tombstone || retain_tombstone)
+        is_last && !(record.is_tombstone && self.has_horizon_passed(header))
+    }
+
+    fn has_horizon_passed(&self, header: &BatchHeader) -> bool {
+        header.delete_horizon_ms().is_some_and(|at| self.config.effective_delete_horizon(at) <= self.now_ms)
     }
 
     fn is_last_of_producer(&self, header: &BatchHeader) -> bool {

@@ -4,8 +4,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use klamm_tls::ca::{CaError, CertificateAuthority, DEFAULT_VALIDITY_DAYS, IssuedCertificate, Validity};
+use klamm_tls::ca::recognize::is_generated_ca;
+use klamm_tls::ca::{
+    CERTIFICATE_FILE, CaError, CertificateAuthority, DEFAULT_VALIDITY_DAYS, IssuedCertificate, KEY_FILE,
+    Validity,
+};
 
+use crate::check_replaceable;
 use crate::config::properties::is_store_property;
 use crate::config::sasl_config::User;
 use crate::config::secure_mode::{ClientCertificates, SecurityProtocol};
@@ -52,7 +57,7 @@ pub(crate) fn issue_certificates(
     let validity = Validity::days(now, days);
     let settings_error = |error: CaError| StartError::Settings(error.to_string());
     let ca = match dir {
-        Some(dir) => CertificateAuthority::load_or_create(dir, now),
+        Some(dir) => check_ca_files(dir).and_then(|()| CertificateAuthority::load_or_create(dir, now)),
         None => CertificateAuthority::new(now),
     };
     let ca = ca.map_err(settings_error)?;
@@ -77,6 +82,17 @@ pub(crate) fn issue_certificates(
         client,
     }));
     Ok(certificates.into_iter())
+}
+
+/// Checks that a directory has a CA's key, or else no certificate of the user that a new CA would
+/// replace.
+fn check_ca_files(dir: &Path) -> Result<(), CaError> {
+    if dir.join(KEY_FILE).exists() {
+        return Ok(());
+    }
+    let path = dir.join(CERTIFICATE_FILE);
+    check_replaceable(&path, "a CA certificate", is_generated_ca)
+        .map_err(|source| CaError::File { path, source })
 }
 
 /// Replaces the keystores and truststores of all listeners. If users authenticate only by

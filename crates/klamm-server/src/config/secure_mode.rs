@@ -160,14 +160,19 @@ impl ServerSettings {
         dir: Option<&Path>,
     ) -> Result<Vec<ClientSettings>, StartError> {
         secure_first_listener(&mut self.listener_name, &self.listeners, &mut self.config, protocol)?;
-        let mut users = self.users.clone();
-        if users.is_empty() && !protocol.has_login() {
-            users.push(User { name: "client".to_owned(), password: String::new() });
-        }
+        let users = self.client_users(protocol);
         let mut certificates = issue_certificates(self, protocol, dir, &users)?;
         let mechanism = password_mechanism(&self.config, &self.listener_name);
         let client = |user| ClientSettings { user, protocol, mechanism, certificates: certificates.next() };
         Ok(users.into_iter().map(client).collect())
+    }
+
+    /// Returns the users for which [`Self::secure`] returns settings.
+    pub fn client_users(&self, protocol: SecurityProtocol) -> Vec<User> {
+        if self.users.is_empty() && !protocol.has_login() {
+            return vec![User { name: "client".to_owned(), password: String::new() }];
+        }
+        self.users.clone()
     }
 }
 

@@ -72,6 +72,12 @@ pub struct ServerSettings {
     pub start_offsets: SortedMap<String, i64>,
     /// Records to append after that.
     pub records: Option<InitialRecords>,
+    /// The topics that get records from a file or from [`Self::initial_disks`]. The age of those
+    /// records counts from the start, unless the data directory already has records of the topic.
+    pub loaded_topics: Vec<String>,
+    /// Whether the age of loaded and imported records and commits counts from their timestamps
+    /// instead.
+    pub expire_by_timestamp: bool,
     /// The Schema Registry to serve, if any. It requires the `schema-registry` feature.
     pub schema_registry: Option<SchemaRegistrySettings>,
     /// Server properties, the same for every node.
@@ -157,6 +163,8 @@ impl Default for ServerSettings {
             topics: Vec::new(),
             setup: None,
             records: None,
+            loaded_topics: Vec::new(),
+            expire_by_timestamp: false,
             schema_registry: None,
             config: SortedMap::new(),
             accepted: Accepted::default(),

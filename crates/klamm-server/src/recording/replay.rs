@@ -25,6 +25,8 @@ pub struct Replayed {
     pub world: World,
     /// Whether the replay matched the recorded run.
     pub fidelity: Fidelity,
+    /// The number of digests that were compared, and matched.
+    pub matched_digests: u64,
 }
 
 /// Replays the recording at `path`, and reports whether the replay matched the recorded run.
@@ -107,8 +109,9 @@ fn run(
             path.display()
         );
     }
+    let matched_digests = replay.matched_digests();
     let (world, fidelity) = replay.finish();
-    Ok(Replayed { world, fidelity })
+    Ok(Replayed { world, fidelity, matched_digests })
 }
 
 /// Returns the world, and logs a warning if the replay diverged.

@@ -23,6 +23,7 @@ use super::{BATCH_BYTES, Encoders, warnings};
 const MAX_MIB: u64 = 64;
 /// The extensions of the files in which each line must be JSON.
 const JSON_EXTENSIONS: [&str; 3] = ["json", "jsonl", "ndjson"];
+const YAML_EXTENSIONS: [&str; 2] = ["yaml", "yml"];
 /// The first bytes of compressed files, and the names of their formats.
 const COMPRESSED: [(&[u8], &str); 5] = [
     (b"\x1f\x8b\x08", "gzip"),
@@ -92,6 +93,16 @@ pub struct Entry<'a> {
 
 impl RecordsFile {
     pub fn read(option: &RecordsOption) -> Result<Self, String> {
+        if option.format.is_none() && has_extension(&option.path, &YAML_EXTENSIONS) {
+            let RecordsOption { topic, path, .. } = option;
+            let mut error =
+                format!("cannot read {}: YAML is not supported; convert it to JSON Lines", path.display());
+            // A file for `--feed` has no topic, and therefore no place for a format.
+            if !topic.is_empty() {
+                error += &format!(", or use {topic}:values in place of {topic} to load each line as a value");
+            }
+            return Err(error);
+        }
         let read = || {
             let (file, mut bytes) = (File::open(&option.path)?, Vec::new());
             let size = file.metadata()?.len();
@@ -305,7 +316,7 @@ pub fn initial(files: Vec<RecordsFile>) -> InitialRecords {
                 .any(|index| server.partition(topic, index).and_then(|status| status.log_end()) > Some(0))
             {
                 batch(&entries, count, &mut batches)?;
-                warnings::check_retention(server, &file.option, &entries, &batches);
+                warnings::check_retention(server, &file.option, &batches);
             }
         }
         Ok(batches)

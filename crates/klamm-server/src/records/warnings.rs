@@ -3,13 +3,10 @@
 use std::sync::{Mutex, PoisonError};
 
 use klamm_common::TopicPartition;
-use klamm_common::trace::phrases::count;
-use klamm_log::config::TimestampType;
 use klamm_sorted::SortedMap;
 
-use super::file::{Entry, RecordsFile, RecordsOption};
+use super::file::{RecordsFile, RecordsOption};
 use super::layout::envelope;
-use super::record::now;
 use crate::{RecordBatch, Server};
 
 /// Warns if a file that was guessed to consist of values has a line that resembles a dump.
@@ -23,31 +20,12 @@ pub(super) fn check_values(file: &RecordsFile) {
     ));
 }
 
-/// Warns if a file's records exceed their topic's retention. `batches` includes their batches.
-pub(super) fn check_retention(
-    server: &Server,
-    file: &RecordsOption,
-    entries: &[Entry<'_>],
-    batches: &[RecordBatch],
-) {
+/// Warns if a file's records exceed their topic's `retention.bytes`. `batches` includes their
+/// batches.
+pub(super) fn check_retention(server: &Server, file: &RecordsOption, batches: &[RecordBatch]) {
     let (topic, path) = (&file.topic, file.path.display());
     let config = server.inspect(|world| world.log_config(&TopicPartition::new(topic.clone(), 0)).cloned());
     let Some(config) = config.filter(|config| config.delete) else { return };
-    let remedy = |key| format!("to keep them, set {key}=-1 for the topic, as in --topic {topic}:{key}=-1");
-    if config.retention_ms >= 0 && config.message_timestamp_type == TimestampType::CreateTime {
-        let too_old = 0..now().saturating_sub(config.retention_ms);
-        let timestamps = entries.iter().filter_map(|entry| entry.record.timestamp);
-        let expired = timestamps.filter(|timestamp| too_old.contains(timestamp)).count();
-        if expired > 0 {
-            warn_once(format!(
-                "{path} has {} older than retention.ms={} of topic {topic}, and the next retention check deletes \
-                 such records up to the first segment with a newer one; {}",
-                count(expired, "record"),
-                config.retention_ms,
-                remedy("retention.ms")
-            ));
-        }
-    }
     let Ok(max_bytes) = usize::try_from(config.retention_bytes) else { return };
     let mut sizes: SortedMap<i32, usize> = SortedMap::new();
     for batch in batches.iter().filter(|batch| *batch.partition.topic == **topic) {
@@ -57,8 +35,8 @@ pub(super) fn check_retention(
     let safe_bytes = if max_bytes == 0 { 0 } else { max_bytes.max(config.segment_bytes as usize) };
     if sizes.values().any(|size| *size > safe_bytes) {
         warn_once(format!(
-            "{path} exceeds retention.bytes={max_bytes} of topic {topic}, so retention can delete its first records; {}",
-            remedy("retention.bytes")
+            "{path} exceeds retention.bytes={max_bytes} of topic {topic}, so retention can delete its first records; \
+             to keep them, set retention.bytes=-1 for the topic, as in --topic {topic}:retention.bytes=-1"
         ));
     }
 }

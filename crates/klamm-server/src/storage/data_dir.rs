@@ -11,6 +11,7 @@ use klamm_log::{ClosedLog, Disk, LogError, META_PROPERTIES, MetaProperties, clos
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
+use crate::check_replaceable;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::storage::disk_errors::DiskErrors;
 
@@ -18,7 +19,9 @@ use crate::storage::disk_errors::DiskErrors;
 /// from another cluster.
 pub const CLUSTER_ID_FILE: &str = "cluster.id";
 /// The file that is locked while a cluster runs. It contains the process id.
-const LOCK_FILE: &str = ".lock";
+pub const LOCK_FILE: &str = ".lock";
+/// The default directory of the CA and the clients' files.
+pub const SECURE_DIR: &str = "secure";
 /// The directory in which an import writes the nodes' disks until they are complete.
 pub const IMPORT_STAGING_DIR: &str = "import.part";
 /// The name prefix of a node's directory.
@@ -104,6 +107,24 @@ impl DataDir {
     /// Returns whether the directory contains no log directories yet.
     pub(crate) const fn is_new(&self) -> bool {
         self.log_dirs.is_empty()
+    }
+
+    /// Returns whether a log of the topic has an end offset above 0.
+    pub(super) fn has_records(&self, topic: &str) -> bool {
+        for LogDir { node, path, logs } in &self.log_dirs {
+            let log_dir = self.path.join(format!("{NODE_DIR_PREFIX}{node}")).join(path);
+            for log in logs.iter().filter(|log| log.topic == topic) {
+                let dir = log_dir.join(format!("{topic}-{}", log.partition));
+                let ends_above_zero = |segment: &String| {
+                    offset_of(segment) > Some(0)
+                        || dir.join(segment).metadata().is_ok_and(|file| file.len() > 0)
+                };
+                if names_in(&dir).iter().filter(|name| name.ends_with(".log")).any(ends_above_zero) {
+                    return true;
+                }
+            }
+        }
+        false
     }
 
     /// Opens a disk for each node.
@@ -230,6 +251,15 @@ fn check_interrupted_import(path: &Path) -> Result<(), StartError> {
 /// Returns an error if another process has the lock.
 pub fn lock_data_dir(dir: &Path) -> io::Result<File> {
     let path = dir.join(LOCK_FILE);
+    let is_process_id = |start: &[u8]| {
+        start.iter().all(|byte| byte.is_ascii_digit() || byte.is_ascii_whitespace() || *byte == 0)
+    };
+    // On Windows, the file cannot be read while it is locked, which `try_lock` reports.
+    if let Err(error) = check_replaceable(&path, "a lock file", is_process_id)
+        && error.kind() == io::ErrorKind::AlreadyExists
+    {
+        return Err(io::Error::other(format!("{LOCK_FILE}: {error}")));
+    }
     let mut file = File::options().create(true).read(true).write(true).truncate(false).open(path)?;
     match file.try_lock() {
         Ok(()) => {}

@@ -1,6 +1,6 @@
 //! A certificate authority for a test cluster, which issues broker and client certificates.
 //!
-//! All keys are ECDSA P-256, which every TLS 1.2 or 1.3 client supports.
+//! All keys are ECDSA P-384, which every TLS 1.2 or 1.3 client supports.
 
 use std::fmt;
 use std::fs;
@@ -15,6 +15,7 @@ use rcgen::{
 };
 
 mod files;
+pub mod recognize;
 mod store;
 
 pub use files::{Readers, write};
@@ -24,6 +25,9 @@ pub use store::{key_store, trust_store};
 pub const CERTIFICATE_FILE: &str = "ca.pem";
 /// The file name of the CA's private key.
 pub const KEY_FILE: &str = "ca.key";
+
+/// The start of the common name of a generated CA.
+const CA_NAME: &str = "klamm test CA";
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// The start of the CA certificate's validity in Unix time, which is 2020-01-01. A CA is stored
@@ -104,7 +108,7 @@ impl CertificateAuthority {
         // Clients look up a CA by name, so two CAs in one truststore need different names.
         let id: String =
             params.key_identifier(&key).iter().take(4).map(|byte| format!("{byte:02x}")).collect();
-        params.distinguished_name = with_common_name(&format!("klamm test CA {id}"));
+        params.distinguished_name = with_common_name(&format!("{CA_NAME} {id}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let validity = Validity::days(now, CA_VALIDITY_DAYS);

@@ -211,7 +211,8 @@ impl Explainer<'_> {
     /// Explains which timestamp `retention.ms` is measured from.
     fn explain_expiry(&mut self, subject: &Subject<'_>) {
         let Subject { segment, now_ms, .. } = *subject;
-        let age = now_ms - segment.largest_timestamp;
+        let origin = subject.reasons.config.age_origin(segment.largest_timestamp);
+        let age = now_ms - origin;
         let when = if age < 0 {
             format!("{} in the future", span(millis(-age)))
         } else if age < 7_200_000 {
@@ -220,7 +221,11 @@ impl Explainer<'_> {
             format!("from {} ago", span(millis(age)))
         };
         let limit = span(millis(subject.reasons.config.retention_ms));
-        if segment.largest_timestamp_segment == segment.base_offset {
+        if origin != segment.largest_timestamp {
+            self.add(format!(
+                "The records were imported or loaded, so retention.ms ({limit}) counts from the time of the cluster's first start, which is {when}."
+            ));
+        } else if segment.largest_timestamp_segment == segment.base_offset {
             self.add(format!(
                 "retention.ms ({limit}) counts from the segment's newest timestamp, which is {when}."
             ));

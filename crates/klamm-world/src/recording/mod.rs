@@ -86,6 +86,11 @@ pub enum RecordingError {
     },
 }
 
+/// Returns whether `bytes` is the start of a recording.
+pub fn is_recording(bytes: &[u8]) -> bool {
+    bytes.starts_with(MAGIC)
+}
+
 /// Returns the running checksum after `entry`, given the checksum `sum` of the earlier entries.
 fn update_checksum(sum: u32, entry: &[u8]) -> u32 {
     crc32c_of_two(&sum.to_le_bytes(), entry)

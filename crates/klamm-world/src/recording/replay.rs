@@ -60,6 +60,7 @@ pub struct Replay<R> {
     fidelity: Fidelity,
     /// The time of the last matching digest.
     last_match: Timestamp,
+    matched_digests: u64,
     skipped_digests: u64,
 }
 
@@ -94,6 +95,7 @@ impl<R: Read> Replay<R> {
             outputs: Vec::new(),
             fidelity,
             last_match: Timestamp::ZERO,
+            matched_digests: 0,
             skipped_digests: 0,
         }
     }
@@ -175,6 +177,7 @@ impl<R: Read> Replay<R> {
             outputs: Vec::new(),
             fidelity: self.fidelity.clone(),
             last_match: self.last_match,
+            matched_digests: self.matched_digests,
             skipped_digests: self.skipped_digests,
         })
     }
@@ -184,13 +187,21 @@ impl<R: Read> Replay<R> {
             return;
         }
         match self.world.trace_mut().compare_digest(digest) {
-            Some(true) => self.last_match = now,
+            Some(true) => {
+                self.last_match = now;
+                self.matched_digests += 1;
+            }
             None => self.skipped_digests += 1,
             Some(false) => {
                 let release = self.reader.origin().map(|origin| origin.release.clone()).unwrap_or_default();
                 self.fidelity = Fidelity::Departed { after: self.last_match, by: now, release };
             }
         }
+    }
+
+    /// Returns the number of digests that have matched the recorded run.
+    pub const fn matched_digests(&self) -> u64 {
+        self.matched_digests
     }
 
     /// Returns the number of digests of an older recording that could not be compared, because they

@@ -23,6 +23,7 @@ impl Encoder {
             eras,
             link,
             wall_epoch,
+            load_times,
             trace_capacity,
             client_history,
             deferred_flush,
@@ -58,7 +59,8 @@ impl Encoder {
         self.varint(*client_history as u64);
         self.varint((*deferred_flush).into());
         self.varint(*step_budget);
-        let has_flags = *own_certificates || !combined.controllers.is_empty();
+        let has_combined = !combined.controllers.is_empty() || !load_times.is_empty();
+        let has_flags = *own_certificates || has_combined;
         // Entries written by earlier releases end here.
         if !controller_addresses.is_empty() || !listeners.is_empty() || has_flags {
             self.varint(controller_addresses.len() as u64);
@@ -77,11 +79,18 @@ impl Encoder {
         if has_flags {
             self.varint((*own_certificates).into());
         }
-        if !combined.controllers.is_empty() {
+        if has_combined {
             self.varint(combined.controllers.len() as u64);
             for (broker, controller) in &combined.controllers {
                 self.node(*broker);
                 self.node(*controller);
+            }
+        }
+        if !load_times.is_empty() {
+            self.varint(load_times.len() as u64);
+            for (topic, loaded_at_ms) in load_times {
+                self.bytes(topic.as_bytes());
+                self.signed(*loaded_at_ms);
             }
         }
     }
@@ -116,6 +125,7 @@ impl Decoder {
             eras: self.eras()?,
             link: self.link()?,
             wall_epoch: WallTime(self.signed()?),
+            load_times: SortedMap::new(),
             trace_capacity: usize::try_from(self.varint()?)
                 .or_else(|_| invalid("trace capacity is out of range"))?,
             client_history: usize::try_from(self.varint()?)
@@ -135,6 +145,10 @@ impl Decoder {
         if !self.entry.is_empty() {
             let roles = |decoder: &mut Self| Ok((decoder.node()?, decoder.node()?));
             settings.combined.controllers = self.list(roles)?.into_iter().collect();
+        }
+        if !self.entry.is_empty() {
+            let load_time = |decoder: &mut Self| Ok((decoder.text()?.to_string(), decoder.signed()?));
+            settings.load_times = self.list(load_time)?.into_iter().collect();
         }
         Ok(settings)
     }

@@ -39,6 +39,7 @@ fn settings() -> WorldSettings {
         eras: LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Elr).with_old(LegacyBehavior::TruncateToHw),
         link: LinkSettings { latency: Duration::from_micros(3), jitter: Duration::from_secs(9) },
         wall_epoch: WallTime(-1),
+        load_times: [("t".to_owned(), 1 << 41)].into(),
         trace_capacity: 17,
         client_history: 18,
         deferred_flush: true,
@@ -445,6 +446,7 @@ fn recording_from_first_release_is_readable() {
         controller_addresses: [].into(),
         listeners: [].into(),
         own_certificates: false,
+        load_times: [].into(),
         combined: crate::CombinedNodes::default(),
         ..settings()
     };

@@ -220,6 +220,7 @@ impl World {
             legacy: self.settings.eras,
             is_combined: self.settings.combined.controller_of(id).is_some(),
             holds_expiry: self.freeze().is_some(),
+            load_times: self.settings.load_times.clone(),
         })
     }
 

@@ -1,5 +1,7 @@
 //! Tests reading the records of a partition.
 
+use std::time::Duration;
+
 use klamm::{ApiKey, Cluster, TopicSpec};
 use klamm_wire::record::builder::{BatchBuilder, HeaderPair};
 
@@ -28,4 +30,17 @@ fn records_have_exact_bytes_headers_and_timestamps() {
 
     let [first, second] = cluster.records("stamped", 0).unwrap().try_into().unwrap();
     assert!(first.is_log_append_time && first.timestamp > 1_000 && first.timestamp == second.timestamp);
+}
+
+#[test]
+fn old_loaded_records_expire_only_on_request() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("dump.jsonl");
+    std::fs::write(&file, r#"{"key":"k","value":"v","timestamp":1700000000000}"#).unwrap();
+    let builder = || Cluster::builder().brokers(1).records("t", &file);
+    for (builder, remaining) in [(builder(), 1), (builder().expire_by_timestamp(), 0)] {
+        let cluster = builder.start_blocking().unwrap();
+        cluster.clock().advance(Duration::from_secs(600));
+        assert_eq!(cluster.records("t", 0).unwrap().len(), remaining);
+    }
 }

@@ -4,12 +4,13 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use klamm_server::{ClientSettings, SecurityProtocol, ServerSettings};
+use klamm_server::{ClientSettings, SECURE_DIR, SecurityProtocol, ServerSettings};
 use klamm_tls::ca::{CERTIFICATE_FILE, CaError, Readers, key_store, trust_store, write};
 use tempfile::TempDir;
 
 use crate::errors::UsageError;
 
+mod existing;
 mod file_names;
 mod go;
 mod java;
@@ -21,6 +22,48 @@ mod kcat;
 const STORE_PASSWORD: &str = "changeit";
 /// The file name of the truststore for Java clients.
 const TRUST_STORE: &str = "truststore.p12";
+
+/// A kind of configuration file, of which each client gets one.
+struct ConfigFile {
+    suffix: &'static str,
+    /// A string that each such file contains.
+    marker: &'static str,
+    render: fn(&ClientFiles<'_>, &ClientSettings, &str) -> String,
+}
+
+/// The file whose marker only klamm writes. It identifies a client's other configuration files as
+/// klamm's, so it is written first.
+const FRANZ: ConfigFile = ConfigFile {
+    suffix: "-franz.go",
+    marker: "func klammOptions()",
+    render: |_, client, bootstrap| go::franz(client, bootstrap),
+};
+
+const CONFIG_FILES: [ConfigFile; 7] = [
+    FRANZ,
+    ConfigFile {
+        suffix: "-sarama.go",
+        marker: "func klammConfig()",
+        render: |_, client, bootstrap| go::sarama(client, bootstrap),
+    },
+    ConfigFile { suffix: ".properties", marker: "\nsecurity.protocol=", render: java::properties },
+    ConfigFile {
+        suffix: "-librdkafka.json",
+        marker: "\"security.protocol\": ",
+        render: |_, client, bootstrap| json::librdkafka(client, bootstrap),
+    },
+    ConfigFile { suffix: "-kcat.conf", marker: "\nsecurity.protocol=", render: kcat::settings },
+    ConfigFile {
+        suffix: "-kafka-python.json",
+        marker: "\"security_protocol\": ",
+        render: json::kafka_python,
+    },
+    ConfigFile {
+        suffix: "-kafkajs.json",
+        marker: "\"brokers\": [",
+        render: |_, client, bootstrap| json::kafkajs(client, bootstrap),
+    },
+];
 
 /// The clients of a secured cluster, and the directory for their files. A temporary directory is
 /// deleted on drop.
@@ -46,7 +89,7 @@ impl ClientConfigs {
                 "{protocol} requires at least one user: add one, such as --user alice:secret"
             )));
         }
-        let persistent_dir = given.or_else(|| settings.data_dir.as_ref().map(|dir| dir.join("secure")));
+        let persistent_dir = given.or_else(|| settings.data_dir.as_ref().map(|dir| dir.join(SECURE_DIR)));
         let io_error = |path: &Path, error| UsageError(format!("cannot use {}: {error}", path.display()));
         let (directory, temporary) = match persistent_dir {
             Some(path) => (path, None),
@@ -65,6 +108,9 @@ impl ClientConfigs {
         // Clients have their own working directories, so they need absolute paths.
         let directory =
             crate::platform::resolve_path(&directory).map_err(|error| io_error(&directory, error))?;
+        let users = settings.client_users(protocol);
+        existing::check(&directory, protocol, users.iter().map(|user| user.name.as_str()))
+            .map_err(|error| UsageError(error.to_string()))?;
         let clients =
             settings.secure(protocol, Some(&directory)).map_err(|error| UsageError(error.to_string()))?;
         Ok(Self { protocol, clients, directory, _temporary: temporary })
@@ -74,8 +120,12 @@ impl ClientConfigs {
     pub(crate) fn in_subdirectory(&self, name: &str) -> io::Result<Self> {
         let directory = self.directory.join(name);
         fs::create_dir_all(&directory)?;
+        existing::check(&directory, self.protocol, self.users()).map_err(io::Error::other)?;
         if self.protocol.has_tls() {
-            fs::copy(self.directory.join(CERTIFICATE_FILE), directory.join(CERTIFICATE_FILE))?;
+            let certificate = fs::read(self.directory.join(CERTIFICATE_FILE))?;
+            let copy = directory.join(CERTIFICATE_FILE);
+            existing::check_ca_copy(&copy, &certificate).map_err(io::Error::other)?;
+            fs::write(copy, certificate)?;
         }
         Ok(Self { protocol: self.protocol, clients: self.clients.clone(), directory, _temporary: None })
     }
@@ -131,16 +181,8 @@ impl ClientFiles<'_> {
             write(&self.path(".p12"), &store, Readers::Owner)?;
             write(&self.trust_store(), &trust_store(&tls.ca_certificate, STORE_PASSWORD)?, Readers::All)?;
         }
-        for (suffix, text) in [
-            (".properties", java::properties(self, client, bootstrap)),
-            ("-librdkafka.json", json::librdkafka(client, bootstrap)),
-            ("-kcat.conf", kcat::settings(self, client, bootstrap)),
-            ("-kafka-python.json", json::kafka_python(self, client, bootstrap)),
-            ("-kafkajs.json", json::kafkajs(client, bootstrap)),
-            ("-franz.go", go::franz(client, bootstrap)),
-            ("-sarama.go", go::sarama(client, bootstrap)),
-        ] {
-            write(&self.path(suffix), text.as_bytes(), Readers::Owner)?;
+        for ConfigFile { suffix, render, .. } in CONFIG_FILES {
+            write(&self.path(suffix), render(self, client, bootstrap).as_bytes(), Readers::Owner)?;
         }
         Ok(())
     }

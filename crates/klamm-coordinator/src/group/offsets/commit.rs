@@ -19,6 +19,7 @@ use super::store::{OffsetAndMetadata, View};
 use crate::group::GroupTimer;
 use crate::group::aggregate::ResponseId;
 use crate::group::classic::state::ClassicState;
+use crate::group::config::GroupConfig;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
@@ -258,21 +259,14 @@ impl Shard {
     /// Deletes offsets whose retention has elapsed, and groups that have neither members nor
     /// offsets.
     pub(crate) fn expire_offsets(&mut self, env: &mut Env<'_, '_>) {
-        let (now, retention_ms) = (env.wall_ms(), env.config.offsets_retention_ms);
+        let now = env.wall_ms();
         let mut records = Vec::new();
         for (id, group) in self.groups.iter() {
             let base = expiry_base(group);
             let mut all_expired = !self.pending.has_group(id);
             for (topic, partition, value) in self.offsets.of_group(View::Latest, id) {
-                let expired = match base {
-                    _ if self.pending.contains(id, topic, partition) => false,
-                    _ if group.is_subscribed_to(topic) => false,
-                    ExpiryBase::Never => false,
-                    _ if value.expire_timestamp.is_some_and(|at| now < at) => false,
-                    _ if value.expire_timestamp.is_some() => true,
-                    ExpiryBase::Commit => now.saturating_sub(value.commit_timestamp) >= retention_ms,
-                    ExpiryBase::Emptied(at) => now.saturating_sub(at) >= retention_ms,
-                };
+                let is_in_use = self.pending.contains(id, topic, partition) || group.is_subscribed_to(topic);
+                let expired = !is_in_use && expires_at(value, base, env.config).is_some_and(|at| now >= at);
                 if expired {
                     records.push(tombstone(id, topic, partition));
                 } else {
@@ -290,7 +284,7 @@ impl Shard {
     /// Returns the earliest time at which [`expire_offsets`](Self::expire_offsets) could delete
     /// something if the groups stay idle, or `None` if it never would. The estimate may be early,
     /// but never late.
-    pub(crate) fn next_expiry_ms(&self, retention_ms: i64) -> Option<i64> {
+    pub(crate) fn next_expiry_ms(&self, config: &GroupConfig) -> Option<i64> {
         let mut next: Option<i64> = None;
         for (id, group) in self.groups.iter() {
             let base = expiry_base(group);
@@ -300,12 +294,7 @@ impl Shard {
                 if self.pending.contains(id, topic, partition) || group.is_subscribed_to(topic) {
                     continue;
                 }
-                let at = match (base, value.expire_timestamp) {
-                    (ExpiryBase::Never, _) => continue,
-                    (_, Some(at)) => at,
-                    (ExpiryBase::Commit, None) => value.commit_timestamp.saturating_add(retention_ms),
-                    (ExpiryBase::Emptied(at), None) => at.saturating_add(retention_ms),
-                };
+                let Some(at) = expires_at(value, base, config) else { continue };
                 next = Some(next.map_or(at, |next| next.min(at)));
             }
             if !is_retained && group.is_empty() && !matches!(group, Group::Share(_)) {
@@ -377,6 +366,18 @@ fn expiry_base(group: &Group) -> ExpiryBase {
         }
         _ => ExpiryBase::Never,
     }
+}
+
+/// Returns the time at which an offset that is not in use expires, or `None` for never.
+fn expires_at(value: &OffsetAndMetadata, base: ExpiryBase, config: &GroupConfig) -> Option<i64> {
+    let (since, retention_ms) = match (base, value.expire_timestamp) {
+        (ExpiryBase::Never, _) => return None,
+        (_, Some(at)) => (value.commit_timestamp, at.saturating_sub(value.commit_timestamp)),
+        (ExpiryBase::Commit, None) => (value.commit_timestamp, config.offsets_retention_ms),
+        (ExpiryBase::Emptied(at), None) => (at, config.offsets_retention_ms),
+    };
+    let since = config.imported_at_ms.map_or(since, |imported_at| imported_at.max(since));
+    Some(since.saturating_add(retention_ms))
 }
 
 fn offset_and_metadata(

@@ -70,7 +70,7 @@ impl Harness {
 
     fn on_log_of(release: KafkaVersion, config: &[(&str, &str)], log: Vec<RecordBatch>) -> Self {
         let config = broker_config(release, &[config, &[("offsets.topic.num.partitions", "1")]].concat());
-        let coordinator = GroupCoordinator::new(&config);
+        let coordinator = GroupCoordinator::new(&config, None);
         let mut harness = Self { coordinator, driver: Driver::new(FakeBroker::with_log(config, log)) };
         harness.elect();
         harness

@@ -7,9 +7,11 @@ use std::path::Path;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
+use klamm_world::recording::is_recording;
 use klamm_world::{World, WorldSettings};
 
 use super::Recorder;
+use crate::check_replaceable;
 
 /// Number of bytes buffered before they are passed to the writer thread.
 const CHUNK: usize = 64 << 10;
@@ -26,6 +28,7 @@ pub(crate) struct FileRecorder {
 impl FileRecorder {
     /// Creates the file and starts a recording, like [`Recorder::new`].
     pub(crate) fn create(path: &Path, settings: &WorldSettings) -> io::Result<Self> {
+        check_replaceable(path, "a recording", is_recording)?;
         let file = File::create(path)?;
         let (sender, receiver) = sync_channel(MAX_QUEUED_CHUNKS);
         let path = path.to_owned();

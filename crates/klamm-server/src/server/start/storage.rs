@@ -15,6 +15,7 @@ use crate::storage::data_dir::DataDir;
 use crate::storage::data_dir_compatibility;
 use crate::storage::disk_errors::DiskErrors;
 use crate::storage::initial_disks::InitialDisks;
+use crate::storage::load_times;
 
 /// The data with which the nodes start.
 pub(super) struct Storage {
@@ -26,6 +27,8 @@ pub(super) struct Storage {
     pub(super) metadata_end: i64,
     /// Whether no node has data, so that the run can be replayed.
     pub(super) starts_empty: bool,
+    /// The time from which the age of each imported or loaded topic counts.
+    pub(super) load_times: SortedMap<String, i64>,
     /// The lock of the data directory.
     pub(super) lock: Option<File>,
 }
@@ -60,12 +63,15 @@ impl Storage {
             &config.controllers,
             &mut config.properties,
         )?;
+        let load_times = load_times::update(settings, &dir)
+            .map_err(|source| StartError::DataDir { path: path.clone(), source })?;
         Ok(Self {
             cluster_id: dir.cluster_id,
             disks: dir.disks,
             disk_errors: dir.errors,
             metadata_end,
             starts_empty: is_new && settings.initial_disks.is_none(),
+            load_times,
             lock: Some(dir.lock),
         })
     }
@@ -77,6 +83,7 @@ impl Storage {
             disk_errors: Arc::default(),
             metadata_end: 0,
             starts_empty: settings.initial_disks.is_none(),
+            load_times: load_times::in_memory(settings),
             lock: None,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use klamm_sorted::SortedMap;
 use klamm_world::{CombinedNodes, World, WorldSettings};
 
 use super::config::ResolvedConfig;
@@ -42,6 +43,7 @@ pub(super) fn settings(
         kafka_version: config.kafka_version,
         eras: config.legacy,
         link: settings.link,
+        load_times: if settings.expire_by_timestamp { SortedMap::new() } else { storage.load_times.clone() },
         trace_capacity: settings.trace_capacity,
         deferred_flush: settings.data_dir.is_some(),
         ..WorldSettings::default()

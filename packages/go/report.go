@@ -126,10 +126,21 @@ func reportDir() string {
 	return filepath.Join(initialDir, folder)
 }
 
+// createReportDir creates a directory that git ignores, unless the directory exists.
+func createReportDir(folder string) error {
+	if _, err := os.Stat(folder); err == nil {
+		return nil
+	}
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, ".gitignore"), []byte("*\n"), 0o644)
+}
+
 // write writes a report atomically to the report directory.
 func write(test, extension string, content []byte) (string, error) {
 	folder := reportDir()
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	if err := createReportDir(folder); err != nil {
 		return "", err
 	}
 	part, err := os.CreateTemp(folder, "*.part")

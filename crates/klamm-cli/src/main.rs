@@ -26,6 +26,7 @@ mod replay;
 mod run;
 mod scenario;
 mod schemas;
+mod secrets;
 mod serve;
 mod sim;
 #[cfg(feature = "http")]

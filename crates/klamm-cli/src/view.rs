@@ -100,6 +100,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             let report = TestReport::new(arguments.test_name.as_ref().unwrap_or(&name), &recording)
                 .with_failure(arguments.test_failure.as_deref(), None)
                 .with_command(&arguments.test_command)
+                .with_secrets(&crate::secrets::SECRETS)
                 .with_schemas(schemas.as_deref());
             web_ui()?.render_report(&report).map_err(unavailable)?
         }
@@ -120,9 +121,10 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Embeds a scenario for the engine to run or, without the engine, the results of running it here.
+/// Embeds a scenario for the engine to run. Without the engine, or if the scenario has secrets,
+/// embeds the results of running it here.
 fn render_scenario(web_ui: &Page, name: &str, text: &str) -> anyhow::Result<String> {
-    if web_ui.has_engine() {
+    if web_ui.has_engine() && !klamm_scenario::syntax::has_secrets(text) {
         return Ok(web_ui.render(&StartData::Text { name, text }));
     }
     let options = Options { states: StateDetail::FullUpTo { mib: MAX_REPORT_MIB }, ..Options::default() };

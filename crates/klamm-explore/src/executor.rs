@@ -195,7 +195,9 @@ impl<'a> Executor<'a> {
             worker: setup.worker,
             may_fork,
             expectation: setup.test.and_then(|test| test.expectation.as_ref()),
-        })?;
+        });
+        let mut result = result.map_err(|error| error.redact(&self.options.secrets))?;
+        result.redact(&self.options.secrets);
         if result.ending == Ending::Cancelled {
             return Err(Halt::Cancelled);
         }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use klamm_common::secrets::Redactor;
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_findings::Guarantee;
 
@@ -13,6 +14,8 @@ use crate::selection::Selection;
 /// The settings of an exploration.
 #[derive(Debug, Clone)]
 pub struct Options {
+    /// Removes secrets from the output and the messages of each run.
+    pub secrets: Redactor,
     pub selection: Selection,
     /// The maximum number of faults in one run.
     pub depth: usize,
@@ -85,6 +88,7 @@ fn method(flag: &str) -> String {
 impl Default for Options {
     fn default() -> Self {
         Self {
+            secrets: Redactor::new(),
             selection: Selection::default(),
             depth: 1,
             scenario_runs: 1,

@@ -5,6 +5,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use klamm_common::secrets::Redactor;
 use klamm_explore_plan::describe_service;
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +29,10 @@ impl Error {
     /// Creates an error without output.
     pub fn new(message: impl Into<String>) -> Self {
         Self { message: message.into(), output: String::new() }
+    }
+
+    pub(crate) fn redact(self, secrets: &Redactor) -> Self {
+        Self { message: secrets.text(&self.message), output: secrets.text(&self.output) }
     }
 }
 
@@ -117,6 +122,21 @@ pub struct TestResult {
     pub is_forked: bool,
     /// The last state of a service without a test.
     pub service: Option<ServiceState>,
+}
+
+impl TestResult {
+    /// Removes the secrets from everything that the test and the services have printed.
+    pub(crate) fn redact(&mut self, secrets: &Redactor) {
+        let mut texts = vec![&mut self.output];
+        if let Ending::Failed(message) = &mut self.ending {
+            texts.push(message);
+        }
+        texts.extend(self.tests.iter_mut().filter_map(|test| test.failure.as_mut()));
+        texts.extend(self.service_failures.iter_mut().map(|failure| &mut failure.predicate));
+        for text in texts {
+            *text = secrets.text(text);
+        }
+    }
 }
 
 /// The progress of an exploration.

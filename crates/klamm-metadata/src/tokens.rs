@@ -91,7 +91,11 @@ impl TokenKey {
     /// Reads the key from a node's configuration. Returns `None` if it is not set, which disables
     /// delegation tokens.
     pub fn read(config: &BrokerConfig) -> Option<Self> {
-        let key = config.get(broker::DELEGATION_TOKEN_SECRET_KEY)?.0;
+        Self::new(&config.get(broker::DELEGATION_TOKEN_SECRET_KEY)?.0)
+    }
+
+    /// Creates a key. Returns `None` if it is empty.
+    pub fn new(key: &str) -> Option<Self> {
         if key.is_empty() {
             return None;
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::history::{DecodedPayloads, History};
 use klamm_common::EventId;
+use klamm_common::secrets::Redactor;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -28,6 +29,10 @@ impl SourceLine {
     /// Creates a source line. `code` is its text, if that is known.
     pub fn new(file: &str, line: u32, code: Option<&str>) -> Self {
         Self { file: shorten(file), line, code: code.map(shorten) }
+    }
+
+    fn redact(&mut self, secrets: &Redactor) {
+        self.code = self.code.as_deref().map(|code| secrets.text(code));
     }
 }
 
@@ -71,7 +76,7 @@ impl ActionLog {
         self.push_labeled(verb, description, source, start, end);
     }
 
-    /// Adds an action that ran from `start` to `end`, with a label of one word. A password in the
+    /// Adds an action that ran from `start` to `end`, with a label of one word. A secret in the
     /// description is removed, and so is the code that set it.
     pub fn push_labeled(
         &mut self,
@@ -81,25 +86,31 @@ impl ActionLog {
         start: RunPosition,
         end: RunPosition,
     ) {
-        let description = match description.split_once("password=") {
-            Some((before, _)) => {
-                source = source.map(|source| SourceLine { code: None, ..source });
-                shorten(&format!("{before}password=…"))
-            }
-            None => shorten(description),
-        };
+        let redacted = Redactor::new().text(description);
+        if redacted != description {
+            source = source.map(|source| SourceLine { code: None, ..source });
+        }
         if self.actions.len() == MAX_ACTIONS {
             self.actions.pop_front();
             self.omitted += 1;
         }
         let position = |(time, event): RunPosition| (time.as_secs_f64() * 1e3, event);
         self.actions.push_back(Action {
-            text: description,
+            text: shorten(&redacted),
             label: shorten(label),
             source,
             start: position(start),
             end: position(end),
         });
+    }
+
+    fn redact(&mut self, secrets: &Redactor) {
+        for action in &mut self.actions {
+            action.text = secrets.text(&action.text);
+            if let Some(source) = &mut action.source {
+                source.redact(secrets);
+            }
+        }
     }
 }
 
@@ -119,11 +130,11 @@ pub(crate) struct ReportStart<'a> {
     engine: &'static str,
     name: &'a str,
     #[serde(rename = "said", skip_serializing_if = "Option::is_none")]
-    failure_message: Option<&'a str>,
+    failure_message: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    source: Option<&'a SourceLine>,
+    source: Option<SourceLine>,
     #[serde(flatten)]
-    actions: Option<&'a ActionLog>,
+    actions: Option<ActionLog>,
     #[serde(skip_serializing_if = "Option::is_none")]
     schemas: Option<Schemas>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -145,6 +156,7 @@ pub struct TestReport<'a> {
     schemas: Option<&'a str>,
     exploration_file: Option<&'a str>,
     command: &'a [String],
+    secrets: Option<&'a Redactor>,
     token: Option<&'a str>,
 }
 
@@ -161,6 +173,7 @@ impl<'a> TestReport<'a> {
             schemas: None,
             exploration_file: None,
             command: &[],
+            secrets: None,
             token: None,
         }
     }
@@ -175,6 +188,12 @@ impl<'a> TestReport<'a> {
     #[must_use]
     pub const fn with_command(self, command: &'a [String]) -> Self {
         Self { command, ..self }
+    }
+
+    /// Sets the secrets to remove from the report's text, in addition to those of the command.
+    #[must_use]
+    pub const fn with_secrets(self, secrets: &'a Redactor) -> Self {
+        Self { secrets: Some(secrets), ..self }
     }
 
     /// Sets the replay token of the faults that an exploration injected.
@@ -221,15 +240,24 @@ impl<'a> TestReport<'a> {
         let mut locate = Vec::from_iter(actions.flat_map(|action| [action.start, action.end]));
         locate.push((f64::INFINITY, self.since));
         let overview = history.export(&locate, emit);
-        let rerun = Rerun::new(self.recording, self.command, self.token);
+        let mut secrets = self.secrets.cloned().unwrap_or_default();
+        secrets.learn_command(self.command);
+        let (mut source, mut actions) = (self.failure_source.cloned(), self.actions.cloned());
+        if let Some(source) = &mut source {
+            source.redact(&secrets);
+        }
+        if let Some(actions) = &mut actions {
+            actions.redact(&secrets);
+        }
+        let rerun = Rerun::new(self.recording, secrets.command(self.command), self.token);
         // "Branch from here" and commands such as `klamm replay` read the recording.
         emit("recording", self.recording);
         Ok(ReportStart {
             engine: "recorded",
             name: self.name,
-            failure_message: self.failure_message,
-            source: self.failure_source,
-            actions: self.actions,
+            failure_message: self.failure_message.map(|message| secrets.text(message)),
+            source,
+            actions,
             schemas,
             exploration_file: self.exploration_file,
             since: self.since,

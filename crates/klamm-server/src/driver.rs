@@ -20,6 +20,7 @@ use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
 use klamm_sorted::SortedMap;
 use klamm_world::clients::Sequence;
 use klamm_world::fault::NodeFault;
+use klamm_world::recording::mask_plugin_secrets;
 use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
 use parking_lot::{Mutex, ReentrantMutex, ReentrantMutexGuard};
 use rustc_hash::FxHashMap;
@@ -47,6 +48,7 @@ pub use self::idle::is_in_virtual_time;
 use self::overrides::Overrides;
 use self::progress::AdvanceProgress;
 pub(crate) use self::progress::slow_advance_reason;
+use self::recording::HeldInput;
 
 /// Maximum cluster time simulated per lock acquisition when the clock is advanced or runs fast.
 /// Idle time does not count.
@@ -96,6 +98,9 @@ pub(crate) struct State {
     pub(crate) memory_recorder: Result<MemoryRecorder, NoRecording>,
     /// The latest trace events since the in-memory recording was abandoned.
     fallback_trace: Option<TraceStream>,
+    /// Whether a client has started to use SASL while the inputs are recorded.
+    records_sasl: bool,
+    held_input: Option<Box<HeldInput>>,
     /// Streams the inputs to a mirror.
     pub(crate) publisher: Option<InputPublisher>,
     #[cfg(feature = "oauth")]
@@ -155,6 +160,8 @@ impl Driver {
             recorder: None,
             memory_recorder: Err(NoRecording::Off),
             fallback_trace: None,
+            records_sasl: false,
+            held_input: None,
             publisher: None,
             #[cfg(feature = "oauth")]
             jwks_sources: Arc::default(),
@@ -495,14 +502,12 @@ impl State {
         now
     }
 
-    fn input_at(&mut self, now: Timestamp, input: DriverInput) {
+    fn input_at(&mut self, now: Timestamp, mut input: DriverInput) {
         if self.dead.is_some() {
             return;
         }
+        mask_plugin_secrets(&mut input);
         self.record_input(now, &input);
-        if let Some(publisher) = &mut self.publisher {
-            publisher.input(now, &input);
-        }
         let is_command = matches!(input.as_basic(), Some(Input::Command(_)));
         if let Some(Input::Command(Command::Inject { fault, .. })) = input.as_basic() {
             self.mark_reset_connections(fault);
@@ -581,6 +586,7 @@ impl State {
         if self.dead.is_some() {
             return;
         }
+        self.write_held_input();
         tracing::error!("fatal cluster error: {why}");
         let events = self.world.trace().events();
         let older = events.len().saturating_sub(50);

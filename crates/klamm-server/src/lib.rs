@@ -26,6 +26,7 @@ mod schema_registry;
 #[cfg(not(feature = "schema-registry"))]
 #[path = "no_schema_registry.rs"]
 mod schema_registry;
+mod secrets;
 mod seed;
 mod server;
 mod storage;
@@ -59,6 +60,7 @@ pub use runtime::block_on;
 #[cfg(feature = "schema-registry")]
 pub use schema_registry::HostedRegistry;
 pub use schema_registry::report_schemas;
+pub use secrets::process_secrets;
 pub use seed::{has_seed_variable, seed_hint};
 pub use server::fail_over::FailOverError;
 pub use server::records::{InitialRecords, RecordBatch};

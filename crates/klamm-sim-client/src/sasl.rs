@@ -10,6 +10,8 @@ use std::time::Duration;
 use klamm_common::Rng;
 pub use klamm_common::sasl::Mechanism;
 use klamm_common::sasl::{SaslClientExchange, nonce};
+use klamm_common::scram::ITERATIONS;
+use klamm_common::secrets::is_masked;
 use klamm_wire::messages::{
     ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
 };
@@ -93,6 +95,11 @@ impl Authenticator {
             (ResponseKind::SaslHandshake(body), _) if body.error_code != 0 => rejected(body.error_code),
             (ResponseKind::SaslAuthenticate(body), _) if body.error_code != 0 => rejected(body.error_code),
             (ResponseKind::SaslHandshake(_), None) => self.send_initial_response(),
+            (ResponseKind::SaslAuthenticate(body), Some(_))
+                if is_masked(self.credentials.password.as_bytes()) && is_masked(&body.auth_bytes) =>
+            {
+                self.replay_scram(body)
+            }
             (ResponseKind::SaslAuthenticate(body), Some(exchange)) => {
                 match exchange.evaluate_challenge(&self.credentials.password, &body.auth_bytes) {
                     Ok(Some(token)) => authenticate_request(token),
@@ -108,9 +115,24 @@ impl Authenticator {
     fn send_initial_response(&mut self) -> Progress {
         let Credentials { mechanism, user, password, .. } = &self.credentials;
         let (exchange, token) =
-            SaslClientExchange::start(*mechanism, user, password, false, std::mem::take(&mut self.nonce));
+            SaslClientExchange::start(*mechanism, user, password, false, self.nonce.clone());
         self.exchange = Some(exchange);
         authenticate_request(token)
+    }
+
+    /// Continues a SCRAM exchange in a replay, where the password and the broker's messages are
+    /// masked. The broker takes the outcome from the recording, so only the proof's size matters.
+    fn replay_scram(&mut self, response: &SaslAuthenticateResponse) -> Progress {
+        let nonce = std::mem::take(&mut self.nonce);
+        let has_sent_proof = nonce.is_empty();
+        let Some(exchange) = self.exchange.as_mut().filter(|_| !has_sent_proof) else {
+            return Progress::Done(lifetime(response));
+        };
+        let challenge = format!("r={nonce}{nonce},s=,i={ITERATIONS}");
+        match exchange.evaluate_challenge(&self.credentials.password, challenge.as_bytes()) {
+            Ok(Some(proof)) => authenticate_request(proof),
+            _ => failed(),
+        }
     }
 
     /// Returns `true` if the client re-authenticates before its session expires.

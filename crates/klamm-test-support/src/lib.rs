@@ -147,7 +147,11 @@ impl Report {
 
 /// Writes a file atomically, so that concurrent writers or a kill never leave a partial file.
 fn write_atomically(dir: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
-    fs::create_dir_all(dir)?;
+    // A directory that already exists may be the user's, with files that belong in git.
+    if !dir.exists() {
+        fs::create_dir_all(dir)?;
+        fs::write(dir.join(".gitignore"), "*\n")?;
+    }
     let temp_file = file.with_added_extension(format!("{}.part", std::process::id()));
     let written = fs::write(&temp_file, bytes).and_then(|()| fs::rename(&temp_file, file));
     if written.is_err() {

@@ -1,5 +1,6 @@
 //! The inputs and outputs of a world.
 
+use klamm_common::sasl_outcome::SaslOutcome;
 use klamm_common::{Address, ClientAddress, ConnectionId, NodeId, Timestamp};
 use klamm_log::disk::FlushOutcome;
 use klamm_sim_client::scripted::ClientOp;
@@ -88,6 +89,9 @@ pub enum DriverInput {
     },
     /// An event of the Schema Registry, which the driver serves.
     SchemaRegistry(SchemaRegistryInput),
+    /// The outcome of a SASL token that a broker handles next. A recording has it instead of the
+    /// token.
+    SaslOutcome(Box<SaslOutcome>),
     /// A client's connection failed before a request could be decoded, for this reason.
     HandshakeFailed(StrBytes),
     /// A group member has closed its connections, and its session ends early.

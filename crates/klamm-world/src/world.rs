@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use klamm_common::sasl_outcome::SaslOutcome;
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
 use klamm_log::checkpoint::encode_uuid;
@@ -199,6 +200,7 @@ impl World {
                 DriverInput::SkipOffsets { partition, offset } => self.skip_offsets(&partition, offset, out),
                 DriverInput::ReleaseClients => self.release_clients(out),
                 DriverInput::SchemaRegistry(input) => self.on_schema_registry_input(input),
+                DriverInput::SaslOutcome(outcome) => self.trace.sasl_outcomes.push_replayed(*outcome),
                 DriverInput::HandshakeFailed(reason) => self.failed_handshakes.push(reason),
                 DriverInput::TestEnded => {
                     self.trace.record(self.now, None, klamm_common::TraceKind::TestEnded)
@@ -211,6 +213,13 @@ impl World {
             self.run_due(out);
         }
         self.fast_path.runs_to_completion = false;
+    }
+
+    /// Returns the outcomes of the SASL tokens since the last call. The first call starts
+    /// collecting them.
+    #[doc(hidden)]
+    pub fn take_sasl_outcomes(&mut self) -> Vec<SaslOutcome> {
+        self.trace.sasl_outcomes.take_evaluated()
     }
 
     /// Returns the reason of each [`DriverInput::HandshakeFailed`]. They have no other effect, and

@@ -413,6 +413,16 @@ impl Builder {
         ReportMode::resolve(self.report)
     }
 
+    /// Returns the secrets of this process and of the cluster's settings.
+    pub(crate) fn secrets(&self) -> klamm_common::secrets::Redactor {
+        let mut secrets = klamm_server::process_secrets();
+        secrets.learn_config(&self.settings.config);
+        for user in &self.settings.users {
+            secrets.learn(&user.password);
+        }
+        secrets
+    }
+
     /// Makes the cluster part of the explored run with this directory.
     pub(crate) fn explored_in(mut self, dir: &std::path::Path) -> Self {
         self.settings.explore_dir = Some(dir.to_owned());

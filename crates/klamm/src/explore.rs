@@ -148,6 +148,7 @@ impl Exploration {
         if let Some(file) = baseline {
             options.baseline = klamm_explore::Baseline::read(&file).map_err(invalid)?;
         }
+        options.secrets = builder.secrets();
         let workspace = Workspace::new().map_err(invalid)?;
         let runner = Test { builder, test, start_error: OnceLock::new(), last_failed: Mutex::default() };
         let mode = runner.builder.report_mode();

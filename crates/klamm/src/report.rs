@@ -6,6 +6,7 @@ use std::panic::Location;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use klamm_common::secrets::Redactor;
 use klamm_common::{EventId, TraceEvent};
 use klamm_report::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
 use klamm_server::{NoRecording, Server, seed_hint};
@@ -89,7 +90,7 @@ impl LiveHistory {
         let location = Location::caller();
         async move {
             let start = self.position();
-            let result = self.monitor.call(format!("`{description}`"), action).await;
+            let result = self.monitor.call(format!("`{}`", Redactor::new().text(&description)), action).await;
             self.log(description, location, start);
             result
         }
@@ -100,6 +101,7 @@ impl LiveHistory {
             recording: self.server.recording(),
             since: self.server.findings_start(),
             seed: self.server.seed(),
+            secrets: self.server.secrets(),
             actions: self.actions.lock().clone(),
             state: String::new(),
             events: Vec::new(),
@@ -140,6 +142,7 @@ struct History {
     recording: Result<Vec<u8>, NoRecording>,
     since: EventId,
     seed: u64,
+    secrets: Redactor,
     actions: VecDeque<Action>,
     /// The final state and the latest events, if there is no recording.
     state: String,
@@ -182,6 +185,7 @@ impl History {
         let contents = TestReport::new(report.test_name(), recording)
             .with_failure(Some(message), source.as_ref())
             .with_command(report.rerun_command())
+            .with_secrets(&self.secrets)
             .with_actions(&actions)
             .with_since(self.since.0);
         save(report, contents, recording)
@@ -196,7 +200,7 @@ impl History {
         };
         let contents = ReducedReport {
             name: report.test_name(),
-            failure_message: Some(message),
+            failure_message: Some(&self.secrets.text(message)),
             seed: self.seed,
             state: &self.state,
             events: &self.events,

@@ -34,7 +34,7 @@ func writeFile(t *testing.T, path, text string) {
 func (r reports) expect(t *testing.T, output, name, want string) {
 	t.Helper()
 	file := filepath.Join(r.folder, name)
-	if files, err := os.ReadDir(r.folder); err != nil || len(files) != 1 {
+	if files, err := os.ReadDir(r.folder); err != nil || len(files) != 2 || files[0].Name() != ".gitignore" {
 		t.Fatalf("%v, and there are %v:\n%s", err, files, output)
 	}
 	if !strings.Contains(output, "klamm: the cluster report was written to "+file) {

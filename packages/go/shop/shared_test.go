@@ -46,7 +46,7 @@ func TestSharedClusterIsCheckedAndRestoredAfterEachTest(t *testing.T) {
 			t.Errorf("the output lacks %q:\n%s", want, output)
 		}
 	}
-	files, err := os.ReadDir(reports.folder)
+	files, err := filepath.Glob(filepath.Join(reports.folder, "[^.]*"))
 	if len(files) != 2 || strings.Count(string(output), "it never fired") != 1 {
 		t.Errorf("want two reports and one unfired fault, got %v, %v:\n%s", files, err, output)
 	}

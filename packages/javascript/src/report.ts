@@ -62,7 +62,8 @@ export function sanitize(text: string): string {
 
 async function write(test: string, extension: string, content: Buffer): Promise<string> {
   const folder = resolve(process.env.KLAMM_REPORT_DIR || "klamm-report");
-  await mkdir(folder, { recursive: true });
+  const created = await mkdir(folder, { recursive: true });
+  if (created !== undefined) await writeFile(join(folder, ".gitignore"), "*\n");
   const file = join(folder, `${uniqueName(test)}.${extension}`);
   // Write and rename, so that the file appears atomically.
   const part = `${file}.${process.pid}.part`;

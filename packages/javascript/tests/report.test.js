@@ -40,7 +40,7 @@ test("reports follow KLAMM_REPORT and CI", async (t) => {
     const said = await report(t, { ...environment, KLAMM_REPORT, CI }, "../a/b", `\u001b[31m${"🍵".repeat(20_000)}`);
     assert.equal(said !== "", isWanted, said);
   }
-  assert.deepEqual(readdirSync(folder), ["a-b-2.html", "a-b.html"]);
+  assert.deepEqual(readdirSync(folder), [".gitignore", "a-b-2.html", "a-b.html"]);
   const { name, said, overview } = startOf(join(folder, "a-b.html"));
   assert.deepEqual([name, said.slice(0, 2)], ["../a/b", "🍵"]);
   assert.ok(overview.end.moment > 0);

@@ -35,7 +35,7 @@ for (const [runner, args] of Object.entries(RUNNERS)) {
     const left = Object.keys(failures).map(
       (name) => `tests-runners-${runner}-${runner === "jest" ? "cjs" : "js"}-${name}.html`,
     );
-    assert.deepEqual(readdirSync(folder).sort(), left);
+    assert.deepEqual(readdirSync(folder).sort(), [".gitignore", ...left]);
     for (const [at, failure] of Object.values(failures).entries()) {
       const file = join(folder, left[at]);
       assert.match(startOf(file).said, failure);

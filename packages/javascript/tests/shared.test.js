@@ -25,7 +25,8 @@ for (const [runner, args] of Object.entries(RUNNERS)) {
     assert.match(output, /it never fired/, output);
     assert.match(output, /pass 1\n|1 passed/, output);
     assert.match(output, /fail 2\n|2 failed/, output);
-    const reports = readdirSync(folder).map((file) => /-(\w+)\.\w+$/.exec(file)[1]);
+    const files = readdirSync(folder).filter((file) => file !== ".gitignore");
+    const reports = files.map((file) => /-(\w+)\.\w+$/.exec(file)[1]);
     assert.deepEqual(reports.sort(), ["fails", "unfired"]);
   });
 }

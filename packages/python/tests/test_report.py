@@ -67,7 +67,7 @@ def test_each_failing_test_writes_a_report(pytester):
     outcome = pytester.runpytest_subprocess()
     outcome.assert_outcomes(passed=1, failed=4, errors=1)
     folder = pytester.path / "klamm-report"
-    said = {file.name: start(file)["said"] for file in folder.iterdir()}
+    said = {file.name: start(file)["said"] for file in folder.glob("[!.]*")}
     assert said == {
         "test_orders-py-TestOrders-test_of_the_fixture-tea-cake.html": message_with(
             said, "</script>"
@@ -89,7 +89,7 @@ def test_xdist_workers_keep_each_others_reports(pytester):
     folder.mkdir()
     (folder / "test_orders-py-test_it.html").write_text("from an earlier run")
     pytester.runpytest_subprocess("-n2", "--dist=each").assert_outcomes(failed=2)
-    assert {file.name: start(file)["name"] for file in folder.iterdir()} == {
+    assert {file.name: start(file)["name"] for file in folder.glob("[!.]*")} == {
         "test_orders-py-test_it.html": "test_orders.py::test_it",
         "test_orders-py-test_it-2.html": "test_orders.py::test_it",
     }
@@ -111,7 +111,7 @@ def test_report_errors_are_only_logged(pytester, monkeypatch, tmp_path):
         outcome.assert_outcomes(failed=1)
         outcome.stdout.fnmatch_lines(["*'expected'*", line])
         monkeypatch.setenv("KLAMM_REPORT_DIR", str(pytester.path / "others"))
-    (recording,) = (pytester.path / "others").iterdir()
+    (recording,) = (pytester.path / "others").glob("[!.]*")
     assert recording.name == "test_report_errors_are_only_logged-py-test_it.klamm"
     assert recording.read_bytes().startswith(b"KLAMMREC")
 
@@ -124,7 +124,8 @@ def test_reports_follow_the_environment(monkeypatch, tmp_path, capsys):
         with Cluster(brokers=1) as cluster:
             cluster.report("a/b", "\ud800" * 100_000)
         assert capsys.readouterr().err.count("a-b") == wanted
-    assert {file.name for file in (tmp_path / "reports").iterdir()} == {"a-b.html", "a-b-2.html"}
+    assert {file.name for file in (tmp_path / "reports").glob("[!.]*")} == {"a-b.html", "a-b-2.html"}
+    assert (tmp_path / "reports/.gitignore").read_text() == "*\n"
 
 
 def test_report_is_reduced_above_the_size_limit(pytester):
@@ -142,7 +143,7 @@ def test_report_is_reduced_above_the_size_limit(pytester):
     )
     outcome = pytester.runpytest_subprocess()
     outcome.stdout.fnmatch_lines(["*the cluster report was written to*"])
-    (report,) = (pytester.path / "klamm-report").iterdir()
+    (report,) = (pytester.path / "klamm-report").glob("[!.]*")
     for expected in ["an order is lost", "orders-0", "exceeded 32 MiB"]:
         assert expected in report.read_text()
 

@@ -46,7 +46,7 @@ def test_session_cluster_is_checked_and_restored_after_each_test(pytester, monke
     outcome = pytester.runpytest_subprocess()
     outcome.assert_outcomes(passed=1, failed=2)
     outcome.stdout.fnmatch_lines(["*assert False*", "*it never fired*"])
-    reports = sorted(file.stem for file in (pytester.path / "reports").iterdir())
+    reports = sorted(file.stem for file in (pytester.path / "reports").glob("[!.]*"))
     assert reports == ["test_suite-py-test_fails", "test_suite-py-test_unfired"]
 
 

@@ -1,8 +1,9 @@
 //! The SASL mechanisms and their token exchanges.
 
 use klamm_common::config::{broker, plain_users};
+use klamm_common::sasl_outcome::{AuthenticationError, Progress};
 use klamm_common::scram::ScramMechanism;
-use klamm_common::{Ctx, Principal, WallTime};
+use klamm_common::{ConnectionId, Ctx, WallTime, sasl};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
@@ -48,55 +49,6 @@ impl Mechanism {
     }
 }
 
-/// The result of evaluating a client token.
-#[derive(Debug)]
-pub(super) enum Progress {
-    /// The exchange continues with this challenge.
-    Continue { challenge: Vec<u8> },
-    /// The token is rejected with an error challenge. The client must acknowledge it or send
-    /// another token.
-    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only OAUTHBEARER fails this way"))]
-    Rejected {
-        message: String,
-        cause: String,
-        /// The JWKS URL and key ID, if the token's signing key is unknown.
-        missing_key: Option<(StrBytes, StrBytes)>,
-    },
-    /// The client is authenticated, and receives this final message.
-    Done { user: AuthenticatedUser, final_message: Vec<u8> },
-}
-
-/// The identity that a client has proved.
-#[derive(Debug, Clone)]
-pub(super) struct AuthenticatedUser {
-    pub(super) principal: Principal,
-    /// The expiry time of the credential, or `None` if it does not expire.
-    pub(super) expires_at: Option<WallTime>,
-}
-
-impl AuthenticatedUser {
-    /// Returns a password-authenticated user.
-    pub(super) fn user(name: &str) -> Self {
-        Self { principal: Principal::user(name.to_owned().into()), expires_at: None }
-    }
-}
-
-/// The reason that authentication failed.
-#[derive(Debug)]
-pub(super) enum AuthenticationError {
-    /// The message is sent to the client.
-    Public(String),
-    /// The message is not sent to the client, because it could reveal which users exist.
-    Private(String),
-    /// The client acknowledged [`Progress::Rejected`], and is sent the same error again.
-    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only OAUTHBEARER fails this way"))]
-    Acknowledged(String),
-    /// The connection closes immediately without a response, because Kafka throws an unexpected
-    /// exception here.
-    #[cfg_attr(not(feature = "oauth"), expect(dead_code, reason = "only OAUTHBEARER fails this way"))]
-    Fatal(String),
-}
-
 /// The server side of a SASL token exchange.
 #[derive(Debug, Clone)]
 pub(super) enum Exchange {
@@ -116,17 +68,44 @@ impl Exchange {
         }
     }
 
-    /// Evaluates the client's next token. `jwks` has the JSON Web Key Sets by URL.
-    #[cfg_attr(
-        not(feature = "oauth"),
-        expect(unused_variables, reason = "only OAUTHBEARER uses the key sets")
-    )]
-    pub(super) fn evaluate_response(
+    /// Returns the outcome of the client's next token. In a replay the token is masked, and the
+    /// outcome comes from the recording. `jwks` has the JSON Web Key Sets by URL.
+    pub(super) fn outcome(
         &mut self,
         services: &BrokerServices,
         listener: &str,
         jwks: &SortedMap<StrBytes, StrBytes>,
         ctx: &mut Ctx<'_>,
+        connection: ConnectionId,
+        token: &[u8],
+    ) -> Result<Progress, AuthenticationError> {
+        if let Some(recorded) = ctx.trace.sasl_outcomes.take_replayed(connection) {
+            for _ in 0..recorded.nonces {
+                sasl::nonce(ctx.rng);
+            }
+            return recorded.result;
+        }
+        let (now, mut nonces) = (ctx.wall, 0);
+        let mut next_nonce = || {
+            nonces += 1;
+            sasl::nonce(ctx.rng)
+        };
+        let result = self.evaluate_response(services, listener, jwks, now, &mut next_nonce, token);
+        ctx.trace.sasl_outcomes.push_evaluated(connection, nonces, &result);
+        result
+    }
+
+    #[cfg_attr(
+        not(feature = "oauth"),
+        expect(unused_variables, reason = "only OAUTHBEARER uses the key sets and the time")
+    )]
+    fn evaluate_response(
+        &mut self,
+        services: &BrokerServices,
+        listener: &str,
+        jwks: &SortedMap<StrBytes, StrBytes>,
+        now: WallTime,
+        next_nonce: &mut dyn FnMut() -> String,
         token: &[u8],
     ) -> Result<Progress, AuthenticationError> {
         match self {
@@ -135,9 +114,9 @@ impl Exchange {
                 let users = config.and_then(|config| plain_users(config).ok()).unwrap_or_default();
                 plain::authenticate(token, &users)
             }
-            Self::Scram(exchange) => exchange.evaluate_response(services, ctx.rng, token),
+            Self::Scram(exchange) => exchange.evaluate_response(services, next_nonce, token),
             #[cfg(feature = "oauth")]
-            Self::OAuthBearer(exchange) => exchange.evaluate_response(services, listener, jwks, ctx, token),
+            Self::OAuthBearer(exchange) => exchange.evaluate_response(services, listener, jwks, now, token),
         }
     }
 }

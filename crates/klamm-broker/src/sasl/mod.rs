@@ -12,6 +12,7 @@ mod scram;
 use std::time::Duration;
 
 use klamm_common::config::{PrincipalRules, SSL_PRINCIPAL_MAPPING_RULES, broker};
+use klamm_common::sasl_outcome::{AuthenticationError, Progress};
 use klamm_common::{
     ConnectionId, Ctx, Effect, Incoming, Origin, Principal, ReplyTo, Timestamp, TraceKind, WallTime,
 };
@@ -24,7 +25,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{Api, ApiError, ErrorCode, Request, Response, StrBytes};
 
-use self::mechanism::{AuthenticationError, Exchange, Mechanism, Progress};
+use self::mechanism::{Exchange, Mechanism};
 #[cfg(feature = "oauth")]
 pub use self::oauthbearer::signing_keys;
 use crate::services::BrokerServices;
@@ -143,7 +144,7 @@ impl Authentication {
                 return Some(incoming);
             }
         }
-        let mut sasl = SaslContext { services, jwks: &self.jwks, ctx, to, host };
+        let mut sasl = SaslContext { services, jwks: &self.jwks, ctx, to, connection: *connection, host };
         match (&mut authenticator.phase, &*incoming.request) {
             (Some(Phase::Handshake { has_versions }), Request::ApiVersions(request)) if !*has_versions => {
                 *has_versions = is_valid(version, request);
@@ -224,6 +225,7 @@ struct SaslContext<'a, 'b> {
     jwks: &'a SortedMap<StrBytes, StrBytes>,
     ctx: &'a mut Ctx<'b>,
     to: ReplyTo,
+    connection: ConnectionId,
     /// The client's address.
     host: &'a StrBytes,
 }
@@ -291,7 +293,7 @@ impl SaslServerAuthenticator {
         };
         let (mechanism, raw) = (*mechanism, *raw);
         let progress = exchange
-            .evaluate_response(sasl.services, &self.listener, sasl.jwks, sasl.ctx, &request.auth_bytes)
+            .outcome(sasl.services, &self.listener, sasl.jwks, sasl.ctx, sasl.connection, &request.auth_bytes)
             .and_then(|progress| self.check_principal(progress));
         match progress {
             Ok(Progress::Continue { challenge }) => {

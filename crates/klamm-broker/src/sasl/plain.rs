@@ -1,10 +1,9 @@
 //! The PLAIN mechanism: a single token with the username and password (RFC 4616,
 //! `PlainSaslServer`).
 
+use klamm_common::sasl_outcome::{AuthenticatedUser, AuthenticationError, Progress};
 use klamm_common::scram::constant_time_eq;
 use klamm_sorted::SortedMap;
-
-use super::mechanism::{AuthenticatedUser, AuthenticationError, Progress};
 
 /// Authenticates the username and password in a token.
 pub(super) fn authenticate(

@@ -4,12 +4,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use klamm_common::sasl_outcome::{AuthenticatedUser, AuthenticationError, Progress};
 use klamm_common::scram::{ITERATIONS, ScramCredential, ScramMechanism, constant_time_eq, xor};
-use klamm_common::{Principal, Rng, WallTime, sasl};
+use klamm_common::{Principal, WallTime};
 use klamm_metadata::tokens::TokenKey;
 use klamm_wire::KafkaVersion;
 
-use super::mechanism::{AuthenticatedUser, AuthenticationError, Progress};
 use crate::services::BrokerServices;
 
 /// The state of a SCRAM exchange.
@@ -40,13 +40,13 @@ impl Exchange {
     pub(super) fn evaluate_response(
         &mut self,
         services: &BrokerServices,
-        rng: &mut Rng,
+        next_nonce: &mut dyn FnMut() -> String,
         token: &[u8],
     ) -> Result<Progress, AuthenticationError> {
         let text =
             str::from_utf8(token).ok().filter(|text| text.bytes().all(|byte| (1..0x80).contains(&byte)));
         match self.challenge.take() {
-            None => self.challenge(services, rng, text),
+            None => self.challenge(services, next_nonce, text),
             Some(challenge) => self.verify(services.config.settings.kafka_version, challenge, text),
         }
     }
@@ -55,7 +55,7 @@ impl Exchange {
     fn challenge(
         &mut self,
         services: &BrokerServices,
-        rng: &mut Rng,
+        next_nonce: &mut dyn FnMut() -> String,
         text: Option<&str>,
     ) -> Result<Progress, AuthenticationError> {
         let malformed =
@@ -63,7 +63,7 @@ impl Exchange {
         let ClientFirstMessage { authorization_id, user, nonce, by_token, bare } =
             text.and_then(ClientFirstMessage::parse).ok_or_else(malformed)?;
         let (identity, credential) = match by_token {
-            true => self.token(services, rng, &user)?,
+            true => self.token(services, next_nonce, &user)?,
             false => self.user(services, &user)?,
         };
         if !authorization_id.is_empty() && authorization_id != user {
@@ -71,7 +71,7 @@ impl Exchange {
                 "Authentication failed: Client requested an authorization id that is different from username";
             return Err(AuthenticationError::Public(reason.to_owned()));
         }
-        let nonce = nonce.to_owned() + &sasl::nonce(rng);
+        let nonce = nonce.to_owned() + &next_nonce();
         let salt = STANDARD.encode(&credential.salt);
         let server_first = format!("r={nonce},s={salt},i={}", credential.iterations);
         let auth_message = format!("{bare},{server_first}");
@@ -96,7 +96,7 @@ impl Exchange {
     fn token(
         &self,
         services: &BrokerServices,
-        rng: &mut Rng,
+        next_nonce: &mut dyn FnMut() -> String,
         id: &str,
     ) -> Result<(AuthenticatedUser, ScramCredential), AuthenticationError> {
         let key = TokenKey::read(services.config.layers());
@@ -106,7 +106,7 @@ impl Exchange {
                 truncate_for_log(id)
             ))
         })?;
-        let (password, salt) = (STANDARD.encode(key.hmac(id)), sasl::nonce(rng));
+        let (password, salt) = (STANDARD.encode(key.hmac(id)), next_nonce());
         let salted = self.mechanism.salt(&password, salt.as_bytes(), ITERATIONS);
         let principal = Principal { by_token: true, ..Principal::user(token.owner.name.clone()) };
         let identity = AuthenticatedUser { principal, expires_at: Some(WallTime(token.expires_ms)) };

@@ -420,6 +420,7 @@ impl Arguments {
         let default_jobs = if self.shared_state().is_some() { 1 } else { cpus() * jobs_per_cpu };
         let inputs = self.cluster.records.iter().filter(|_| self.writes_input());
         Ok(Options {
+            secrets: crate::secrets::SECRETS.clone(),
             style: klamm_explore::OptionStyle::Flags,
             selection: Selection {
                 actions,
@@ -462,11 +463,11 @@ impl Arguments {
             return name.clone();
         }
         match &self.service[..] {
-            [only] if self.is_service_alone() => only.script.clone(),
+            [only] if self.is_service_alone() => crate::secrets::redact_script(&only.script),
             services if self.is_service_alone() => {
                 Vec::from_iter(services.iter().map(|service| &*service.name)).join(", ")
             }
-            _ => Vec::from_iter(self.command.iter().map(|word| word.to_string_lossy())).join(" "),
+            _ => crate::secrets::redact_command(self.command.clone()).join(" "),
         }
     }
 }

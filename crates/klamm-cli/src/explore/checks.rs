@@ -44,7 +44,8 @@ impl Arguments {
     fn check_names(&self) -> Result<(), String> {
         for (option, commands) in [("--dependency", &self.dependency), ("--ready", &self.ready)] {
             if let Some(unnamed) = commands.iter().find(|command| command.name.is_empty()) {
-                return Err(format!("{option} {:?} has no name; expected 'NAME: COMMAND'", unnamed.script));
+                let script = crate::secrets::redact_script(&unnamed.script);
+                return Err(format!("{option} {script:?} has no name; expected 'NAME: COMMAND'"));
             }
         }
         let mut variables = SortedSet::new();

@@ -2,6 +2,8 @@
 
 use klamm_explore::text::truncate;
 
+use crate::secrets::SECRETS;
+
 /// The maximum length of a message, in characters.
 const MAX_LEN: usize = 200;
 /// The maximum number of lines that a message is taken from.
@@ -121,9 +123,11 @@ fn python_exception(output: &str) -> Option<&str> {
     traceback.lines().find(|line| line.starts_with(char::is_alphabetic))
 }
 
-/// Returns the last line that is not empty.
+/// Returns the last line that is not empty. It is redacted first, because a truncated secret would
+/// not be recognized.
 pub(super) fn last_line(output: &str) -> Option<String> {
-    output.lines().map(str::trim).rfind(|line| !line.is_empty()).map(|line| truncate(line, MAX_LEN))
+    let line = output.lines().map(str::trim).rfind(|line| !line.is_empty())?;
+    Some(truncate(&SECRETS.text(line), MAX_LEN))
 }
 
 /// Returns the error with which a process has exited: its panic or its exception, or else its last

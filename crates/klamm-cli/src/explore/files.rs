@@ -10,6 +10,7 @@ use klamm_test_support::Report;
 
 use super::{Arguments, reproduce, service_log};
 use crate::run::report;
+use crate::secrets;
 
 /// The maximum number of reports for each kind of failure that does not fail the exploration.
 const MAX_OTHER_REPORTS: usize = 3;
@@ -57,7 +58,7 @@ impl<'a> Reports<'a> {
             if self.arguments.runner.is_none() {
                 let as_configured = test.as_configured && !self.arguments.as_configured;
                 let real_time = self.needs_real_time.then(|| "--real-time".into());
-                let given = real_time.into_iter().chain(std::env::args_os().skip(2));
+                let given = real_time.into_iter().chain(secrets::own_arguments());
                 failure.command =
                     Some(reproduce::command(&trial.plan, test.id.as_deref(), as_configured, given));
             }

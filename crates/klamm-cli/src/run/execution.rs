@@ -8,6 +8,7 @@ use std::{fmt, io};
 use super::environment::Environment;
 use crate::errors::UsageError;
 use crate::platform::{self, Supervisor};
+use crate::secrets::redact_command;
 use crate::serve::{self, Banner, Cluster, Defaults};
 
 /// A command that needs a cluster.
@@ -56,10 +57,10 @@ impl Job {
         Path::new(&self.program).file_name().unwrap_or(&self.program).display().to_string()
     }
 
-    /// Returns the command as a line for a shell.
+    /// Returns the command as a line for a shell, without its secrets.
     pub(super) fn script(&self) -> String {
-        let words = [&self.program].into_iter().chain(&self.arguments);
-        Vec::from_iter(words.map(|word| klamm_explore::text::quote(&word.to_string_lossy()))).join(" ")
+        let words = redact_command([&self.program].into_iter().chain(&self.arguments).cloned());
+        Vec::from_iter(words.iter().map(|word| klamm_explore::text::quote(word))).join(" ")
     }
 
     /// Runs the command with this process's standard streams.

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use klamm_report::{Page, TestReport};
 use klamm_test_support::Report;
 
+use crate::secrets::SECRETS;
+
 /// Returns `true` unless `KLAMM_REPORT` disables reports.
 pub(crate) fn is_enabled() -> bool {
     std::env::var_os("KLAMM_REPORT").is_none_or(|value| value.is_empty())
@@ -41,7 +43,7 @@ pub(crate) struct Saved {
 /// Writes the HTML file or, if that fails, the recording.
 pub(crate) fn save(report: &Report, contents: TestReport<'_>, recording: &[u8]) -> anyhow::Result<Saved> {
     let schemas = klamm_server::report_schemas(recording);
-    let contents = contents.with_schemas(schemas.as_deref());
+    let contents = contents.with_schemas(schemas.as_deref()).with_secrets(&SECRETS);
     match Page::load().and_then(|page| page.render_report(&contents)) {
         Ok(html) => Ok(Saved { file: report.write_file("html", html.as_bytes())?, no_html: None }),
         Err(error) => {

@@ -30,6 +30,7 @@ mod scenario_from;
 mod scenario_new;
 mod schema_records;
 mod schema_registry_server;
+mod secrets;
 mod security_settings;
 mod serve;
 mod services;

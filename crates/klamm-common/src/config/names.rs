@@ -92,7 +92,7 @@ pub fn is_tls_property(name: &str) -> bool {
 }
 
 /// Returns whether Kafka passes this property to a plugin.
-pub(super) fn is_plugin_property(name: &str) -> bool {
+pub(crate) fn is_plugin_property(name: &str) -> bool {
     PLUGIN_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
 }
 

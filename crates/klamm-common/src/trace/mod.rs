@@ -43,6 +43,7 @@ use std::sync::Arc;
 use self::digest::Digest;
 use self::hash::RollingHash;
 use crate::ids::NodeId;
+use crate::sasl_outcome::SaslOutcomes;
 use crate::time::Timestamp;
 
 /// The trace of a world: the most recent events, and a rolling hash over all events.
@@ -70,6 +71,8 @@ pub struct Trace {
     subscriber_events: Option<Vec<Arc<TraceEvent>>>,
     /// The `NodeStopped` event of each node that has not registered as a broker since.
     outages: Vec<(NodeId, EventId)>,
+    /// The outcomes of SASL tokens. Like the events, they outlive the broker that reports them.
+    pub sasl_outcomes: SaslOutcomes,
 }
 
 impl Trace {
@@ -88,6 +91,7 @@ impl Trace {
             cause_switches: Vec::new(),
             subscriber_events: None,
             outages: Vec::new(),
+            sasl_outcomes: SaslOutcomes::default(),
         }
     }
 

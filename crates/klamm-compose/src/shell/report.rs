@@ -223,6 +223,8 @@ fn changes_cluster(words: &[&str]) -> bool {
 
 /// Formats a command for a warning: on one line, shortened, and without what may be a secret.
 pub(super) fn quote(command: &str) -> String {
+    let shell_command = ["-c".to_owned(), command.to_owned()];
+    let command = &klamm_common::secrets::Redactor::new().command(&shell_command)[1];
     let mut hides_next = false;
     let words =
         command.split([' ', '\t', '\n']).filter(|word| !word.is_empty()).take(QUOTED_CHARS).map(|word| {

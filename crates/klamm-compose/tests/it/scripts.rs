@@ -148,6 +148,7 @@ fn bash_makes_the_same_calls() {
 fn commands_that_are_not_applied_are_listed() {
     for (script, applied, warning) in [
         ("curl -u a:b http://x && new a", "a", "klamm does not run curl: `curl -u *** http://x`"),
+        ("curl -H 'Authorization: Basic YTpi' x && new a", "a", "Authorization: Basic REDACTED"),
         (
             "if [ -d /data ]; then new a --partitions 3; fi; new b",
             "b",

@@ -51,10 +51,14 @@ fn render(
     command: &[String],
 ) -> Result<String, ApiError> {
     let server = hosted.server();
+    let mut secrets = server.secrets();
     let recording = match server.recording() {
         Ok(recording) => recording,
         Err(reason @ NoRecording::TooLarge) => {
             let state = &server.inspect(|world| world.status().to_string());
+            secrets.learn_command(command);
+            let redacted = failure_message.map(|message| secrets.text(message));
+            let failure_message = redacted.as_deref();
             let (events, reason) = (&server.known_events(), &no_recording(reason).1);
             return Ok(
                 ReducedReport { name, failure_message, seed: server.seed(), state, events, reason }.render()
@@ -68,6 +72,7 @@ fn render(
         .with_failure(failure_message, source)
         .with_schemas(schemas.as_deref())
         .with_command(command)
+        .with_secrets(&secrets)
         .with_actions(&actions)
         .with_since(hosted.session_start().max(server.findings_start()).0);
     let html = Page::load().and_then(|page| page.render_report(&report));

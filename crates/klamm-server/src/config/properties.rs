@@ -6,9 +6,10 @@ use std::path::Path;
 
 use klamm_common::LegacyBehavior;
 use klamm_common::config::{
-    ConfigError, ConfigKey, Scope, broker_key, is_foreign, is_unsupported_class, is_unused, listener_key,
+    ConfigError, Scope, broker_key, is_foreign, is_unsupported_class, is_unused, listener_key,
     read_properties, validate_security_config, validate_static_broker_config,
 };
+use klamm_common::secrets::is_secret_config;
 use klamm_sorted::SortedMap;
 use klamm_wire::KafkaVersion;
 
@@ -138,8 +139,8 @@ impl ServerSettings {
         for name in values.keys().filter(has_uppercase) {
             notes.push(format!("{name}: ignored, as in Kafka, because the prefix is not in lowercase"));
         }
-        // Hide unused passwords, because a recording contains the settings.
-        for (_, value) in values.iter_mut().filter(|(name, _)| is_secret(name) && is_unused(name)) {
+        // Hide unused passwords, which the cluster need not keep.
+        for (_, value) in values.iter_mut().filter(|(name, _)| is_secret_config(name) && is_unused(name)) {
             "[hidden]".clone_into(value);
         }
         // References in unused properties need not be resolved.
@@ -160,12 +161,6 @@ impl ServerSettings {
         self.config.extend(values);
         Ok((!notes.is_empty()).then(|| notes.join("; ")))
     }
-}
-
-/// Returns whether a property's value must be hidden: a password, or an unknown key that may belong
-/// to a plugin.
-pub(crate) fn is_secret(name: &str) -> bool {
-    broker_key(name).or_else(|| listener_key(name)).is_none_or(ConfigKey::is_sensitive)
 }
 
 /// Returns whether a property configures a keystore or truststore, globally or for a listener.

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use klamm_common::config::{self, validate_security_config, validate_static_broker_config};
+use klamm_common::secrets::is_secret_config;
 use klamm_common::{LegacyBehaviors, NodeId};
 use klamm_sorted::SortedMap;
 use klamm_wire::release::UnknownRelease;
 use klamm_wire::{KafkaVersion, StrBytes};
 use klamm_world::BrokerSpec;
 
-use crate::config::properties::is_secret;
 use crate::config::settings::{ServerSettings, StartError};
 use crate::net::connection::Limits;
 use crate::net::endpoint::BrokerEndpoint;
@@ -36,11 +36,10 @@ pub(crate) fn properties(
     Ok(properties)
 }
 
-/// Hides the listeners' private keys and passwords. The world does not handle TLS, and a recording
-/// contains its settings.
+/// Hides the listeners' private keys and passwords from the world, which does not handle TLS.
 pub(crate) fn hide_tls_secrets(properties: &mut SortedMap<String, String>) {
     for (_, value) in
-        properties.iter_mut().filter(|(name, _)| config::is_tls_property(name) && is_secret(name))
+        properties.iter_mut().filter(|(name, _)| config::is_tls_property(name) && is_secret_config(name))
     {
         "[hidden]".clone_into(value);
     }

@@ -40,6 +40,8 @@ const TEST_ENDED: u64 = 13;
 const RELEASE_CLIENTS: u64 = 14;
 /// The input tag of [`DriverInput::SkipOffsets`].
 const SKIP_OFFSETS: u64 = 15;
+/// The input tag of [`DriverInput::SaslOutcome`].
+const SASL_OUTCOME: u64 = 16;
 
 /// Returns the command tag of a fault with the effect that it has today, or had in `former`.
 fn injection_tag(spec: &FaultSpec, former: Option<FormerRelease>) -> u64 {
@@ -93,6 +95,10 @@ impl Encoder {
                 offset.put(self);
             }
             DriverInput::TestEnded => self.varint(TEST_ENDED),
+            DriverInput::SaslOutcome(outcome) => {
+                self.varint(SASL_OUTCOME);
+                outcome.put(self);
+            }
             DriverInput::HandshakeFailed(reason) => {
                 self.varint(HANDSHAKE_FAILED);
                 reason.put(self);
@@ -277,6 +283,7 @@ impl Decoder {
                 tag => Input::Command(self.command(tag)?).into(),
             },
             SCHEMA_REGISTRY => DriverInput::SchemaRegistry(Value::take(self)?),
+            SASL_OUTCOME => DriverInput::SaslOutcome(Value::take(self)?),
             HANDSHAKE_FAILED => DriverInput::HandshakeFailed(Value::take(self)?),
             MEMBER_DISCONNECTED => {
                 DriverInput::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? }

@@ -12,6 +12,8 @@
 //! of all entries so far, except in the first releases that wrote digests. Format 6 has the same
 //! layout, but its digests omit the free text of events, so that messages can be reworded.
 //!
+//! The driver [masks](mask_input) the secrets of what it records.
+//!
 //! Every later release reads all formats. New fields are only ever appended to the end of an entry.
 
 mod client;
@@ -21,12 +23,15 @@ mod handshake;
 mod input;
 mod origin;
 mod replay;
+mod sasl_outcome;
+mod secrets;
 mod settings;
 mod value;
 
 pub use handshake::HandshakeFailure;
 pub use origin::RecordingOrigin;
 pub use replay::{Fidelity, Replay, replay};
+pub use secrets::{mask_input, mask_plugin_secrets, mask_settings};
 
 use std::fmt;
 use std::io::{self, Read, Write};

@@ -40,6 +40,7 @@ fn run_failing_test(test: &str, environment: &[(&str, &OsStr)]) -> (TempDir, Str
 fn files(dir: &Path) -> Vec<String> {
     let Ok(entries) = std::fs::read_dir(dir) else { return Vec::new() };
     let mut names: Vec<_> = entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.retain(|name| name != ".gitignore");
     names.sort();
     names
 }

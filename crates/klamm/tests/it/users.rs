@@ -57,6 +57,19 @@ fn changed_password_applies_to_next_connection() {
 }
 
 #[test]
+fn recording_of_a_simulated_client_has_no_password_and_replays() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let builder = Cluster::builder().brokers(1).topic("t", 1, 1).user("alice", "open-sesame");
+    let cluster = builder.record(file.path()).start_blocking().unwrap();
+    add_alice_producer(&cluster, "open-sesame");
+    send(&cluster).unwrap();
+    cluster.end_recording();
+    assert!(!String::from_utf8_lossy(&std::fs::read(&file).unwrap()).contains("open-sesame"));
+    let replayed = klamm_server::replay_run(file.path(), klamm_server::Extent::All).unwrap();
+    assert_eq!(replayed.fidelity, klamm_world::recording::Fidelity::Same);
+}
+
+#[test]
 fn user_with_one_scram_mechanism_can_be_deleted() {
     let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
     let upsertion = ScramMechanism::Sha512.upsertion("carol", "c", b"salt");

@@ -75,7 +75,9 @@ def _rerun_command() -> list[str]:
 
 def _write(test: str, extension: str, content: bytes) -> Path:
     folder = Path(os.environ.get("KLAMM_REPORT_DIR") or "klamm-report").absolute()
-    folder.mkdir(parents=True, exist_ok=True)
+    if not folder.exists():
+        folder.mkdir(parents=True, exist_ok=True)
+        (folder / ".gitignore").write_text("*\n")
     # Keep the end of the name, which identifies the test.
     words = "-".join(re.findall(r"\w+", test)) or "cluster"
     name = words.encode()[-MAX_NAME_BYTES:].decode(errors="ignore")

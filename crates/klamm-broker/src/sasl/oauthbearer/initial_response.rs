@@ -1,8 +1,9 @@
 //! The client's initial response: `n,[a=AUTHZID],\x01auth=Bearer
 //! TOKEN\x01[NAME=VALUE\x01…]\x01` (RFC 7628, KIP-342, `OAuthBearerClientInitialResponse`).
 
+use klamm_common::sasl_outcome::AuthenticationError;
+
 use super::quote_for_log;
-use crate::sasl::mechanism::AuthenticationError;
 
 /// A client's initial response. Extensions are ignored, since Kafka only passes them to plugins.
 #[derive(Debug, PartialEq, Eq)]

@@ -7,13 +7,13 @@ mod jwks;
 mod jwt_validator;
 mod unsecured;
 
+use klamm_common::WallTime;
 use klamm_common::config::JwtValidatorConfig;
-use klamm_common::{Ctx, WallTime};
+use klamm_common::sasl_outcome::{AuthenticatedUser, AuthenticationError, Progress};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
 use self::initial_response::InitialResponse;
-use super::mechanism::{AuthenticatedUser, AuthenticationError, Progress};
 use crate::services::BrokerServices;
 
 /// The message with which a client acknowledges an error challenge.
@@ -53,7 +53,7 @@ impl Exchange {
         services: &BrokerServices,
         listener: &str,
         keys: &SortedMap<StrBytes, StrBytes>,
-        ctx: &Ctx<'_>,
+        now: WallTime,
         message: &[u8],
     ) -> Result<Progress, AuthenticationError> {
         if let Some(challenge) = self.error_challenge.take()
@@ -63,11 +63,11 @@ impl Exchange {
         }
         let InitialResponse { authorization_id, token } = InitialResponse::parse(message)?;
         let (checked, source) = match JwtValidatorConfig::read(services.config.layers(), listener) {
-            Ok(JwtValidatorConfig::Unsecured(rules)) => (unsecured::validate(&rules, ctx.wall, &token), None),
+            Ok(JwtValidatorConfig::Unsecured(rules)) => (unsecured::validate(&rules, now, &token), None),
             Ok(JwtValidatorConfig::Signed(rules)) => {
                 let source = StrBytes::from(rules.jwks_url.clone());
                 let keys = keys.get(&source).map(|keys| &**keys);
-                (jwt_validator::validate(&rules, keys, ctx.wall, &token), Some(source))
+                (jwt_validator::validate(&rules, keys, now, &token), Some(source))
             }
             Err(error) => return Err(AuthenticationError::Fatal(error.to_string())),
         };

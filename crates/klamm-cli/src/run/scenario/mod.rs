@@ -181,7 +181,7 @@ pub(super) fn run(
     let verdict = Verdict::new(&player, played, &end);
     verdict.details.iter().flat_map(|text| text.lines()).for_each(note);
     if verdict.has_evidence {
-        let command = comparison::command(job, scenario, std::env::args_os().skip(2));
+        let command = comparison::command(job, scenario, crate::secrets::own_arguments());
         note(&format!("to compare the output, run: {command}"));
     }
     if verdict.exit_code != 0 && report::is_enabled() {

@@ -29,11 +29,11 @@ pub(super) fn assert_fails(test: fn() -> ExitCode, expected: &[&str]) -> ExitCod
 
 /// Returns the only report, which must have the test's name.
 fn report(run: &Run) -> String {
-    let reports = Vec::from_iter(std::fs::read_dir(run.dir.path().join("klamm-report")).unwrap());
-    let [Ok(report)] = &reports[..] else { panic!("{reports:?}") };
+    let reports = run.reports();
+    let [report] = &reports[..] else { panic!("{reports:?}") };
     let name = std::thread::current().name().unwrap().replace("::", "-");
-    assert_eq!(report.file_name().to_str().unwrap(), format!("{name}.html"));
-    std::fs::read_to_string(report.path()).unwrap()
+    assert_eq!(report.file_name().unwrap().to_str().unwrap(), format!("{name}.html"));
+    std::fs::read_to_string(report).unwrap()
 }
 
 #[klamm_macros::test(

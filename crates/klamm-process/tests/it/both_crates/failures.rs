@@ -31,9 +31,9 @@ fn returned_error_gets_findings_and_a_report_and_is_not_hidden() -> TestResult {
     ] {
         assert!(run.printed.contains(expected), "{expected}: {}", run.printed);
     }
-    let reports = Vec::from_iter(std::fs::read_dir(run.dir.path().join("klamm-report"))?);
-    let [Ok(report)] = &reports[..] else { panic!("{reports:?}") };
-    assert!(std::fs::read_to_string(report.path())?.contains("the client's configuration is invalid"));
+    let reports = run.reports();
+    let [report] = &reports[..] else { panic!("{reports:?}") };
+    assert!(std::fs::read_to_string(report)?.contains("the client's configuration is invalid"));
     Ok(())
 }
 
@@ -92,9 +92,9 @@ fn assert_leaves_evidence(message: &str) -> String {
     for expected in ["crash", "klamm: set KLAMM_SEED=42 ", "report was written"] {
         assert!(run.printed.contains(expected), "{expected}: {}", run.printed);
     }
-    let reports = Vec::from_iter(std::fs::read_dir(run.dir.path().join("klamm-report")).unwrap());
-    let [Ok(report)] = &reports[..] else { panic!("{reports:?}") };
-    let html = std::fs::read_to_string(report.path()).unwrap();
+    let reports = run.reports();
+    let [report] = &reports[..] else { panic!("{reports:?}") };
+    let html = std::fs::read_to_string(report).unwrap();
     let release = format!(r#""seed":"42","release":"{}""#, env!("CARGO_PKG_VERSION"));
     let command = format!(r#""--exact","{}"]"#, std::thread::current().name().unwrap());
     for expected in [message, &release, &command] {
@@ -172,7 +172,7 @@ fn caught_panic_leaves_no_report() {
     }
     let run = run_again(&[("CI", "1")], &[]);
     assert!(run.passed, "{}", run.printed);
-    assert_eq!(std::fs::read_dir(run.dir.path().join("klamm-report")).into_iter().flatten().count(), 0);
+    assert!(run.reports().is_empty());
 }
 
 #[test]

@@ -19,6 +19,14 @@ pub(super) struct Run {
     pub(super) dir: TempDir,
 }
 
+impl Run {
+    /// Returns the files in the report directory, apart from its `.gitignore`.
+    pub(super) fn reports(&self) -> Vec<std::path::PathBuf> {
+        let entries = std::fs::read_dir(self.dir.path().join("klamm-report")).into_iter().flatten();
+        entries.map(|entry| entry.unwrap().path()).filter(|file| !file.ends_with(".gitignore")).collect()
+    }
+}
+
 /// Runs the current test in a subprocess.
 pub(super) fn run_again(environment: &[(&str, &str)], options: &[&str]) -> Run {
     // The builder selects the binary, which the subprocess must not build again.

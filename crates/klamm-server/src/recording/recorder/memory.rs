@@ -43,7 +43,6 @@ impl MemoryRecorder {
     /// See [`Recorder::input`].
     pub(crate) fn input(&mut self, now: Timestamp, input: &DriverInput) {
         self.recorder.input(now, input);
-        self.request_counts.input(input);
     }
 
     /// Like [`Recorder::handled`]. Returns an error if the recording has been abandoned.

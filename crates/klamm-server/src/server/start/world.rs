@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use klamm_world::recording::mask_settings;
 use klamm_world::{CombinedNodes, World, WorldSettings};
 
 use super::config::ResolvedConfig;
@@ -59,9 +60,10 @@ pub(super) fn create(
 ) -> Result<Arc<Driver>, StartError> {
     let (clock, wall_epoch) = Clock::start_with_wall_epoch();
     world_settings.wall_epoch = settings.wall_epoch.unwrap_or(wall_epoch);
+    let recorded_settings = mask_settings(&world_settings);
     let recorder = match &settings.record {
         Some(path) => Some(
-            FileRecorder::create(path, &world_settings)
+            FileRecorder::create(path, &recorded_settings)
                 .map_err(|source| StartError::Record { path: path.clone(), source })?,
         ),
         None => None,
@@ -69,13 +71,13 @@ pub(super) fn create(
     let memory_recorder = if !settings.keep_recording {
         Err(NoRecording::Off)
     } else if storage.starts_empty {
-        MemoryRecorder::new(&world_settings)
+        MemoryRecorder::new(&recorded_settings)
     } else {
         Err(NoRecording::OldData)
     };
     let publisher = match settings.mirror.take() {
         Some(mirror) => Some(
-            InputPublisher::new(mirror, &world_settings)
+            InputPublisher::new(mirror, &recorded_settings)
                 .map_err(|error| StartError::Settings(format!("the mirror disconnected: {error}")))?,
         ),
         None => None,

@@ -96,7 +96,10 @@ final class Report {
   }
 
   private static Path write(Path folder, String test, String extension, byte[] content) throws IOException {
-    Files.createDirectories(folder);
+    if (!Files.exists(folder)) {
+      Files.createDirectories(folder);
+      Files.writeString(folder.resolve(".gitignore"), "*\n");
+    }
     Path file = folder.resolve(uniqueName(test) + extension);
     // Write and rename, so that the file appears atomically.
     Path part = folder.resolve(file.getFileName() + "." + ProcessHandle.current().pid() + ".part");

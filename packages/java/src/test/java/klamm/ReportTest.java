@@ -114,8 +114,9 @@ class ReportTest {
     assertTrue(Files.readString(recording, StandardCharsets.ISO_8859_1).startsWith("KLAMMREC"));
     Path dirty = folder.resolve("klamm-ReportTest-Dirty-fails.klamm");
     assertTrue(Files.readString(dirty, StandardCharsets.ISO_8859_1).contains("created-by-the-test"));
+    assertEquals("*\n", Files.readString(folder.resolve(".gitignore")));
     try (Stream<Path> files = Files.list(folder)) {
-      assertEquals(failures.size() + 2, files.count(), output);
+      assertEquals(failures.size() + 3, files.count(), output);
     }
   }
 

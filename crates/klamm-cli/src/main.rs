@@ -29,6 +29,7 @@ mod replay;
 mod run;
 mod scenario;
 mod schemas;
+mod secrets;
 mod serve;
 mod sim;
 #[cfg(feature = "http")]

@@ -302,7 +302,7 @@ impl Translator<'_> {
 
     fn poll(&mut self, at: Moment, within: Duration) {
         self.has_unread = false;
-        self.push(at, Line::new("poll").arg(&self.consumer).prop("at-least", 1).prop("within", within));
+        self.push(at, Line::new("poll").arg(&self.consumer).prop("stop-after", 1).prop("within", within));
     }
 
     /// Polls a consumer that may receive further records before it notices a change.

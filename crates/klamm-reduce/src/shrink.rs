@@ -10,8 +10,9 @@ use klamm_sorted::{SortedMap, SortedSet};
 use crate::draft::{Draft, Step};
 use crate::trial::{Repeated, Trials};
 
-const COMMENT: &str =
-    "// This repeats what the clients did in a recording. It does not test the application.\n";
+/// Its first line tells the parser that the file is not from release 0.6.0 or earlier.
+const COMMENT: &str = "// Created by `klamm scenario from`.\n\
+    // This repeats what the clients did in a recording. It does not test the application.\n";
 const INFERRED_POLL_TIMEOUT: &str =
     "The consumer sent no reason when it left its group. Its poll timeout is inferred from the timing.";
 

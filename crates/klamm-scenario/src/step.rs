@@ -16,10 +16,7 @@ use crate::expect::Expectation;
 pub(crate) enum Step {
     /// Runs the steps that start the clients of a missing application. The consumer then keeps
     /// polling and committing.
-    SimulateApplication {
-        steps: Vec<Self>,
-        consumer: Option<String>,
-    },
+    SimulateApplication { steps: Vec<Self>, consumer: Option<String> },
     /// A note for the reader.
     Note(String),
     /// Declares a producer.
@@ -27,18 +24,14 @@ pub(crate) enum Step {
     /// Declares a consumer.
     Consumer(ConsumerSpec),
     /// Sends records. With `wait`, also waits for their results.
-    Send {
-        send: Send,
-        wait: Option<Wait>,
-    },
+    Send { send: Send, wait: Option<Wait> },
     /// Waits for the results of these records, or of all pending records if the list is empty.
-    Resend {
-        client: String,
-        records: Vec<String>,
-    },
+    Resend { client: String, records: Vec<String> },
     Await {
         client: String,
         records: Vec<String>,
+        /// The records to check if none are named and none are pending.
+        unchecked: Vec<String>,
         wait: Wait,
     },
     /// Runs a transaction operation.
@@ -48,21 +41,16 @@ pub(crate) enum Step {
     /// Looks up an offset of a partition.
     ListOffsets(ListOffsets),
     /// Starts a background load.
-    Load {
-        client: String,
-        load: LoadSpec,
-    },
+    Load { client: String, load: LoadSpec },
     /// Stops a background load and, with `wait`, waits for its results.
-    EndLoad {
-        client: String,
-        wait: bool,
-        within: Option<Duration>,
-    },
+    EndLoad { client: String, wait: bool, within: Option<Duration> },
     /// Runs an operation on a simulated consumer.
     Member {
         client: String,
         op: ConsumerOp,
         error: String,
+        /// The number of records that a poll must return, unless it fails with the expected error.
+        min_records: usize,
         wait: bool,
         timeout: Duration,
     },
@@ -71,11 +59,7 @@ pub(crate) enum Step {
     /// Kills a consumer's process.
     KillMember(String),
     /// Declares a share consumer.
-    ShareConsumer {
-        name: String,
-        group: String,
-        credentials: Option<Credentials>,
-    },
+    ShareConsumer { name: String, group: String, credentials: Option<Credentials> },
     /// Runs an operation on a share consumer.
     Share(ShareStep),
     /// Advances time by a duration.
@@ -101,42 +85,18 @@ pub(crate) enum Step {
     /// Heals the named faults, or all faults if the list is empty.
     Heal(Vec<String>),
     /// Advances time until a fault has fired this many times.
-    AwaitFired {
-        name: String,
-        times: u64,
-        within: Duration,
-    },
+    AwaitFired { name: String, times: u64, within: Duration },
     /// Sets the latency of a link.
-    Link {
-        from: NodeId,
-        to: NodeId,
-        latency: Duration,
-        jitter: Duration,
-        one_way: bool,
-    },
+    Link { from: NodeId, to: NodeId, latency: Duration, jitter: Duration, one_way: bool },
     /// Sends an admin request.
-    Admin {
-        op: AdminOp,
-        error: String,
-        wait: bool,
-    },
+    Admin { op: AdminOp, error: String, wait: bool },
     /// Manually aborts an open transaction in a partition, optionally the one that starts at
     /// `start`.
-    AbortTransaction {
-        partition: TopicPartition,
-        start: Option<i64>,
-        error: String,
-    },
+    AbortTransaction { partition: TopicPartition, start: Option<i64>, error: String },
     /// Removes a controller from the voters of the metadata quorum.
-    RemoveVoter {
-        controller: NodeId,
-        error: String,
-    },
+    RemoveVoter { controller: NodeId, error: String },
     /// Checks expectations.
-    Expect {
-        when: When,
-        all: Vec<Expectation>,
-    },
+    Expect { when: When, all: Vec<Expectation> },
 }
 
 /// A fault to inject.

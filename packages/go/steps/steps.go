@@ -670,7 +670,8 @@ func (l *ResendStep) Step() *line.Line {
 	return l.line
 }
 
-// Await: Waits for the results of the given records, or of all pending records if none are given.
+// Await: Waits for the results of the given records, or of all pending records if none are given. If none are pending either, it
+// checks the results that no earlier step has checked.
 //
 //   - producer: a name
 //   - record: a string
@@ -1797,9 +1798,17 @@ func (l *PollStep) Step() *line.Line {
 	return l.line
 }
 
-// AtLeast: return as soon as this many records are read (default: 0, which polls for the whole duration).
+// AtLeast: the minimum number of records; the poll returns as soon as it has read them, and fails if it ends with fewer and
+// without an error.
 func (l *PollStep) AtLeast(value int) *PollStep {
 	l.line.Props["at-least"] = value
+	return l
+}
+
+// StopAfter: return as soon as this many records are read, and accept fewer (default: at-least; without either, poll for the
+// whole duration).
+func (l *PollStep) StopAfter(value int) *PollStep {
+	l.line.Props["stop-after"] = value
 	return l
 }
 

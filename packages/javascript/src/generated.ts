@@ -479,10 +479,15 @@ export interface StepsEndLoad {
 /** The options of `poll`. */
 export interface StepsPoll {
   /**
-   * Return as soon as this many records are read (default: 0, which polls for the whole
-   * duration).
+   * The minimum number of records; the poll returns as soon as it has read them, and fails if it
+   * ends with fewer and without an error.
    */
   atLeast?: number;
+  /**
+   * Return as soon as this many records are read, and accept fewer (default: `at-least`; without
+   * either, poll for the whole duration).
+   */
+  stopAfter?: number;
   /** The maximum time to poll (default: 5s). */
   within?: Time;
   /**
@@ -1085,7 +1090,10 @@ export abstract class Steps<T> {
     return this.line("resend", [producer, record]);
   }
 
-  /** Waits for the results of the given records, or of all pending records if none are given. */
+  /**
+   * Waits for the results of the given records, or of all pending records if none are given. If
+   * none are pending either, it checks the results that no earlier step has checked.
+   */
   await(producer: string, record?: Many<string> | StepsAwait, options?: StepsAwait): T {
     return this.line("await", [producer, record, options]);
   }

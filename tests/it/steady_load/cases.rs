@@ -39,7 +39,7 @@ pub(super) fn cases() -> Vec<Case> {
 
 fn case(keyword: &Keyword) -> Case {
     // The load provides records, so a consumer need not poll for a fixed time.
-    let steps = steps(keyword).replace("poll m within=10s", "poll m at-least=1");
+    let steps = steps(keyword).replace("poll m within=10s", "poll m stop-after=1");
     assert!(steps.contains(keyword.name), "the case of `{}` does not use it", keyword.name);
     Case {
         keyword: keyword.name,
@@ -88,7 +88,7 @@ fn steps(keyword: &Keyword) -> &'static str {
         "lose-unreplicated-records" => "lose-unreplicated-records t-0 as=lost\nawait-fired lost",
         // After a rolling restart, the last broker is no coordinator.
         "move-coordinator" => {
-            "consumer m group=g\nsubscribe m t\npoll m at-least=1\nrolling-restart\nmove-coordinator g 3"
+            "consumer m group=g\nsubscribe m t\npoll m stop-after=1\nrolling-restart\nmove-coordinator g 3"
         }
         "not-enough-replicas" => "not-enough-replicas t as=few\nawait-fired few\nheal",
         "pause" => "pause 1\nadvance 1s\nresume 1",

@@ -25,8 +25,8 @@ fn assert_reduces_within(max_lines: usize, name: &str, cause: &str, expectation:
     assert!(String::from_utf8_lossy(&fs::read(recording(name)).unwrap()).contains("SECRET"));
     let (code, text, errors) = scenario(&["from", &recording(name)]);
     assert_eq!(code, Some(0), "{errors}");
-    assert!(text.lines().count() <= max_lines && !text.contains("SECRET"), "{text}");
-    assert!(text.lines().next().unwrap().contains("does not test the application"), "{text}");
+    assert!(text.lines().skip(1).count() <= max_lines && !text.contains("SECRET"), "{text}");
+    assert!(text.lines().nth(1).unwrap().contains("does not test the application"), "{text}");
     assert!(text.lines().last().unwrap().contains(expectation), "{text}");
     assert_eq!(run(&text), Some(0), "{text}");
     let without_cause: Vec<_> = text.lines().filter(|line| !line.starts_with(cause)).collect();

@@ -247,6 +247,9 @@ impl Planner<'_> {
         let records = self.sent_records(line, &client);
         let (error, offset) = (line.prop_text("error"), line.prop_int("offset"));
         let throttle = line.prop_time("throttle");
+        if error.is_some() {
+            self.track_results(line, &client, &records);
+        }
         Some(vec![Expectation::Result { client, records, error, offset, throttle }])
     }
 

@@ -131,6 +131,7 @@ impl Planner<'_> {
     pub(super) fn member_step(&mut self, line: &Line) -> Option<Step> {
         let client = self.resolve_consumer(line)?;
         let (mut error, mut wait, mut timeout) = ("NONE".to_owned(), true, Duration::from_secs(60));
+        let mut min_records = 0;
         let op = match line.keyword.as_str() {
             "subscribe" => {
                 let mut topics = Vec::new();
@@ -153,13 +154,11 @@ impl Planner<'_> {
             }
             "poll" => {
                 error = line.prop_text("error").unwrap_or(error);
-                wait = line.prop_flag("wait").unwrap_or(true);
+                wait = self.waits(line);
                 let within = line.prop_time("within").unwrap_or(Duration::from_secs(5));
                 timeout = within + Duration::from_secs(60);
-                match line.prop_int("at-least").and_then(|count| u64::try_from(count).ok()) {
-                    Some(at_least) if at_least > 0 => ConsumerOp::Poll { at_least, within },
-                    _ => ConsumerOp::Poll { at_least: u64::MAX, within },
-                }
+                min_records = usize::try_from(line.prop_int("at-least").unwrap_or(0)).unwrap_or(usize::MAX);
+                ConsumerOp::Poll { at_least: self.poll_limit(line, wait), within }
             }
             "seek" => self.seek(line)?,
             "commit" => {
@@ -180,7 +179,28 @@ impl Planner<'_> {
             "kill-consumer" => return Some(Step::KillMember(client)),
             _ => return None,
         };
-        Some(Step::Member { client, op, error, wait, timeout })
+        Some(Step::Member { client, op, error, min_records, wait, timeout })
+    }
+
+    /// Returns the number of records after which a poll returns early.
+    fn poll_limit(&mut self, line: &Line, wait: bool) -> u64 {
+        let [at_least, stop_after] =
+            ["at-least", "stop-after"].map(|name| line.prop_int(name).filter(|count| *count > 0));
+        let span = line.get("at-least").map_or(line.span, |value| value.span);
+        if at_least.is_some() && !wait {
+            self.diagnostics.push(
+                ScenarioError::new("`at-least` cannot be checked with `wait=#false`", span, "never checked")
+                    .help("remove `wait=#false`, or use `stop-after` to only end the poll early"),
+            );
+        }
+        if stop_after.is_some() && stop_after < at_least {
+            self.report_error(
+                "`at-least` is greater than `stop-after`",
+                span,
+                "lower it, or remove one of them",
+            );
+        }
+        stop_after.or(at_least).map_or(u64::MAX, i64::unsigned_abs)
     }
 
     fn seek(&mut self, line: &Line) -> Option<ConsumerOp> {

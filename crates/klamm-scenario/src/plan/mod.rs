@@ -149,6 +149,9 @@ struct SentRecords {
     records: SortedSet<String>,
     /// For each prefix of `count`, a number below which all names are taken.
     next_numbers: SortedMap<String, usize>,
+    /// The records whose results no step has checked, each with its position in the order of sending.
+    unchecked: SortedMap<String, usize>,
+    next_position: usize,
 }
 
 /// Plans every run of a scenario.

@@ -68,8 +68,18 @@ impl Planner<'_> {
     pub(super) fn acquired(&mut self, line: &Line) -> Option<Vec<Expectation>> {
         let client = self.resolve_share_consumer(line)?;
         let partition = self.partition_of(line)?;
-        let records =
+        let records: Vec<String> =
             (1..line.args.len()).map(|at| self.repeats.resolve(NameKind::Record, line.text(at))).collect();
+        if let Some(deliveries) = line.get("deliveries").filter(|_| records.is_empty()) {
+            self.diagnostics.push(
+                ScenarioError::new(
+                    "`deliveries` cannot be checked without records",
+                    deliveries.span,
+                    "never checked",
+                )
+                .help("name the acquired records, or remove `deliveries` to expect none"),
+            );
+        }
         let deliveries = line.prop_int("deliveries").and_then(|count| i16::try_from(count).ok());
         Some(vec![Expectation::Acquired { client, partition, records, deliveries }])
     }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_metadata::quotas::{CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, PRODUCER_BYTE_RATE};
+use klamm_sorted::DynSort as _;
 
 use super::values::LineValues;
 use super::{PlannedStep, Planner};
@@ -110,11 +111,16 @@ impl Planner<'_> {
             "consumer" => Step::Consumer(self.consumer(line)),
             "share-consumer" => self.share_consumer(line)?,
             "share-join" | "share-poll" | "acknowledge" | "share-leave" => self.share_step(line)?,
-            "send" => Step::Send { send: self.send(line)?, wait: None },
-            "produce" => Step::Send { send: self.send(line)?, wait: Some(wait(line)) },
+            "send" | "produce" => {
+                let send = self.send(line)?;
+                self.track_results(line, &send.client, &send.records);
+                Step::Send { send, wait: (line.keyword == "produce").then(|| wait(line)) }
+            }
             "resend" => {
                 let client = self.resolve_producer(line)?;
-                Step::Resend { records: self.sent_records(line, &client), client }
+                let records = self.sent_records(line, &client);
+                self.track_results(line, &client, &records);
+                Step::Resend { records, client }
             }
             "await" => self.await_results(line)?,
             "transaction" | "send-offset" | "write-epoch" => Step::Transaction(self.transaction(line)?),
@@ -287,7 +293,35 @@ impl Planner<'_> {
     fn await_results(&mut self, line: &Line) -> Option<Step> {
         let client = self.resolve_producer(line)?;
         let records = self.sent_records(line, &client);
-        Some(Step::Await { client, records, wait: wait(line) })
+        let mut unchecked = Vec::new();
+        if line.args.len() == 1 {
+            let mut positions = Vec::from_iter(self.names.producers.get(&client)?.unchecked.iter());
+            positions.dyn_sort_by_key(|(_, position)| **position);
+            unchecked.extend(positions.into_iter().map(|(record, _)| record.clone()));
+            if let Some(expected) = line.get("error").or(line.get("offset")).filter(|_| unchecked.is_empty())
+            {
+                let message = format!("`{client}` has no record whose result is still to be checked");
+                let diagnostic = ScenarioError::new(message, expected.span, "never checked");
+                self.diagnostics
+                    .push(diagnostic.help(format!("name the records, as in `await {client} a b`")));
+            }
+        }
+        self.track_results(line, &client, if records.is_empty() { &unchecked } else { &records });
+        Some(Step::Await { client, records, unchecked, wait: wait(line) })
+    }
+
+    /// Notes whether the results of these records remain to be checked after the line.
+    pub(super) fn track_results(&mut self, line: &Line, client: &str, records: &[String]) {
+        let Some(sent) = self.names.producers.get_mut(client) else { return };
+        let is_checked = !matches!(line.keyword.as_str(), "send" | "resend") && error(line) != "PENDING";
+        for record in records {
+            if is_checked {
+                sent.unchecked.remove(record);
+            } else {
+                sent.unchecked.entry(record.clone()).or_insert(sent.next_position);
+                sent.next_position += 1;
+            }
+        }
     }
 
     /// Returns the records named in the arguments, which must have been sent. Ranges are expanded.
@@ -330,7 +364,7 @@ impl Planner<'_> {
             epoch: line.prop_int("epoch").and_then(|epoch| i32::try_from(epoch).ok()),
             last_epoch: line.prop_int("last-epoch").and_then(|epoch| i32::try_from(epoch).ok()),
             max_wait: line.prop_time("max-wait").unwrap_or_default(),
-            wait: line.prop_flag("wait").unwrap_or(true),
+            wait: self.waits(line),
             error: error(line),
         })
     }

@@ -129,7 +129,7 @@ impl Planner<'_> {
             action,
             error: error(line),
             retry: line.prop_flag("retry").unwrap_or(true),
-            wait: line.prop_flag("wait").unwrap_or(true),
+            wait: self.waits(line),
             within: line.prop_time("within").unwrap_or(Duration::from_secs(60)),
             epoch: line.prop_int("producer-epoch").and_then(|epoch| i16::try_from(epoch).ok()),
         })

@@ -33,8 +33,6 @@ pub struct Summary {
     pub stalled_clients: SortedMap<String, String>,
     /// The explanations of the consumers that receive nothing although nothing blocks them.
     pub idle_consumers: SortedMap<String, String>,
-    /// Each consumer's latest poll that has read fewer records than its `at-least`.
-    pub short_polls: SortedMap<String, ShortPoll>,
 }
 
 /// The partitions that have the same outage for the same causes.
@@ -45,17 +43,6 @@ pub struct BlockedAlike {
     /// There is at least one.
     pub partitions: Vec<TopicPartition>,
     /// The explanation of the first partition. With very many causes, only the first have one.
-    pub explanation: Option<String>,
-}
-
-/// A `poll` that has ended below its `at-least`.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ShortPoll {
-    /// The end of the poll, relative to the first step.
-    pub at: Duration,
-    pub at_least: u64,
-    pub read: usize,
-    /// The explanation for its consumer at that time.
     pub explanation: Option<String>,
 }
 

@@ -54,10 +54,16 @@ impl<T: Backend> Runner<T> {
                     producer.resend(records, now);
                 }
             }
-            Step::Await { client, records, wait } => {
-                let pending = || self.producers.get(client).map(Producer::pending).unwrap_or_default();
-                let records = if records.is_empty() { pending() } else { records.clone() };
-                return self.await_results(client, &records, wait);
+            Step::Await { client, records, wait, .. } if !records.is_empty() => {
+                return self.await_results(client, records, wait);
+            }
+            Step::Await { client, unchecked, wait, .. } => {
+                let pending = self.producers.get(client).map(Producer::pending).unwrap_or_default();
+                return self.await_results(
+                    client,
+                    if pending.is_empty() { unchecked } else { &pending },
+                    wait,
+                );
             }
             Step::Transaction(transaction) => {
                 let failures = self.transaction(transaction);
@@ -106,8 +112,8 @@ impl<T: Backend> Runner<T> {
                     return failures;
                 }
             }
-            Step::Member { client, op, error, wait, timeout } => {
-                return self.run_member_op(client, op, error, *wait, *timeout);
+            Step::Member { client, op, error, min_records, wait, timeout } => {
+                return self.run_member_op(client, op, error, *min_records, *wait, *timeout);
             }
             Step::ShareConsumer { name, group, credentials } => {
                 if let Some(failure) = self.register_client(name, credentials.as_ref()) {

@@ -14,7 +14,7 @@ use super::result_lines::count_records;
 use super::simulated_application::ConsumerLoop;
 use super::step_error::StepError;
 use crate::backend::Backend;
-use crate::report::{ClientOutcome, ClientResult, Failure, Operation, ReadRecord, ShortPoll};
+use crate::report::{ClientOutcome, ClientResult, Failure, Operation, ReadRecord};
 use crate::step::ConsumerSpec;
 
 /// The declared consumers, and the simulated client of each one that has needed it.
@@ -25,7 +25,6 @@ pub(super) struct Members {
     /// The clients that each group has had, including killed ones.
     pub(super) of_group: SortedMap<String, Vec<ClientId>>,
     pub(super) consumer_loop: Option<ConsumerLoop>,
-    pub(super) short_polls: SortedMap<String, ShortPoll>,
     next: u32,
 }
 
@@ -87,6 +86,7 @@ impl<T: Backend> Runner<T> {
         name: &str,
         op: &ConsumerOp,
         error: &str,
+        min_records: usize,
         wait: bool,
         timeout: Duration,
     ) -> Vec<Failure> {
@@ -102,32 +102,30 @@ impl<T: Backend> Runner<T> {
         let tolerance =
             if self.backend.has_application() { self.backend.tolerance() } else { Duration::ZERO };
         self.wait(timeout + tolerance, is_complete);
-        if let ConsumerOp::Poll { at_least, .. } = *op {
+        if matches!(op, ConsumerOp::Poll { .. }) {
             self.report_position_changes(name, client, id, history_start);
-            self.note_short_poll(name, at_least, self.op_result(client, id));
         }
         self.report_op(name, client, id);
         let actual = self.op_error(client, id);
-        if actual.is_named(error) {
-            return Vec::new();
+        if !actual.is_named(error) {
+            return vec![Failure::of_result(format!("the result for {name}"), error, &actual)];
         }
-        vec![Failure::of_result(format!("the result for {name}"), error, &actual)]
+        match self.op_result(client, id) {
+            Some(Ok(OpValue::Records(records))) if records.len() < min_records => {
+                vec![self.short_poll_failure(name, min_records, records.len())]
+            }
+            _ => Vec::new(),
+        }
     }
 
-    /// Keeps a poll that has ended below its `at-least` for the summary.
-    fn note_short_poll(&mut self, name: &str, at_least: u64, result: Option<OpResult>) {
-        let Some(Ok(OpValue::Records(records))) = result else { return };
-        // A poll without `at-least` waits for as many records as it can get.
-        if at_least == u64::MAX || records.len() as u64 >= at_least {
-            return;
-        }
-        let poll = ShortPoll {
-            at: self.backend.now().since(self.started_at),
-            at_least,
-            read: records.len(),
-            explanation: self.explain_client(name).map(|explanation| explanation.to_string()),
-        };
-        self.members.short_polls.insert(name.to_owned(), poll);
+    fn short_poll_failure(&self, name: &str, min_records: usize, read: usize) -> Failure {
+        let mut failure = Failure::new(
+            format!("the poll of {name}"),
+            format!("at least {}", count_records(min_records)),
+            format!("{}; to accept fewer, replace `at-least` with `stop-after`", count_records(read)),
+        );
+        failure.explanation = self.explain_client(name).map(|explanation| explanation.to_string());
+        failure
     }
 
     /// Returns the result of an operation, if it has completed.
@@ -231,7 +229,6 @@ impl<T: Backend> Runner<T> {
         self.members.specs.clear();
         self.members.consumer_loop = None;
         self.members.of_group.clear();
-        self.members.short_polls.clear();
         let clients: Vec<_> = std::mem::take(&mut self.members.clients).into_values().collect();
         let leave = |client: &ClientId| {
             Some((*client, self.backend.submit_client_op(*client, ConsumerOp::Unsubscribe.into())?))

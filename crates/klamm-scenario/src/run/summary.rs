@@ -54,7 +54,6 @@ impl<T: Backend> Runner<T> {
         }
         self.add_stalled_groups(&mut summary);
         self.add_stalled_clients(&mut summary, &known_causes);
-        summary.short_polls = self.members.short_polls.clone();
         summary
     }
 

@@ -2,6 +2,7 @@
 
 pub mod grammar;
 mod hints;
+mod old_reductions;
 pub(crate) mod render;
 pub(crate) mod secrets;
 pub(crate) mod time;
@@ -43,7 +44,8 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
     let reader = Reader { text };
     let mut diagnostics = Vec::new();
     let lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut diagnostics)).collect();
-    let lines = convert_durations(lines);
+    let mut lines = convert_durations(lines);
+    old_reductions::upgrade(text, &mut lines);
     validate::check(&lines, &mut diagnostics);
     if diagnostics.is_empty() { Ok(Scenario { lines }) } else { Err(to_errors(diagnostics)) }
 }

@@ -23,6 +23,7 @@ mod summary;
 mod symptoms;
 mod timeouts;
 mod topology;
+mod unchecked;
 mod users;
 
 /// Writes a file atomically, so that a concurrent test reads either the old or the new version.

@@ -136,27 +136,25 @@ fn transaction_with_a_pending_offset_is_named() {
 }
 
 #[test]
-fn short_poll_passes_and_is_in_the_summary_with_its_reason() {
+fn short_poll_fails_with_its_reason() {
     let lines = "cluster brokers=3 { broker 1 rack=a; broker 2 rack=b; broker 3 rack=c; }\n\
                  config replica.selector.class=\"org.apache.kafka.common.replica.RackAwareReplicaSelector\"\n\
                  topic t replicas=\"1,2,3\"\nproducer p\nconsumer m rack=c reset=earliest\nproduce p a\nsettle\n\
                  assign m t-0\npoll m at-least=1";
-    assert_names(lines, &["PASSED"], &["short poll"]);
+    assert_names(lines, &["PASSED"], &[]);
     let at_end = format!("{lines}\npoll m at-least=2 within=5s");
     assert_names(
         &at_end,
-        &["m read 0 records instead of at least 2", "reached the end of t-0"],
-        &["blocked"],
+        &["at least 2 records", "0 records; to accept fewer", "reached the end of t-0"],
+        &["blocked", "PASSED"],
     );
 
     let held = format!(
         "{lines}\nfault Fetch from=clients to=2 do=hold may-not-fire=#true\nfault Fetch from=clients to=3 do=hold\nadvance 1s\n\
          produce p b\npoll m at-least=1 within=25s"
     );
-    let cause = ["short poll", "from broker 3, which is not the leader", "from clients to node 3", "PASSED"];
-    assert_names(&held, &cause, &["to node 2"]);
-    let poll = &json::render(&reports(&held))["runs"][0]["summary"]["short_polls"][0];
-    assert_eq!((poll["consumer"].as_str(), poll["read"].as_u64()), (Some("m"), Some(0)));
+    let cause = ["the poll of m", "from broker 3, which is not the leader", "from clients to node 3"];
+    assert_names(&held, &cause, &["to node 2", "PASSED"]);
 }
 
 #[test]
@@ -317,7 +315,7 @@ fn consumer_finds_the_new_coordinator_when_it_joins_again() {
     let lines = "config offsets.topic.num.partitions=1\ntopic __consumer_offsets replicas=\"1,2\"\ntopic t replicas=\"3\"\n\
                  producer p\nconsumer m group=g reset=earliest\nsubscribe m t\npoll m within=5s\nunsubscribe m\nadvance 1s\n\
                  crash 1\nadvance 15s\nproduce p a to=t-0\nsubscribe m t\npoll m at-least=1 within=20s";
-    assert_names(lines, &["PASSED"], &["short poll"]);
+    assert_names(lines, &["PASSED"], &[]);
 }
 
 #[test]
@@ -373,5 +371,5 @@ fn short_poll_names_records_that_are_all_aborted() {
         )
     };
     assert_names(&lines("abort"), &["t-0 has only aborted records from offset 0"], &[]);
-    assert_names(&lines("commit"), &["short poll"], &["aborted"]);
+    assert_names(&lines("commit"), &["at least 2 records"], &["aborted"]);
 }

@@ -442,7 +442,8 @@ class Steps(ABC, Generic[T]):
         within: Time | None = None,
     ) -> T:
         """Waits for the results of the given records, or of all pending records if none are
-        given.
+        given. If none are pending either, it checks the results that no earlier step has
+        checked.
 
         error: the expected error for every record (default: NONE)
         offset: the expected offset of the first record
@@ -1216,6 +1217,7 @@ class Steps(ABC, Generic[T]):
         consumer: str,
         *,
         at_least: int | None = None,
+        stop_after: int | None = None,
         within: Time | None = None,
         error: str | None = None,
         wait: bool | None = None,
@@ -1224,8 +1226,10 @@ class Steps(ABC, Generic[T]):
         joins its group, sends heartbeats, looks up its positions, validates them after a leader
         change and resets them if necessary.
 
-        at_least: return as soon as this many records are read (default: 0, which polls for
-            the whole duration)
+        at_least: the minimum number of records; the poll returns as soon as it has read
+            them, and fails if it ends with fewer and without an error
+        stop_after: return as soon as this many records are read, and accept fewer (default:
+            `at-least`; without either, poll for the whole duration)
         within: the maximum time to poll (default: 5s)
         error: the expected error: a Kafka error name, LOG_TRUNCATION or
             NO_OFFSET_FOR_PARTITION (default: NONE)
@@ -1236,6 +1240,7 @@ class Steps(ABC, Generic[T]):
             [consumer],
             {
                 "at-least": at_least,
+                "stop-after": stop_after,
                 "within": as_time(within),
                 "error": error,
                 "wait": wait,

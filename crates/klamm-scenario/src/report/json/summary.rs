@@ -22,16 +22,6 @@ pub(super) fn render(summary: &Summary) -> Value {
     for (group, text) in &summary.blocked_groups {
         blocked_groups.push(json!({ "group": group, "text": text }));
     }
-    let mut short_polls: Vec<Value> = Vec::new();
-    for (consumer, poll) in &summary.short_polls {
-        short_polls.push(json!({
-            "consumer": consumer,
-            "at_ms": millis(poll.at),
-            "at_least": poll.at_least,
-            "read": poll.read,
-            "text": poll.explanation,
-        }));
-    }
     json!({
         "records": summary.records.iter().map(affected_records).collect::<Vec<_>>(),
         "loads": summary.loads.iter().map(load).collect::<Vec<_>>(),
@@ -44,7 +34,6 @@ pub(super) fn render(summary: &Summary) -> Value {
         "outages": summary.outages.iter().map(outage).collect::<Vec<_>>(),
         "stalled_clients": clients(&summary.stalled_clients),
         "idle_consumers": clients(&summary.idle_consumers),
-        "short_polls": short_polls,
     })
 }
 

@@ -9,7 +9,7 @@ use klamm_world::Outage;
 
 use super::{Paint, Style, render_list};
 use crate::report::record_change::describe_records;
-use crate::report::{AffectedRecords, BlockedAlike, LeaderBalance, LoadSummary, ShortPoll, Summary};
+use crate::report::{AffectedRecords, BlockedAlike, LeaderBalance, LoadSummary, Summary};
 use crate::run::time;
 
 /// The number of partitions that an outage names.
@@ -141,18 +141,6 @@ fn client_items(summary: &Summary) -> Vec<Item> {
     }
     for text in summary.idle_consumers.values() {
         items.push(Item { label: "idle", text: text.clone() });
-    }
-    for (consumer, ShortPoll { at, at_least, read, explanation }) in &summary.short_polls {
-        let read = count(*read, "record");
-        let mut text = format!(
-            "{consumer} read {read} instead of at least {at_least}, in the poll that ended at +{}",
-            time(*at)
-        );
-        let is_listed = |own: &&String| items.iter().any(|item| item.text == **own);
-        if let Some(explanation) = explanation.as_ref().filter(|own| !is_listed(own)) {
-            text = format!("{text}\n{explanation}");
-        }
-        items.push(Item { label: "short poll", text });
     }
     items
 }

@@ -32,8 +32,14 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop(
                 "at-least",
                 Kind::Count,
-                "return as soon as this many records are read (default: 0, which polls for the whole \
-                 duration)",
+                "the minimum number of records; the poll returns as soon as it has read them, and fails \
+                 if it ends with fewer and without an error",
+            ),
+            prop(
+                "stop-after",
+                Kind::Count,
+                "return as soon as this many records are read, and accept fewer (default: `at-least`; \
+                 without either, poll for the whole duration)",
             ),
             prop("within", Kind::Time, "the maximum time to poll (default: 5s)"),
             prop(

@@ -114,7 +114,8 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("offset", Kind::Count, "the expected offset of the first record"),
             prop("within", Kind::Time, "the maximum time to wait (default: the producer's delivery timeout)"),
         ],
-        doc: "Waits for the results of the given records, or of all pending records if none are given.",
+        doc: "Waits for the results of the given records, or of all pending records if none are given. \
+              If none are pending either, it checks the results that no earlier step has checked.",
         example: "send p a b\nawait p a b",
         ..DEFAULTS
     },

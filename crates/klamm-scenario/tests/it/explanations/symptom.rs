@@ -113,7 +113,7 @@ produce {name} x to=t-0"
 
 fn consume(play: &mut Play, name: &str, seconds: u64) -> bool {
     play.run(&format!(
-        "consumer {name} reset=earliest request-timeout=4s\nassign {name} t-0\npoll {name} at-least=1 within={seconds}s"
+        "consumer {name} reset=earliest request-timeout=4s\nassign {name} t-0\npoll {name} stop-after=1 within={seconds}s"
     ));
     // A disk failure can leave nothing to read.
     let is_empty = play.partition(&t0()).is_some_and(|status| status.log_end() == Some(0));

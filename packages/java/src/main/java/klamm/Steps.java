@@ -123,7 +123,8 @@ public final class Steps {
   }
 
   /**
-   * Waits for the results of the given records, or of all pending records if none are given.
+   * Waits for the results of the given records, or of all pending records if none are given. If none are pending
+   * either, it checks the results that no earlier step has checked.
    *
    * @param producer a name
    * @param record a string
@@ -3778,13 +3779,26 @@ public final class Steps {
     }
 
     /**
-     * Return as soon as this many records are read (default: 0, which polls for the whole duration).
+     * The minimum number of records; the poll returns as soon as it has read them, and fails if it ends with fewer
+     * and without an error.
      *
      * @param value a non-negative integer
      * @return this line
      */
     public Poll atLeast(long value) {
       put("at-least", value);
+      return this;
+    }
+
+    /**
+     * Return as soon as this many records are read, and accept fewer (default: {@code at-least}; without either, poll
+     * for the whole duration).
+     *
+     * @param value a non-negative integer
+     * @return this line
+     */
+    public Poll stopAfter(long value) {
+      put("stop-after", value);
       return this;
     }
 

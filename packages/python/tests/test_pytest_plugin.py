@@ -63,3 +63,70 @@ def test_invalid_marker_is_an_error(pytester):
     outcome = pytester.runpytest_inprocess()
     outcome.assert_outcomes(errors=2)
     outcome.stdout.fnmatch_lines(["*brokrs*", "*the klamm marker takes only keyword arguments*"])
+
+
+def test_fixture_that_is_looked_up_is_checked_and_reported(pytester, monkeypatch):
+    monkeypatch.setenv("KLAMM_REPORT", "1")
+    monkeypatch.setenv("KLAMM_REPORT_DIR", "reports")
+    pytester.makepyfile(
+        """
+        import pytest
+
+        @pytest.fixture
+        def shop(request):
+            return request.getfixturevalue("klamm")
+
+        @pytest.mark.parametrize("name", ["klamm", "shop", "klamm_session"])
+        def test_unfired(request, name):
+            request.getfixturevalue(name).on("Produce").drop()
+
+        def test_own_error(request):
+            request.getfixturevalue("klamm").on("Produce").drop()
+            raise ValueError("on purpose")
+        """
+    )
+    outcome = pytester.runpytest_subprocess()
+    outcome.assert_outcomes(failed=4)
+    outcome.stdout.fnmatch_lines([*["*it never fired*"] * 3, "E*on purpose", "*no-client*"])
+    assert len(list(pytester.path.glob("reports/test_*"))) == 4
+
+
+def test_fault_must_fire_only_in_a_test_that_passes(pytester, monkeypatch):
+    monkeypatch.setenv("KLAMM_REPORT", "0")
+    pytester.makepyfile(
+        """
+        import contextlib
+        import pytest
+        from klamm import Cluster
+
+        @pytest.fixture
+        def own():
+            with Cluster(brokers=1) as cluster:
+                yield cluster
+
+        @pytest.fixture(scope="module")
+        def of_module():
+            with Cluster(brokers=1) as cluster:
+                yield cluster
+
+        @pytest.mark.parametrize("end", [pytest.skip, pytest.xfail, pytest.fail])
+        @pytest.mark.parametrize("name", ["klamm", "klamm_session", "own", "of_module"])
+        def test_interrupted(request, name, end):
+            request.getfixturevalue(name).on("Produce").drop()
+            end("on purpose")
+
+        def test_skipped_before_close():
+            with contextlib.closing(Cluster(brokers=1).start()) as cluster:
+                cluster.on("Produce").drop()
+                pytest.skip("on purpose")
+
+        def test_passes_with_own_fixture(own):
+            own.on("Produce").drop()
+
+        def test_never_closes():
+            Cluster(brokers=1).start().on("Produce").drop()
+        """
+    )
+    outcome = pytester.runpytest_subprocess()
+    outcome.assert_outcomes(skipped=5, xfailed=4, failed=5, passed=1, errors=1)
+    outcome.stdout.fnmatch_lines(["FAILED *test_never_closes*", "ERROR *with_own_fixture*"])

@@ -12,6 +12,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from klamm import _source
 from klamm._errors import ClusterDeadError, RefusedError, StartError
+from klamm._running_test import RunningTest
 
 __tracebackhide__ = True
 TIMEOUT_VARIABLE = "KLAMM_TIMEOUT_SECONDS"
@@ -36,6 +37,7 @@ class Origin(NamedTuple):
     location: str | None
     #: Whether the test gave the step as scenario text.
     is_text: bool
+    test: RunningTest | None
 
 
 class Api:

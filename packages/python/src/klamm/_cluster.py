@@ -49,8 +49,10 @@ __tracebackhide__ = True
 POLL_INTERVAL = 0.01
 #: The number of records to fetch per request.
 PAGE_SIZE = 1000
-#: Exceptions that leave a `with` block without being failures, such as a skipped test.
-NO_FAILURES = ("GeneratorExit", "SkipTest", "Skipped", "SystemExit")
+#: The exceptions with which unittest and pytest skip a test.
+SKIPS = ("SkipTest", "Skipped")
+#: Exceptions that leave a `with` block without being failures.
+NO_FAILURES = ("GeneratorExit", "SystemExit", *SKIPS)
 
 
 class Cluster(Recipes, Waits):
@@ -263,7 +265,9 @@ class Cluster(Recipes, Waits):
         if self._process is None:
             return
         try:
-            self.end()
+            # A skipped test can call this in a `finally` block.
+            if type(sys.exc_info()[1]).__name__ not in SKIPS:
+                self.end()
         finally:
             self.abandon()
 

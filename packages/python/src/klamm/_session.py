@@ -10,6 +10,7 @@ from klamm import _source
 from klamm._api import Api, Origin
 from klamm._errors import ExpectationError, RefusedError
 from klamm._line import Line
+from klamm._running_test import RunningTest
 
 __tracebackhide__ = True
 
@@ -24,7 +25,7 @@ class Session:
     def inject(self, step: str | Sequence[Line]) -> list[dict[str, Any]]:
         """Runs a fault step, and returns its faults."""
         faults: list[dict[str, Any]] = self._post("faults", "step", step)
-        origin = Origin(_source.location(), isinstance(step, str))
+        origin = Origin(_source.location(), isinstance(step, str), RunningTest.current)
         self._origins.update({fault["id"]: origin for fault in faults})
         return faults
 
@@ -37,7 +38,7 @@ class Session:
         return self._results(self._api.post("steps", "play"), is_text=True)
 
     def _results(self, outcome: dict[str, Any], *, is_text: bool) -> list[dict[str, Any]]:
-        origin = Origin(_source.location(), is_text)
+        origin = Origin(_source.location(), is_text, RunningTest.current)
         for fault in self._api.get("faults"):
             self._origins.setdefault(fault["id"], origin)
         rows: list[dict[str, Any]] = outcome["steps"]
@@ -49,14 +50,17 @@ class Session:
     def end(self, *path: str) -> None:
         """Ends the session with this request. Raises ExpectationError if a fault never fired."""
         ended = self._api.post(*path)
-        if ended["held"]:
-            return
-        raise ExpectationError("\n".join(map(self._describe, ended["failures"])))
+        if failures := [failure for failure in ended["failures"] if self._must_fire(failure)]:
+            raise ExpectationError("\n".join(map(self._describe, failures)))
 
     def reset(self) -> None:
         """Resets the cluster, which then reuses the IDs of faults."""
         self._api.post("reset")
         self._origins.clear()
+
+    def _must_fire(self, failure: dict[str, Any]) -> bool:
+        origin = self._origins.get(failure.get("fault_id", -1))
+        return not (origin and origin.test and origin.test.was_interrupted)
 
     def _describe(self, failure: dict[str, Any]) -> str:
         """Describes a failure, with the line of the test that injected its fault."""

@@ -12,7 +12,7 @@ import contextlib
 import functools
 import os
 import sys
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -21,6 +21,7 @@ import pytest
 import klamm._explore as _explore
 import klamm._report as _report
 from klamm._errors import KlammError
+from klamm._running_test import RunningTest
 
 if TYPE_CHECKING:
     from pluggy import Result
@@ -90,15 +91,20 @@ def klamm_session(klamm_session_options: dict[str, Any]) -> Iterator[Cluster]:
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, None]:
     """Records which fixture started a cluster, to find the tests that use it."""
-    before = set(_report.active_clusters)
+    before, test = set(_report.active_clusters), RunningTest.current
+    if fixturedef.scope != "function":
+        RunningTest.current = None
     yield
+    RunningTest.current = test
     for cluster in _report.active_clusters.keys() - before:
-        _report.active_clusters[cluster] = fixturedef.argname
+        # This fixture may have looked up the one that started the cluster.
+        _report.active_clusters[cluster] = _report.active_clusters[cluster] or fixturedef.argname
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup() -> None:
     """Clears the findings of earlier tests on the shared clusters."""
+    RunningTest.current = RunningTest()
     for cluster in _shared_clusters():
         # A proxy has no findings, and a cluster that has died fails the tests that use it.
         with contextlib.suppress(KlammError):
@@ -108,16 +114,24 @@ def pytest_runtest_setup() -> None:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Fails a test whose fault never fired. This runs after the test, unless that raised."""
-    cluster: Cluster | None = getattr(item, "funcargs", {}).get("klamm")
-    if cluster is not None and cluster.started:
-        cluster.end()
-    for shared in _shared_clusters():
-        shared.end()
+    argument = getattr(item, "funcargs", {}).get("klamm")
+    for cluster, fixture in list(_report.active_clusters.items()):
+        is_of_test = cluster is argument or (fixture == "klamm" and fixture in _fixtures(item))
+        # Nothing else checks a cluster that the test has started and left running.
+        is_left_running = not fixture and _has_fault_of_current_test(cluster)
+        if is_of_test or is_left_running or cluster._shared:
+            cluster.end()
+
+
+def _has_fault_of_current_test(cluster: Cluster) -> bool:
+    return any(origin.test is RunningTest.current for origin in cluster._api.fault_origins.values())
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_teardown(item: pytest.Item) -> None:
     """Restores the shared clusters first, so that the test's fixtures can close their clients."""
+    if test := RunningTest.current:
+        test.was_interrupted = not test.has_passed
     for cluster in _shared_clusters():
         try:
             # A test that failed has not been checked for unfired faults, and need not be.
@@ -148,6 +162,8 @@ def pytest_runtest_makereport(
     if outcome.excinfo is not None:
         return
     report = outcome.get_result()
+    if test := RunningTest.current:
+        test.has_passed = report.passed
     if report.failed and call.excinfo is not None:
         for cluster in _clusters(item):
             message = cluster._report(item.nodeid, call.excinfo.exconly(), call.excinfo.value)
@@ -175,9 +191,14 @@ def _add_to_failure(report: pytest.TestReport, text: str) -> bool:
 
 def _clusters(item: pytest.Item) -> list[Cluster]:
     """Returns the running clusters that a test uses."""
-    fixtures = getattr(item, "fixturenames", ())
+    fixtures = _fixtures(item)
     used = _report.active_clusters.items()
     return [cluster for cluster, fixture in used if not fixture or fixture in fixtures]
+
+
+def _fixtures(item: pytest.Item) -> Sequence[str]:
+    """Returns the names of a test's fixtures. Only its request has those of `getfixturevalue`."""
+    return getattr(getattr(item, "_request", None) or item, "fixturenames", ())
 
 
 def _state(cluster: Cluster) -> str:

@@ -82,6 +82,9 @@ func Explore(t testing.TB, exploration Exploration, test func(t testing.TB, clus
 		test(t, Start(t, exploration.Options...))
 		return
 	}
+	if exploration.Baseline != "" {
+		newCacheInputs(exploration.Baseline).declare()
+	}
 	arguments := append(exploration.arguments(), "--name="+uniqueName(fullName(t)))
 	isFirst := true
 	result, err := explore(arguments, func(directory string) runResponse {

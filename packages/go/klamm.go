@@ -34,7 +34,7 @@ type Cluster struct {
 }
 
 // Start starts a cluster that runs until the test ends. A fault that never fired fails the test at the end,
-// unless it was marked with MayNotFire.
+// unless it was marked with MayNotFire or the test was skipped.
 func Start(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
 	return startCluster(t, options)
@@ -62,9 +62,9 @@ func startCluster(t testing.TB, options []Option, environment ...string) *Cluste
 		t.Helper()
 		defer process.stop()
 		// Report only the first failure.
-		if t.Failed() {
+		if test.hasFailed() {
 			process.report(t, cmp.Or(test.failure, unknownFailure), test.source)
-		} else if err := end(process); err != nil {
+		} else if err := end(process); err != nil && !t.Skipped() {
 			t.Error(err)
 			process.report(t, err.Error(), "")
 		}
@@ -85,6 +85,8 @@ func (c *Cluster) checkVersion() {
 
 // BootstrapServers returns the comma-separated broker addresses, for bootstrap.servers.
 func (c *Cluster) BootstrapServers() string {
+	// The cluster may have been started in TestMain.
+	c.api.process.inputs.declare()
 	return c.api.process.ready.Bootstrap
 }
 

@@ -39,7 +39,9 @@ type klammProcess struct {
 	// origins maps the ID of each fault to its origin.
 	origins sync.Map
 	sharing sharing
-	ready   struct {
+	// inputs are the binary and the files that it has read.
+	inputs cacheInputs
+	ready  struct {
 		Bootstrap string   `json:"bootstrap"`
 		HTTP      string   `json:"http"`
 		PID       int      `json:"pid"`
@@ -56,6 +58,8 @@ type klammProcess struct {
 		ClientFiles map[string]string `json:"client_files"`
 		// Warnings lists the problems that did not prevent the start, such as ignored settings.
 		Warnings []string `json:"warnings"`
+		// ReferencedFiles lists the files that a compose file or a server property refers to.
+		ReferencedFiles []string `json:"referenced_files"`
 	}
 }
 
@@ -121,6 +125,9 @@ func start(path string, arguments, environment []string) (*klammProcess, error) 
 	if err != nil {
 		return nil, err
 	}
+	// A test can also expect that the start fails.
+	inputs := newCacheInputs(append(inputFiles(arguments), path)...)
+	inputs.declare()
 	all := append(arguments, "--json", "--http=0", "--exit-with-parent")
 	process := &klammProcess{command: exec.Command(path, all...), ended: make(chan struct{}), reports: slices.Contains(arguments, reportFlag) && reportsEnabled()}
 	process.timeout = timeout
@@ -154,6 +161,8 @@ func start(path string, arguments, environment []string) (*klammProcess, error) 
 			process.stop()
 			return nil, failed("expected klamm's startup message, but got %q", text)
 		}
+		process.inputs = append(inputs, newCacheInputs(process.ready.ReferencedFiles...)...)
+		process.inputs.declare()
 		return process, nil
 	case <-time.After(startTimeout):
 		process.stop()

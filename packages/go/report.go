@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -58,6 +59,28 @@ func (f *failing) Fatal(args ...any) {
 	f.Helper()
 	f.failure, f.source = fmt.Sprint(args...), callerSource()
 	f.TB.Fatal(args...)
+}
+
+// hasFailed reports whether the test has failed or is panicking. Call it in a cleanup, which runs before the
+// testing package marks a panicking test as failed.
+func (f *failing) hasFailed() bool {
+	return f.Failed() || isPanicking()
+}
+
+// isPanicking reports whether the caller runs in a deferred call of a panic that has not been recovered.
+func isPanicking() bool {
+	callers := make([]uintptr, 64)
+	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
+	for {
+		frame, more := frames.Next()
+		// A test that recovers and then calls t.Skip has both frames, and Goexit is the inner one.
+		if frame.Function == "runtime.Goexit" || !more {
+			return false
+		}
+		if frame.Function == "runtime.gopanic" {
+			return true
+		}
+	}
 }
 
 // report logs the findings, writes an HTML report of the cluster's history, and logs its path.

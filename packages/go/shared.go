@@ -14,6 +14,8 @@ type sharing struct {
 	mutex sync.Mutex
 	// tests is the number of tests that are running.
 	tests int
+	// hasPassed is true if a test has passed since the faults were last checked.
+	hasPassed bool
 	// logged is the latest line of klamm's log that a test has shown.
 	logged string
 	// isClosed is true after [Cluster.Close].
@@ -51,6 +53,8 @@ func Shared(t testing.TB, options ...Option) *Cluster {
 func (c *Cluster) For(t testing.TB) *Cluster {
 	t.Helper()
 	process, test := c.api.process, &failing{TB: t}
+	// The cluster may have been started in TestMain.
+	process.inputs.declare()
 	state := &process.sharing
 	state.mutex.Lock()
 	defer state.mutex.Unlock()
@@ -67,15 +71,18 @@ func (c *Cluster) For(t testing.TB) *Cluster {
 		if state.isClosed {
 			return
 		}
-		hasFailed := t.Failed()
+		hasFailed := test.hasFailed()
+		state.hasPassed = state.hasPassed || !hasFailed && !t.Skipped()
 		if hasFailed {
 			process.report(t, cmp.Or(test.failure, unknownFailure), test.source)
 		}
 		if state.tests > 0 {
 			return
 		}
-		// Report only the first failure.
-		if err := end(process); err != nil && !hasFailed {
+		// Report only the first failure. A skipped test fails only for a test that has passed alongside it.
+		mustFire := state.hasPassed && !hasFailed
+		state.hasPassed = false
+		if err := end(process); err != nil && mustFire {
 			t.Error(err)
 			process.report(t, err.Error(), "")
 		}

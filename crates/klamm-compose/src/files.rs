@@ -5,6 +5,8 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
+use crate::consulted::consult;
+
 /// The limit of Linux for the symbolic links in one path.
 const MAX_LINKS: usize = 40;
 
@@ -21,7 +23,8 @@ pub(crate) fn read_up_to(path: &Path, mib: u64, remedy: &str) -> Result<Vec<u8>,
 /// Like [`read_up_to`], but the error is only the reason.
 fn read_bytes(path: &Path, mib: u64, remedy: &str) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
-    let result = File::open(path).and_then(|file| file.take((mib << 20) + 1).read_to_end(&mut bytes));
+    let result =
+        File::open(consult(path)).and_then(|file| file.take((mib << 20) + 1).read_to_end(&mut bytes));
     let reason = match result {
         Ok(length) if length as u64 <= mib << 20 => return Ok(bytes),
         Ok(_) => format!("larger than {mib} MiB; {remedy}"),
@@ -183,5 +186,8 @@ fn origin(mounts: &[Mount], path: &Path) -> Option<(Source, bool)> {
         Source::Path(source) => Source::Path(source.components().chain(rest.components()).collect()),
         inline => inline.clone(),
     };
+    if let Source::Path(host) = &source {
+        consult(host);
+    }
     Some((source, !rest.as_os_str().is_empty()))
 }

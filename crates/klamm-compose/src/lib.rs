@@ -8,6 +8,7 @@
 mod bitnami;
 mod cluster;
 mod command;
+mod consulted;
 mod container;
 mod debezium;
 mod env_file;
@@ -38,6 +39,7 @@ use std::path::{Path, PathBuf};
 use klamm_sorted::SortedMap;
 
 pub use cluster::{Cluster, Topology};
+pub use consulted::consulted_paths;
 pub use container::{Container, ContainerListener};
 pub use listeners::Listener;
 pub use schema_registry::SchemaRegistry;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use klamm_sorted::SortedMap;
 
+use crate::consulted::consult;
 use crate::files::{self, Mount, Source};
 use crate::interpolation::Interpolator;
 use crate::service::{Service, ServiceReader, services};
@@ -69,8 +70,9 @@ impl Project {
     fn find_files(&mut self, paths: &[PathBuf], shell: &StringMap) -> Result<Vec<PathBuf>, String> {
         let [path] = paths else { return Ok(paths.to_vec()) };
         let directory = if path.is_dir() { path } else { parent(path) };
-        let find =
-            |names: [&str; 4]| names.iter().map(|name| directory.join(name)).find(|file| file.is_file());
+        let find = |names: [&str; 4]| {
+            names.iter().map(|name| directory.join(name)).find(|file| consult(file).is_file())
+        };
         if path.is_dir()
             && let variables = variables(shell, directory, &[])?.variables
             && let Some(list) = variables.get("COMPOSE_FILE").filter(|list| !list.is_empty())
@@ -246,7 +248,7 @@ fn parent(file: &Path) -> &Path {
 /// Returns `outer`, with the further variables of `env_files`, or else of the directory's `.env`.
 fn variables(outer: &StringMap, directory: &Path, env_files: &[PathBuf]) -> Result<Interpolator, String> {
     let (mut interpolator, mut variables) = (Interpolator::new(outer.clone()), StringMap::new());
-    let default = Some(directory.join(".env")).filter(|file| env_files.is_empty() && file.is_file());
+    let default = Some(directory.join(".env")).filter(|file| env_files.is_empty() && consult(file).is_file());
     for file in env_files.iter().chain(&default) {
         env_file::read(file, &mut interpolator, &mut variables)?;
     }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::command::Command;
+use crate::consulted::consult;
 use crate::files::{self, Mount, Source};
 use crate::interpolation::Interpolator;
 use crate::ports::PortMapping;
@@ -74,7 +75,7 @@ impl Service {
     pub(crate) fn read_env_files(&mut self, interpolator: &mut Interpolator) {
         interpolator.unset.clear();
         for (path, is_required) in std::mem::take(&mut self.env_files) {
-            if is_required || path.exists() {
+            if is_required || consult(&path).exists() {
                 let mut variables = self.environment();
                 let result = env_file::read(&path, interpolator, &mut variables);
                 self.file_variables.extend(variables);

@@ -5,7 +5,9 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::time::Instant;
 
+use klamm_compose::consulted_paths;
 use klamm_server::{SecurityProtocol, Server};
+use klamm_sorted::SortedMap;
 
 use super::clients::ClientConfigs;
 use super::compose::ContainerConfig;
@@ -20,6 +22,8 @@ pub(crate) struct Banner<'a> {
     pub(crate) scenario_server: Option<SocketAddr>,
     /// The address of the HTTP control API.
     pub(crate) api: Option<SocketAddr>,
+    /// The server properties of every node.
+    pub(super) config: &'a SortedMap<String, String>,
 }
 
 impl Banner<'_> {
@@ -65,7 +69,25 @@ impl Banner<'_> {
         if let Some(api) = self.api {
             line["http"] = format!("http://{api}").into();
         }
+        let referenced_files = self.referenced_files();
+        if !referenced_files.is_empty() {
+            line["referenced_files"] = referenced_files.into();
+        }
         Ok(line)
+    }
+
+    /// Returns the paths that the compose file and the server properties refer to.
+    fn referenced_files(&self) -> Vec<String> {
+        let mut files = Vec::from_iter(consulted_paths().iter().map(|path| path.display().to_string()));
+        for (key, value) in self.config {
+            if key.ends_with("store.location") && !value.is_empty() {
+                files.push(value.clone());
+            } else if key.ends_with("jwks.endpoint.url") {
+                let path = value.strip_prefix("file://").or_else(|| value.strip_prefix("file:"));
+                files.extend(path.map(str::to_owned));
+            }
+        }
+        files
     }
 
     /// Returns the URL of the web UI, if it is served.

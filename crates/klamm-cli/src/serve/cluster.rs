@@ -86,6 +86,7 @@ impl Cluster {
             containers: containers.as_ref(),
             scenario_server,
             api,
+            config: &settings.config,
         };
         let announced = announce(&banner, &warnings.finish())?;
         let owner = match (control, http) {

@@ -74,10 +74,7 @@ public final class KlammExtension
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    if (annotation(context).map(it -> it.shared() || it.session()).orElse(false) && !isSpringTest(context)) {
-      Klamm klamm = joinSession(context).orElseGet(() -> ownCluster(context));
-      System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
-    }
+    publishSharedCluster(context);
   }
 
   @Override
@@ -121,7 +118,7 @@ public final class KlammExtension
           "@KlammTest(explore = true) needs a cluster for each test; explore a shared cluster or a Spring test"
               + " with -Dklamm.explore=true");
     }
-    Store store = context.getStore(NAMESPACE);
+    Store store = clusterStore(context);
     Klamm own = ownCluster(context);
     Consumer<KlammOptions> options = options(test, UnaryOperator.identity());
     List<String> arguments = new ArrayList<>(new ExploreOptions(context::getConfigurationParameter).of(test));
@@ -135,42 +132,68 @@ public final class KlammExtension
 
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
-    Store store = context.getStore(NAMESPACE);
-    TestRun run = store.get(TestRun.class, TestRun.class);
-    Klamm klamm = store.get(Klamm.class, Klamm.class);
+    TestRun run = context.getStore(NAMESPACE).get(TestRun.class, TestRun.class);
     if (run != null) {
       throw run.diagnose(failure);
     }
-    throw klamm == null ? failure : klamm.diagnose(failure);
+    List<Klamm> clusters = startedClusters(context);
+    throw clusters.isEmpty() ? failure : clusters.get(0).diagnose(failure);
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    Store store = context.getStore(NAMESPACE);
-    TestRun run = store.remove(TestRun.class, TestRun.class);
-    Klamm own = store.remove(Klamm.class, Klamm.class);
-    Klamm shared = store.get(Klamm.class, Klamm.class);
-    if (run != null) {
-      run.finish(name(context), failure(context));
-    } else if (own != null) {
-      close(own, context);
-    } else if (shared != null) {
-      end(shared, context);
+    TestRun run = context.getStore(NAMESPACE).remove(TestRun.class, TestRun.class);
+    Klamm own = clusterStore(context).remove(Klamm.class, Klamm.class);
+    try {
+      if (run != null) {
+        run.finish(name(context), failure(context));
+      } else if (own != null) {
+        close(own, context);
+      }
+    } finally {
+      // A test with its own cluster can still reach those of the enclosing classes through fields.
+      startedClusters(context).forEach(shared -> end(shared, context));
     }
   }
 
   @Override
   public void afterAll(ExtensionContext context) {
-    Store store = context.getStore(NAMESPACE);
-    UsedClusters used = store.remove(UsedClusters.class, UsedClusters.class);
+    UsedClusters used = context.getStore(NAMESPACE).remove(UsedClusters.class, UsedClusters.class);
     if (used != null) {
       used.clusters().forEach(TestRun::finishClass);
     }
-    Klamm shared = store.remove(Klamm.class, Klamm.class);
+    Klamm shared = clusterStore(context).remove(Klamm.class, Klamm.class);
     if (shared != null) {
       System.getProperties().remove(BROKERS_PROPERTY, shared.bootstrapServers());
+    }
+    // The remaining tests of an enclosing class use its cluster again.
+    context.getParent().ifPresent(KlammExtension::publishSharedCluster);
+    if (shared != null) {
       close(shared, context);
     }
+  }
+
+  /** Starts the cluster that the tests of a class share, if any, and publishes its address. */
+  private static void publishSharedCluster(ExtensionContext context) {
+    boolean isShared =
+        annotated(context).flatMap(KlammExtension::annotation).filter(it -> it.shared() || it.session()).isPresent();
+    if (isShared && !isSpringTest(context)) {
+      Klamm klamm = joinSession(context).orElseGet(() -> ownCluster(context));
+      System.setProperty(BROKERS_PROPERTY, klamm.bootstrapServers());
+    }
+  }
+
+  /** Returns the store for the cluster of a test or class. It does not inherit the cluster of a parent. */
+  private static Store clusterStore(ExtensionContext context) {
+    return context.getStore(Namespace.create(KlammExtension.class, context.getUniqueId()));
+  }
+
+  /** Returns the clusters of a test and of the classes that enclose it, starting with the innermost. */
+  private static List<Klamm> startedClusters(ExtensionContext context) {
+    List<Klamm> clusters = new ArrayList<>();
+    Optional.ofNullable(clusterStore(context).get(Klamm.class, Klamm.class)).ifPresent(clusters::add);
+    context.getParent().ifPresent(parent -> clusters.addAll(startedClusters(parent)));
+    return clusters;
   }
 
   /** Returns the cluster of a test or a class that is not managed by Spring, starting it if needed. */
@@ -183,7 +206,7 @@ public final class KlammExtension
           "a per-test cluster is not available in a constructor or a @BeforeAll method;"
               + " use @KlammTest(shared = true) to share one cluster in the class");
     }
-    Store store = (shared ? annotated.get() : context).getStore(NAMESPACE);
+    Store store = clusterStore(shared ? annotated.get() : context);
     // Tests of one class may run in parallel and share a cluster.
     synchronized (KlammExtension.class) {
       Klamm klamm = store.get(Klamm.class, Klamm.class);

@@ -12,14 +12,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Provides a cluster to tests through a parameter of type {@link Klamm}. Annotate a class, or a
  * single method, which then needs no {@code @Test}. Each test gets its own cluster unless {@link
- * #shared()} is true.
+ * #shared()} is true. The annotation of a method or a nested class replaces that of the enclosing
+ * class.
  *
  * <p>A fault that never fired fails the test at the end, unless it was marked with {@code
  * mayNotFire()}.
  *
  * <p>On a Spring test class, such as one with {@code @SpringBootTest}, the cluster is a bean with
- * the lifetime of the application context, and {@code spring.kafka.bootstrap-servers} is set to its
- * address. Topics and server properties may then contain placeholders such as
+ * the lifetime of the application context, and all bootstrap servers under {@code spring.kafka} are
+ * its address. Topics and server properties may then contain placeholders such as
  * <code>${orders.topic}</code>. After each test, nodes that it stopped or paused run again, and so
  * does the clock. An annotation on a method of such a class adds its topics to the same cluster.
  */

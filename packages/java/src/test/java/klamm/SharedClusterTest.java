@@ -10,6 +10,10 @@ import java.util.Set;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -51,6 +55,83 @@ class SharedClusterTest {
     assertTrue(failures.size() == 1 && failures.get(0).contains("never fired"), failures.toString());
     assertEquals(4, summary.getTestsSucceededCount());
     assertEquals(List.of(true), USED.stream().map(Klamm::isStopped).toList());
+  }
+
+  @KlammTest(shared = true, brokers = 1)
+  static class Outer {
+    private static Klamm ofClass;
+
+    @BeforeAll
+    static void keep(Klamm klamm) {
+      ofClass = klamm;
+    }
+
+    @AfterAll
+    static void publishesItsOwnAddressAgain() {
+      assertEquals(ofClass.bootstrapServers(), System.getProperty("spring.embedded.kafka.brokers"));
+    }
+
+    static void assertBrokers(int expected, Klamm klamm) {
+      assertEquals(expected, klamm.bootstrapServers().split(",", -1).length);
+    }
+
+    @KlammTest(brokers = 2)
+    void method(Klamm klamm) {
+      assertBrokers(2, klamm);
+    }
+
+    @KlammTest(brokers = 2)
+    void leavesUnfiredFaultInOuterCluster(Klamm klamm) {
+      ofClass.on("Produce").drop();
+    }
+
+    @Test
+    void abortsWithUnfiredFault(Klamm klamm) {
+      klamm.on("Produce").drop();
+      Assumptions.abort("on purpose");
+    }
+
+    @Nested
+    class Plain {
+      @Test
+      void test(Klamm klamm) {
+        assertEquals(ofClass, klamm);
+      }
+    }
+
+    @Nested
+    @KlammTest(brokers = 2)
+    class PerTest {
+      @Test
+      void test(Klamm klamm) {
+        assertBrokers(2, klamm);
+      }
+
+      @Test
+      void abortsWithUnfiredFault(Klamm klamm) {
+        klamm.on("Produce").drop();
+        Assumptions.abort("on purpose");
+      }
+    }
+
+    @Nested
+    @KlammTest(shared = true, brokers = 2)
+    class Shared {
+      @Test
+      void test(Klamm klamm) {
+        assertBrokers(2, klamm);
+        assertEquals(klamm.bootstrapServers(), System.getProperty("spring.embedded.kafka.brokers"));
+      }
+    }
+  }
+
+  @Test
+  void innerAnnotationGetsItsOwnCluster() {
+    TestExecutionSummary summary = run(Outer.class);
+    List<String> failed = summary.getFailures().stream().map(it -> it.getTestIdentifier().getDisplayName()).toList();
+    assertEquals(List.of("leavesUnfiredFaultInOuterCluster(Klamm)"), failed);
+    assertEquals(4, summary.getTestsSucceededCount());
+    assertEquals(2, summary.getTestsAbortedCount());
   }
 
   static class Repeated {

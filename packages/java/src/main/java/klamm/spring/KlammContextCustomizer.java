@@ -11,7 +11,6 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.MapPropertySource;
 import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.MergedContextConfiguration;
 
@@ -22,10 +21,8 @@ import org.springframework.test.context.MergedContextConfiguration;
  * @param test the cluster's configuration
  */
 record KlammContextCustomizer(KlammTest test) implements ContextCustomizer {
-  /**
-   * The property that Spring Boot reads, and the one that {@code @EmbeddedKafka} tests refer to.
-   */
-  private static final String[] PROPERTIES = {"spring.kafka.bootstrap-servers", "spring.embedded.kafka.brokers"};
+  /** The property that {@code @EmbeddedKafka} tests refer to. */
+  private static final String BROKERS = "spring.embedded.kafka.brokers";
 
   @Override
   public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration mergedConfig) {
@@ -52,16 +49,17 @@ record KlammContextCustomizer(KlammTest test) implements ContextCustomizer {
     Klamm klamm = Klamm.start(KlammExtension.options(test, context.getEnvironment()::resolvePlaceholders));
     context.getBeanFactory().registerSingleton("klamm", klamm);
     String address = klamm.bootstrapServers();
-    System.setProperty(PROPERTIES[1], address);
+    System.setProperty(BROKERS, address);
     // Each test has already checked for unfired faults, so the context only stops the cluster.
     ((DefaultSingletonBeanRegistry) context.getBeanFactory())
         .registerDisposableBean(
             "klamm",
             () -> {
-              System.getProperties().remove(PROPERTIES[1], address);
+              System.getProperties().remove(BROKERS, address);
               klamm.stop();
             });
-    Map<String, Object> properties = new HashMap<>(Map.of(PROPERTIES[0], address, PROPERTIES[1], address));
+    Map<String, Object> properties =
+        new HashMap<>(Map.of(ClusterPropertySource.BOOTSTRAP_SERVERS, address, BROKERS, address));
     if (!klamm.users().isEmpty()) {
       // Spring's clients authenticate as the first user unless they override these properties.
       Map<String, Object> config = klamm.clientConfig(klamm.users().get(0));
@@ -69,12 +67,12 @@ record KlammContextCustomizer(KlammTest test) implements ContextCustomizer {
       config.forEach((name, value) -> properties.put("spring.kafka.properties." + name, value));
     }
     if (klamm.hasSchemaRegistry()) {
-      properties.put("spring.kafka.properties.schema.registry.url", klamm.schemaRegistryUrl());
+      properties.put(ClusterPropertySource.SCHEMA_REGISTRY_URL, klamm.schemaRegistryUrl());
       if (test.users().length > 0) {
         properties.put("spring.kafka.properties.basic.auth.credentials.source", "USER_INFO");
         properties.put("spring.kafka.properties.basic.auth.user.info", test.users()[0]);
       }
     }
-    context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("klamm", properties));
+    ClusterPropertySource.install(context, properties);
   }
 }

@@ -24,6 +24,8 @@ export interface Origin {
   call: Error;
   /** Whether the test gave the step as scenario text. */
   isText: boolean;
+  /** Returns whether the test has been skipped or has failed since. */
+  isInterrupted: () => boolean;
 }
 
 /** The control API of a cluster. */

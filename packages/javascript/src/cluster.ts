@@ -23,7 +23,7 @@ import { KlammProcess } from "./process.js";
 import { Recipes } from "./recipes.js";
 import { type RecordsOptions, readRecords, waitForRecords } from "./records.js";
 import { saveReport } from "./report.js";
-import { type TestContext, testOf } from "./runner.js";
+import { failAlongside, type TestContext, testOf, watchInterruption } from "./runner.js";
 import { SchemaRegistryRequests } from "./schema-registry.js";
 import { endSession, playSteps, runSteps } from "./session.js";
 import { EXPLORE_DIR, type RunSettings, type Settings, settingsOf } from "./settings.js";
@@ -39,11 +39,13 @@ import {
   type TraceEvent,
 } from "./state.js";
 import { StepRunner } from "./steps.js";
+import { checkAtEnd } from "./unclosed.js";
 import { poll, type Truthy } from "./wait.js";
 
 /** A Kafka-compatible cluster for a test. It stops at the latest when this process exits. */
 export class Cluster extends Recipes implements AsyncDisposable {
   #api: Api | undefined;
+  #cancelFinalCheck: (() => void) | undefined;
 
   private constructor(
     private readonly serve: KlammProcess,
@@ -58,6 +60,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
    *
    * @param settings the cluster's configuration
    * @param test the test whose end closes the cluster; without it, use `await using` or `close()`.
+   *     A cluster that is left running is checked for unfired faults at the end of the test file.
    *     node:test runs `after` hooks in registration order, so register the hooks that close clients
    *     first
    */
@@ -77,8 +80,18 @@ export class Cluster extends Recipes implements AsyncDisposable {
     }
     const end = () => cluster.close(test);
     if (test?.onTestFinished) test.onTestFinished(end);
-    else test?.after?.(end);
+    else if (test?.after) test.after(end);
+    else cluster.#cancelFinalCheck = checkAtEnd(() => cluster.#endUnclosed());
     return cluster;
+  }
+
+  async #endUnclosed(): Promise<void> {
+    try {
+      await this.end();
+    } catch (error) {
+      const hasNothingToCheck = error instanceof ClusterDeadError && this.api.faultOrigins.size === 0;
+      if (!hasNothingToCheck) throw error;
+    }
   }
 
   /**
@@ -94,6 +107,8 @@ export class Cluster extends Recipes implements AsyncDisposable {
     const message = await endSession(this.api);
     // Report only the first failure.
     if (message === undefined || failure !== undefined) return;
+    const isSkipped = watchInterruption(test)();
+    if (isSkipped) return;
     const unfired = new ExpectationError(message);
     await this.report(name, unfired);
     throw unfired;
@@ -136,6 +151,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
   /** Calls `end`, then stops the cluster, even if `end` throws. */
   async close(test?: TestContext): Promise<void> {
     if (this.#api === undefined) return;
+    this.#cancelFinalCheck?.();
     try {
       await this.end(test);
     } finally {
@@ -193,7 +209,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+    return this.close().catch(failAlongside);
   }
 
   private get api(): Api {

@@ -1,5 +1,6 @@
-// Gets the current test's name and failure from the test runner.
+// Gets the current test's name and outcome from the test runner.
 
+import { createHook } from "node:async_hooks";
 import { relative } from "node:path";
 
 /** A test runner's context: node:test provides `after`, and Vitest provides `onTestFinished`. */
@@ -26,29 +27,120 @@ interface OfNode extends TestContext {
   error?: Error | null;
 }
 
-interface OfVitest {
-  task: {
-    name: string;
-    fullName?: string;
-    result?: { state: string; errors?: { name: string; message: string }[] };
-  };
+/** The object behind a context of node:test. Only it shows whether the test was skipped. */
+interface NodeTest {
+  skipped?: boolean;
+  error?: unknown;
+}
+
+interface VitestTask {
+  type: string;
+  name: string;
+  fullName?: string;
+  file: object;
+  concurrent?: boolean;
+  context: Required<Pick<TestContext, "onTestFinished">>;
+  result?: { state: string; pending?: boolean; retryCount?: number; errors?: { name: string; message: string }[] };
 }
 
 /** Jest's internal state, which has been stable since jest-circus was introduced. */
-interface OfJest {
-  currentlyRunningTest?: { errors: unknown[] } | null;
+interface JestState {
+  hasStarted?: boolean;
+  unhandledErrors?: unknown[];
+  currentlyRunningTest?: { errors: unknown[]; concurrent?: boolean; invocations: number } | null;
 }
 
-/** Returns the test that a context belongs to. Jest has no context, so its current test is used. */
+/** Returns the state of Jest, which is empty under another runner. */
+export function jestState(): JestState {
+  return global("JEST_STATE_SYMBOL") as JestState;
+}
+
+/** Returns the test, suite or file that Vitest is running. */
+export function vitestTask(): VitestTask | undefined {
+  return Reflect.get(globalThis, "__vitest_worker__")?.current;
+}
+
+/** Returns a context's test, or else the current one. Concurrent tests cannot be told apart. */
+function vitestTest(context?: TestContext): VitestTask | undefined {
+  if (context && "task" in context) return context.task as VitestTask;
+  const task = vitestTask();
+  return task?.type === "test" && !task.concurrent ? task : undefined;
+}
+
+/** Returns a context's test, or else the current one. node:test passes it to each hook that is added. */
+function nodeTest(context?: TestContext): NodeTest | undefined {
+  const isLoaded = Reflect.get(process, "moduleLoadList")?.includes("NativeModule test");
+  if (!isLoaded || vitestTask() || jestState().hasStarted) return undefined;
+  const owner = context ?? (require("node:test") as TestContext);
+  let hook: { parentTest?: NodeTest } | undefined;
+  const observer = createHook({
+    init(_id, type, _trigger, resource) {
+      if (type === "Test") hook = resource;
+    },
+  }).enable();
+  try {
+    owner.after?.(async () => {});
+  } finally {
+    observer.disable();
+  }
+  return hook?.parentTest;
+}
+
+/**
+ * Returns a function that reports whether a test has been skipped or has failed by then, so that its
+ * faults need not fire.
+ *
+ * @param context the test's context; defaults to the current test
+ */
+export function watchInterruption(context?: TestContext): () => boolean {
+  const task = vitestTest(context);
+  if (task) {
+    const retryCount = task.result?.retryCount;
+    return () => {
+      const isRetried = task.result?.retryCount !== retryCount;
+      const isSkipped = task.result?.state === "skip" || task.result?.pending === true;
+      return isRetried || isSkipped || task.result?.state === "fail";
+    };
+  }
+  const jestTest = jestState().currentlyRunningTest;
+  if (jestTest && !jestTest.concurrent) {
+    const { invocations } = jestTest;
+    return () => jestTest.invocations !== invocations || jestTest.errors.length > 0;
+  }
+  const test = nodeTest(context);
+  return () => Boolean(test?.skipped || test?.error);
+}
+
+/**
+ * Fails the current test without replacing an error that it is throwing. Jest and Vitest do not print
+ * the errors inside a `SuppressedError`. Under other runners, this throws the error.
+ */
+export function failAlongside(error: unknown): void {
+  const task = vitestTest();
+  const jestTest = jestState().currentlyRunningTest;
+  if (task?.result?.state === "run") {
+    const isInterrupted = watchInterruption();
+    task.context.onTestFinished(async () => {
+      if (!isInterrupted()) throw error;
+    });
+  } else if (jestTest && !jestTest.concurrent) {
+    jestTest.errors.push(error);
+  } else {
+    throw error;
+  }
+}
+
+/** Returns the test that a context belongs to. Without one, Jest's or Vitest's current test is used. */
 export function testOf(context?: TestContext): Test {
-  if (context && "task" in context) {
-    const { fullName, name, result } = (context as OfVitest).task;
+  const task = vitestTest(context);
+  if (task) {
+    const { fullName, name, result } = task;
     const failure = result?.state === "fail" ? result.errors?.at(-1) : undefined;
     return { name: fullName ?? name, failure: failure && `${failure.name}: ${failure.message}`, shown: failure };
   }
   const { state } = global("$$jest-matchers-object") as { state?: { currentTestName?: string; testPath?: string } };
   if (state?.testPath) {
-    const [failure] = (global("JEST_STATE_SYMBOL") as OfJest).currentlyRunningTest?.errors ?? [];
+    const [failure] = jestState().currentlyRunningTest?.errors ?? [];
     // Jest pairs each error with the location of the test's declaration.
     const error = Array.isArray(failure) ? (failure[0] ?? failure[1]) : failure;
     return { name: named(state.testPath, state.currentTestName), failure: error };

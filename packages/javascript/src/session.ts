@@ -3,6 +3,7 @@
 import type { Api } from "./api.js";
 import { ExpectationError, type Mistake, RefusedError, type Row } from "./errors.js";
 import type { Line } from "./line.js";
+import { watchInterruption } from "./runner.js";
 import { findSource } from "./source.js";
 
 /** The state of an injected fault. */
@@ -34,7 +35,7 @@ interface Outcome {
 
 /** Runs a fault step, and returns its faults. */
 export async function inject(api: Api, step: string | Line[]): Promise<FaultState[]> {
-  const origin = { call: new Error(), isText: typeof step === "string" };
+  const origin = { call: new Error(), isText: typeof step === "string", isInterrupted: watchInterruption() };
   const faults = await post<FaultState[]>(api, "faults", "step", step);
   for (const { id } of faults) api.faultOrigins.set(id, origin);
   return faults;
@@ -51,7 +52,7 @@ export async function playSteps(api: Api): Promise<Row[]> {
 }
 
 async function results(api: Api, request: Promise<Outcome>, isText: boolean): Promise<Row[]> {
-  const origin = { call: new Error(), isText };
+  const origin = { call: new Error(), isText, isInterrupted: watchInterruption() };
   const outcome = await request;
   for (const { id } of await api.get<FaultState[]>(["faults"])) {
     if (!api.faultOrigins.has(id)) api.faultOrigins.set(id, origin);
@@ -61,10 +62,12 @@ async function results(api: Api, request: Promise<Outcome>, isText: boolean): Pr
   throw new ExpectationError(dedent(message), outcome.steps);
 }
 
-/** Ends the step session. Describes the faults that never fired, if there are any. */
+/** Ends the step session. Describes the faults that never fired, except those of skipped and failed tests. */
 export async function endSession(api: Api): Promise<string | undefined> {
-  const { held, failures } = await api.post<{ held: boolean; failures: Failure[] }>(["steps", "end"]);
-  if (held) return undefined;
+  const ended = await api.post<{ held: boolean; failures: Failure[] }>(["steps", "end"]);
+  if (ended.held) return undefined;
+  const failures = ended.failures.filter(({ faultId }) => !api.faultOrigins.get(faultId ?? -1)?.isInterrupted());
+  if (failures.length === 0) return undefined;
   const described = failures.map(({ what, expected, actual, faultId, fault }) => {
     const origin = api.faultOrigins.get(faultId ?? -1);
     if (origin && !origin.isText) {

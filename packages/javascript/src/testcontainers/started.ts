@@ -2,6 +2,7 @@
 
 import type { Cluster } from "../cluster.js";
 import { KlammError } from "../errors.js";
+import { failAlongside } from "../runner.js";
 import { needsDocker } from "./docker.js";
 
 /** The host that clients connect to. */
@@ -97,7 +98,7 @@ export class StartedKafkaContainer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
+    await this.stop().catch(failAlongside);
   }
 
   commit = needsDocker("commit");

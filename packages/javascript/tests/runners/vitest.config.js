@@ -1,1 +1,1 @@
-export default { test: { include: ["tests/runners/vitest.js", "tests/runners/lost_order.js"] } };
+export default { test: { include: ["tests/{runners,outcomes}/vitest.js", "tests/runners/lost_order.js"] } };

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import klamm.Klamm;
 import klamm.KlammOptions;
@@ -15,8 +16,9 @@ import org.eclipse.microprofile.config.ConfigProvider;
 
 /**
  * Starts a cluster for Quarkus tests, in place of the Kafka dev service. Register it with
- * {@code @QuarkusTestResource}. It sets {@code kafka.bootstrap.servers}, and
- * injects the cluster into the tests' fields of type {@link Klamm}.
+ * {@code @QuarkusTestResource}. It sets {@code kafka.bootstrap.servers}, replaces the bootstrap
+ * servers of channels and Kafka Streams, and injects the cluster into the tests' fields of type
+ * {@link Klamm}.
  *
  * <p>The init arguments are {@code brokers} (default: 1), {@code topics} (comma-separated {@code
  * name[:partitions[:replication]]}), and any Kafka server property. The dev service's {@code port}
@@ -28,6 +30,9 @@ public class KlammTestResource implements QuarkusTestResourceLifecycleManager {
 
   private static final String DEV_SERVICE = "quarkus.kafka.devservices.";
   private static final String TOPIC_PREFIX = DEV_SERVICE + "topic-partitions.";
+  /** The properties that take precedence over {@code kafka.bootstrap.servers}. */
+  private static final Pattern SPECIFIC_BOOTSTRAP_SERVERS =
+      Pattern.compile("(mp\\.messaging|(quarkus\\.)?kafka[.-]streams)\\..*bootstrap[.-]servers");
 
   private Map<String, String> arguments = Map.of();
   private Klamm klamm;
@@ -55,6 +60,11 @@ public class KlammTestResource implements QuarkusTestResourceLifecycleManager {
     // With users, the application authenticates as the first one.
     Map<String, String> config = new HashMap<>();
     klamm.clientConfig().forEach((key, value) -> config.put("kafka." + key, escape(value.toString())));
+    for (String name : ConfigProvider.getConfig().getPropertyNames()) {
+      if (SPECIFIC_BOOTSTRAP_SERVERS.matcher(name).matches()) {
+        config.put(name, klamm.bootstrapServers());
+      }
+    }
     return config;
   }
 

@@ -10,7 +10,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use crate::draft::{Draft, Step};
 use crate::trial::{Repeated, Trials};
 
-/// Its first line tells the parser that the file is not from release 0.6.0 or earlier.
+/// Its first line differs from that of release 0.6.0, whose files the parser upgrades.
 const COMMENT: &str = "// Created by `klamm scenario from`.\n\
     // This repeats what the clients did in a recording. It does not test the application.\n";
 const INFERRED_POLL_TIMEOUT: &str =

@@ -60,7 +60,7 @@ export function vitestTask(): VitestTask | undefined {
   return Reflect.get(globalThis, "__vitest_worker__")?.current;
 }
 
-/** Returns a context's test, or else the current one. Concurrent tests cannot be told apart. */
+/** Returns a context's test, or else the current one. With concurrent tests, that one is unknown. */
 function vitestTest(context?: TestContext): VitestTask | undefined {
   if (context && "task" in context) return context.task as VitestTask;
   const task = vitestTask();

@@ -50,6 +50,8 @@ class Session:
     def end(self, *path: str) -> None:
         """Ends the session with this request. Raises ExpectationError if a fault never fired."""
         ended = self._api.post(*path)
+        if ended["held"]:
+            return
         if failures := [failure for failure in ended["failures"] if self._must_fire(failure)]:
             raise ExpectationError("\n".join(map(self._describe, failures)))
 

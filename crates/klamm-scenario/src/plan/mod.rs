@@ -149,7 +149,7 @@ struct SentRecords {
     records: SortedSet<String>,
     /// For each prefix of `count`, a number below which all names are taken.
     next_numbers: SortedMap<String, usize>,
-    /// The records whose results no step has checked, each with its position in the order of sending.
+    /// The records whose results no step has checked, with their positions in the order of sending.
     unchecked: SortedMap<String, usize>,
     next_position: usize,
 }

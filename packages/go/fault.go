@@ -33,7 +33,7 @@ func (c *Cluster) On(name string) *On {
 	return &On{c.api, line.New("fault", args...)}
 }
 
-// OnClient is like [Cluster.On], but only for requests from clients. Brokers also send some APIs, such as Fetch.
+// OnClient is like [Cluster.On], but only for requests from clients. Brokers also send some APIs, such as ListOffsets.
 func (c *Cluster) OnClient(name string) *On {
 	return c.On(name).From("clients")
 }

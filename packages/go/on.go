@@ -15,7 +15,7 @@ type On struct {
 	line *line.Line
 }
 
-// From: match requests from clients, from nodes or from one node id.
+// From: match requests from clients, nodes, any or one node id (default: clients for Fetch, otherwise any).
 func (o *On) From(value string) *On {
 	return o.put("from", line.Number(value))
 }

@@ -147,7 +147,10 @@ impl Scope {
             Some(RequestOrigin::Node(node)) => line.prop("from", self.node(node)),
             Some(RequestOrigin::Nodes) => line.prop("from", "nodes"),
             _ if consumer.is_some() => line.optional("client", consumer),
-            from => line.optional("from", (from.is_some() || names_client).then_some("clients")),
+            Some(RequestOrigin::Clients) => line.prop("from", "clients"),
+            _ if names_client => line.prop("from", "clients"),
+            None if on.api != Some(ApiKey::Fetch) => line,
+            None | Some(RequestOrigin::Any) => line.prop("from", "any"),
         };
         line = line.optional("to", on.to.map(|node| self.node(node))).optional("topic", on.topic.as_deref());
         with_action(line, spec, *action)

@@ -10,8 +10,6 @@ use klamm_sorted::{SortedMap, SortedSet};
 use crate::draft::{Draft, Step};
 use crate::trial::{Repeated, Trials};
 
-const COMMENT: &str =
-    "// This repeats what the clients did in a recording. It does not test the application.\n";
 const INFERRED_POLL_TIMEOUT: &str =
     "The consumer sent no reason when it left its group. Its poll timeout is inferred from the timing.";
 
@@ -217,7 +215,7 @@ fn names_node(Step { line, .. }: &Step) -> bool {
 fn comments(draft: &Draft, departure: Option<Departure>) -> String {
     let mut notes: SortedSet<&str> = draft.steps.iter().filter_map(|step| step.stands_for).collect();
     notes.extend((departure == Some(Departure::LeftAtPollInterval)).then_some(INFERRED_POLL_TIMEOUT));
-    let mut text = COMMENT.to_owned();
+    let mut text = format!("{}\n", klamm_scenario::FROM_RECORDING_MARKER);
     for note in notes {
         text.extend(["// ", note, "\n"]);
     }

@@ -23,7 +23,7 @@ pub use application::{
 };
 pub use error::{ScenarioError, ScenarioErrors};
 pub use line::{Line, Scenario, Span, Spanned, Value};
-pub use plan::{ApplicationSpec, ClusterSpec};
+pub use plan::{ApplicationSpec, ClusterSpec, FROM_RECORDING_MARKER};
 pub use report::Report;
 #[doc(hidden)]
 pub use run::Progress;

@@ -3441,7 +3441,7 @@ func (l *FaultStep) Step() *line.Line {
 	return l.line
 }
 
-// From: match requests from clients, from nodes or from one node id.
+// From: match requests from clients, nodes, any or one node id (default: clients for Fetch, otherwise any).
 func (l *FaultStep) From(value string) *FaultStep {
 	l.line.Props["from"] = value
 	return l
@@ -3831,6 +3831,12 @@ type CompactStep struct {
 // Step returns the line in the control API's format.
 func (l *CompactStep) Step() *line.Line {
 	return l.line
+}
+
+// MayNotFire: do not fail if there is nothing to compact (default: false in a test, true in a scenario file).
+func (l *CompactStep) MayNotFire(value bool) *CompactStep {
+	l.line.Props["may-not-fire"] = value
+	return l
 }
 
 // MoveCoordinator: Makes the controller immediately move a group's coordinator to another broker.

@@ -290,7 +290,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
     return new Requests(this.faults, api);
   }
 
-  /** Like `on`, but only for requests from clients. Brokers also send some APIs, such as Fetch. */
+  /** Like `on`, but only for requests from clients. Brokers also send some APIs, such as ListOffsets. */
   onClient(api?: string): Requests {
     return this.on(api).from("clients");
   }

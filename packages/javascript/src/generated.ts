@@ -846,7 +846,10 @@ export interface StepsHoldFetches {
 
 /** The options of `fault`. */
 export interface StepsFault {
-  /** Match requests from `clients`, from `nodes` or from one node id. */
+  /**
+   * Match requests from `clients`, `nodes`, `any` or one node id (default: `clients` for Fetch,
+   * otherwise `any`).
+   */
   from?: string;
   /** Match requests sent to this node. */
   to?: number;
@@ -959,6 +962,15 @@ export interface StepsHoldIsr {
   /** A name for the fault, for use with `heal` and `fired`. */
   as?: string;
   /** Do not fail the scenario if the fault never fires (default: false). */
+  mayNotFire?: boolean;
+}
+
+/** The options of `compact`. */
+export interface StepsCompact {
+  /**
+   * Do not fail if there is nothing to compact (default: false in a test, true in a scenario
+   * file).
+   */
   mayNotFire?: boolean;
 }
 
@@ -2002,8 +2014,8 @@ export abstract class Steps<T> {
    *
    * @param partition a partition, such as t-0
    */
-  compact(partition: string): T {
-    return this.line("compact", [partition]);
+  compact(partition: string, options?: StepsCompact): T {
+    return this.line("compact", [partition, options]);
   }
 
   /**
@@ -2551,7 +2563,10 @@ export abstract class RequestWords<Chain, Handle> {
   protected abstract filter(name: string, value: Scalar): Chain;
   protected abstract inject(name: string, value: Scalar): Handle;
 
-  /** Match requests from `clients`, from `nodes` or from one node id. */
+  /**
+   * Match requests from `clients`, `nodes`, `any` or one node id (default: `clients` for Fetch,
+   * otherwise `any`).
+   */
   from(value: Peer): Chain {
     return this.filter("from", value);
   }

@@ -261,7 +261,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
             );
         }
         _ => {
-            // The value is `clients`, `nodes` or a node id.
+            // The value is `clients`, `nodes`, `any` or a node id.
             let kind = if prop.name == "from" { Kind::Acks } else { prop.kind };
             let (typed, value) = typed(kind);
             let call = format!("\"{}\", {}", prop.name, value.replace('$', "value"));

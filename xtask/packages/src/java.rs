@@ -304,7 +304,7 @@ fn request_fault_builder() -> String {
                 );
             }
             _ => {
-                // The value is `clients`, `nodes` or a node id.
+                // The value is `clients`, `nodes`, `any` or a node id.
                 let kind = if prop.name == "from" { Kind::Peer } else { prop.kind };
                 for (typed, value) in types(kind) {
                     let call = format!("\"{}\", {}", prop.name, value.replace('$', "value"));

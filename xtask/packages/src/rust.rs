@@ -141,6 +141,8 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
                 false,
                 "\"from\", \"nodes\"",
             );
+            let any = "match requests from clients, brokers and controllers";
+            method("from-any", any, "", false, "\"from\", \"any\"");
             let node = ", node: impl Into<BrokerId>";
             method(
                 "from-node",

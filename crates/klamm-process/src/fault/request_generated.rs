@@ -23,6 +23,11 @@ impl<'a> RequestRule<'a> {
         self.with("from", "nodes")
     }
 
+    /// Match requests from clients, brokers and controllers.
+    pub fn from_any(self) -> Self {
+        self.with("from", "any")
+    }
+
     /// Match only requests from this broker or controller.
     pub fn from_node(self, node: impl Into<BrokerId>) -> Self {
         self.with("from", node.into().0)

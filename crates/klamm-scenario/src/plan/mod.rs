@@ -132,6 +132,8 @@ pub(crate) struct Symbols {
     /// Whether a real application runs next to the steps. Its topics and groups need no
     /// declaration.
     has_application: bool,
+    /// Whether the file starts with [`FROM_RECORDING_MARKER`].
+    is_from_recording: bool,
     /// The time limit of a wait without `within`, if it is not the usual one.
     default_wait: Option<Duration>,
 }
@@ -150,6 +152,11 @@ struct SentRecords {
     /// For each prefix of `count`, a number below which all names are taken.
     next_numbers: SortedMap<String, usize>,
 }
+
+/// The first line of a file that `klamm scenario from` has written. It is part of the file format:
+/// in such a file, a Fetch fault without a sender matches every sender, as in its recording.
+pub const FROM_RECORDING_MARKER: &str =
+    "// This repeats what the clients did in a recording. It does not test the application.";
 
 /// Plans every run of a scenario.
 pub(crate) fn plan(name: &str, text: &str, scenario: &Scenario) -> Result<Plan, ScenarioErrors> {
@@ -235,7 +242,10 @@ fn plan_runs(
                     users: Vec::new(),
                     steps: Vec::new(),
                 },
-                names: initial_names.clone(),
+                names: Symbols {
+                    is_from_recording: text.starts_with(FROM_RECORDING_MARKER),
+                    ..initial_names.clone()
+                },
                 diagnostics: &mut diagnostics,
                 used_blocks: &mut used_blocks,
                 variants: &variants,

@@ -193,8 +193,8 @@ impl<T: Backend> Runner<T> {
         let mut reported_names: SortedSet<&str> = SortedSet::new();
         for fault in unfired {
             let Some(status) = self.status(fault.id) else { continue };
-            // An immediate fault always takes effect. In a file, a lasting node or cluster fault
-            // that was healed before it fired is not reported either.
+            // In a file, a lasting node or cluster fault that was healed before it fired is not
+            // reported.
             let is_lasting = matches!(
                 status.spec.as_basic(),
                 Some(
@@ -202,11 +202,7 @@ impl<T: Backend> Runner<T> {
                         | Fault::Node { fault: NodeFault::Slow { .. } | NodeFault::Certificate { .. }, .. }
                 )
             );
-            if !(is_lasting && self.is_live)
-                && matches!(status.spec.as_basic(), Some(Fault::Node { .. } | Fault::Cluster(_)))
-                && status.fired == 0
-                && !status.armed
-            {
+            if is_lasting && !self.is_live && !status.armed {
                 continue;
             }
             // Faults with the same name are reported once.

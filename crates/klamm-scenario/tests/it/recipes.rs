@@ -356,3 +356,26 @@ fn recreated_topic_is_empty() {
         "{TOPIC}produce p a\nrecreate-topic t\nproducer q\nproduce q b\nexpect {{ log 1 2 3 b; }}"
     ));
 }
+
+#[test]
+fn fetch_fault_without_a_sender_matches_followers_only_in_a_file_from_a_recording() {
+    let passes = |comment: &str, sender: &str| {
+        let text =
+            format!("{comment}\nscenario A\n{TOPIC}fault Fetch {sender} topic=t delay=1ms\nadvance 2s");
+        klamm_scenario::run("a.kdl", &text, klamm_scenario::Options::default()).unwrap()[0].passed()
+    };
+    assert!(!passes("", ""));
+    assert!(passes("", "from=any"));
+    assert!(passes(
+        "// This repeats what the clients did in a recording. It does not test the application.",
+        ""
+    ));
+}
+
+#[test]
+fn compaction_without_an_effect_fails_a_file_only_on_request() {
+    let steps = "topic t cleanup.policy=compact\nproducer p\nproduce p a b key=k\ncompact t-0";
+    assert_passes(steps);
+    let failure = failure_of(&format!("{steps} may-not-fire=#false"));
+    assert!(failure.contains("it never fired: it had no effect"), "{failure}");
+}

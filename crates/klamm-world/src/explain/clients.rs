@@ -224,7 +224,7 @@ fn selects(rule: &RequestRule, broker: NodeId, api: ApiKey, requests: ClientRequ
     // The question does not say which partitions a group commits.
     let names_offsets = matches!(api, ApiKey::OffsetCommit | ApiKey::OffsetFetch);
     matches!(rule.extra_filter, ExtraFilter::All | ExtraFilter::AcksAll)
-        && matches!(on.from, None | Some(RequestOrigin::Clients))
+        && matches!(on.from, None | Some(RequestOrigin::Clients | RequestOrigin::Any))
         && on.api.is_none_or(|own| own == api)
         && on.to.is_none_or(|to| to == broker)
         && (names(rule, partition) || names_offsets)

@@ -106,6 +106,8 @@ pub enum RequestOrigin {
     Nodes,
     /// This broker or controller.
     Node(NodeId),
+    /// Any client, broker or controller.
+    Any,
 }
 
 /// The attributes of a request that are known before its body is decoded.
@@ -134,7 +136,7 @@ pub struct RequestMatch {
     pub client_id: Option<StrBytes>,
     /// Matches requests on this connection.
     pub connection: Option<ConnectionId>,
-    /// Matches requests from this sender.
+    /// Matches requests from this sender. Without one, a test's Fetch fault matches only consumers.
     pub from: Option<RequestOrigin>,
     /// Matches requests to this broker or controller.
     pub to: Option<NodeId>,
@@ -192,6 +194,22 @@ impl RequestMatch {
         self
     }
 
+    /// Matches requests from clients, brokers and controllers.
+    pub const fn from_any(mut self) -> Self {
+        self.from = Some(RequestOrigin::Any);
+        self
+    }
+
+    /// Limits a Fetch filter that names no sender to consumers. Nodes fetch all the time, so they
+    /// would use up its fault.
+    #[doc(hidden)]
+    pub fn apply_default_sender(&mut self) {
+        let names_sender = self.from.is_some() || self.client_id.is_some() || self.connection.is_some();
+        if self.api == Some(ApiKey::Fetch) && !names_sender {
+            self.from = Some(RequestOrigin::Clients);
+        }
+    }
+
     /// Matches only requests to this broker or controller.
     pub const fn to(mut self, node: NodeId) -> Self {
         self.to = Some(node);
@@ -238,7 +256,7 @@ impl RequestMatch {
     /// Returns `true` if a request matches all filters other than topic and partition.
     pub fn fits(&self, request: &MatchedRequest<'_>) -> bool {
         let origin_matches = match self.from {
-            None => true,
+            None | Some(RequestOrigin::Any) => true,
             Some(RequestOrigin::Clients) => request.from.is_none(),
             Some(RequestOrigin::Nodes) => request.from.is_some(),
             Some(RequestOrigin::Node(node)) => request.from == Some(node),

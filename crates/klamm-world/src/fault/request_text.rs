@@ -70,6 +70,7 @@ impl fmt::Display for RequestMatch {
             Some(RequestOrigin::Clients) => f.write_str(" from clients")?,
             Some(RequestOrigin::Nodes) => f.write_str(" from nodes")?,
             Some(RequestOrigin::Node(node)) => write!(f, " from node {node}")?,
+            Some(RequestOrigin::Any) => f.write_str(" from any sender")?,
             None => {}
         }
         if let Some(client_id) = &self.client_id {

@@ -348,6 +348,17 @@ impl FaultSpec {
         }
     }
 
+    /// Applies [`RequestMatch::apply_default_sender`] to a request fault.
+    #[doc(hidden)]
+    pub fn apply_default_sender(&mut self) {
+        if let Self::Basic(Fault::Request(fault))
+        | Self::GroupRequest { fault, .. }
+        | Self::Request { fault, .. } = self
+        {
+            fault.on.apply_default_sender();
+        }
+    }
+
     /// Returns `true` if a fault other than [`FaultSpec::Basic`] stays armed after its injection.
     pub const fn is_lasting(&self) -> bool {
         self.trigger().is_some()

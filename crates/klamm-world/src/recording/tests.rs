@@ -84,6 +84,7 @@ fn faults() -> Vec<crate::Fault> {
     ];
     let mut faults: Vec<Fault> = actions.map(|action| all.clone().then(action).into()).into();
     faults.push(RequestMatch::any().from_clients().nth(5).then(RequestAction::Drop).into());
+    faults.push(RequestMatch::api(ApiKey::Fetch).from_any().then(RequestAction::Drop).into());
     faults.push(RequestMatch::any().from_nodes().then(RequestAction::Drop).into());
     faults.extend(
         [

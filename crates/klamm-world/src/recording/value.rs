@@ -283,6 +283,7 @@ variants! {
         0 Clients {}
         1 Nodes {}
         2 Node { 0: node }
+        3 Any {}
     }
     RequestAction {
         0 Error { 0: error }

@@ -32,7 +32,7 @@ impl RequestFilter {
                 "nth, first, skip and chance apply only to faults; remove them to list requests".into()
             );
         }
-        if matches!(on.from, Some(RequestOrigin::Nodes | RequestOrigin::Node(_))) {
+        if on.from.is_some_and(|from| from != RequestOrigin::Clients) {
             return Err("only the requests of clients can be listed; remove the filter for the sender".into());
         }
         if on.connection.is_some() || (on.partition.is_some() && on.topic.is_none()) {

@@ -454,7 +454,7 @@ class Cluster(Recipes, Waits):
         return Requests(self.faults, api, {})
 
     def on_client(self, api: str | None = None) -> Requests:
-        """Like `on`, but only for requests from clients. Brokers also send Fetch, for example."""
+        """Like `on`, but only for requests from clients. Brokers also send ListOffsets."""
         return self.on(api).from_("clients")
 
     def on_schema_registry(self) -> SchemaRegistryRequests:

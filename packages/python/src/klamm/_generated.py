@@ -2491,7 +2491,8 @@ class Steps(ABC, Generic[T]):
         `corrupt-response` or `throttle`. Name the API as Kafka does, such as Produce, Fetch or
         AlterPartition, or omit it to match all APIs.
 
-        from_: match requests from `clients`, from `nodes` or from one node id
+        from_: match requests from `clients`, `nodes`, `any` or one node id (default:
+            `clients` for Fetch, otherwise `any`)
         to: match requests sent to this node
         client: match requests with this client.id
         group: match requests that name this group, such as JoinGroup and OffsetCommit
@@ -2716,16 +2717,22 @@ class Steps(ABC, Generic[T]):
     def compact(
         self,
         partition: str,
+        *,
+        may_not_fire: bool | None = None,
     ) -> T:
         """Compacts every replica of a partition, except for the active segment, regardless of
         the dirty ratio. The topic must be compacted.
 
         partition: a partition, such as t-0
+        may_not_fire: do not fail if there is nothing to compact (default: False in a test,
+            True in a scenario file)
         """
         return self._line(
             "compact",
             [partition],
-            {},
+            {
+                "may-not-fire": may_not_fire,
+            },
         )
 
     def move_coordinator(
@@ -3575,7 +3582,7 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     def _inject(self, name: str, value: Scalar | None) -> Handle: ...
 
     def from_(self, value: Peer) -> Chain:
-        """Match requests from `clients`, from `nodes` or from one node id."""
+        """Match requests from `clients`, `nodes`, `any` or one node id (default: `clients` for Fetch, otherwise `any`)."""
         return self._filter("from", value)
 
     def to(self, value: int) -> Chain:

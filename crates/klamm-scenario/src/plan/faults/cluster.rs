@@ -2,7 +2,7 @@
 
 use klamm_common::TopicPartition;
 use klamm_common::breakpoint::BreakpointKind;
-use klamm_world::fault::{Breakpoint, ClusterFault, LogWork};
+use klamm_world::fault::{Breakpoint, ClusterFault, Fault, LogWork};
 
 use crate::error::ScenarioError;
 use crate::line::Line;
@@ -13,7 +13,11 @@ use crate::step::{Inject, Step};
 impl Planner<'_> {
     pub(super) fn log_work(&mut self, line: &Line, work: LogWork) -> Option<Step> {
         let partition = self.partition_at(line, 0)?;
-        self.inject_one(line, ClusterFault::Log { partition, work }.into())
+        let fault = Fault::from(ClusterFault::Log { partition, work }).into();
+        // A scenario file can show that there is nothing to compact, and its output has the reason.
+        let is_file = !self.names.allows_name_reuse;
+        let may_not_fire = line.prop_flag("may-not-fire").unwrap_or(is_file);
+        Some(Step::Inject(vec![Inject { name: None, fault, may_not_fire }]))
     }
 
     /// Returns the partition in the first argument, and records that its leader may be down.

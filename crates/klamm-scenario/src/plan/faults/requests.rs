@@ -26,14 +26,14 @@ impl Planner<'_> {
             on.from = Some(match (from.as_str(), from.parse::<i64>()) {
                 ("clients", _) => RequestOrigin::Clients,
                 ("nodes", _) => RequestOrigin::Nodes,
+                ("any", _) => RequestOrigin::Any,
                 (_, Ok(id)) => RequestOrigin::Node(self.resolve_node(id, span)?),
                 _ => {
                     let diagnostic =
                         ScenarioError::new(format!("unknown request origin `{from}`"), span, "unknown");
-                    self.diagnostics.push(
-                        diagnostic
-                            .help("use `clients`, `nodes` or a node id; to match one client, use `client=`"),
-                    );
+                    self.diagnostics.push(diagnostic.help(
+                        "use `clients`, `nodes`, `any` or a node id; to match one client, use `client=`",
+                    ));
                     return None;
                 }
             });
@@ -42,6 +42,9 @@ impl Planner<'_> {
             on.to = Some(self.resolve_node(to, value.span)?);
         }
         on.client_id = line.prop_text("client").map(StrBytes::from);
+        if !self.names.is_from_recording {
+            on.apply_default_sender();
+        }
         if let (Some(RequestOrigin::Node(from)), Some(to), Some(value)) = (on.from, on.to, line.get("to"))
             && from == to
         {

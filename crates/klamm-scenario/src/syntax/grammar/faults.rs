@@ -267,7 +267,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         name: "fault",
         args: &[optional("api", Kind::Text)],
         props: &[
-            prop("from", Kind::Text, "match requests from `clients`, from `nodes` or from one node id"),
+            prop(
+                "from",
+                Kind::Text,
+                "match requests from `clients`, `nodes`, `any` or one node id (default: `clients` for Fetch, otherwise `any`)",
+            ),
             prop("to", Kind::Node, "match requests sent to this node"),
             prop("client", Kind::Name, "match requests with this client.id"),
             prop(
@@ -404,6 +408,11 @@ pub(super) const KEYWORDS: &[Keyword] = &[
     Keyword {
         name: "compact",
         args: &[arg("partition", Kind::Partition)],
+        props: &[prop(
+            "may-not-fire",
+            Kind::Flag,
+            "do not fail if there is nothing to compact (default: #false in a test, #true in a scenario file)",
+        )],
         doc: "Compacts every replica of a partition, except for the active segment, regardless of the \
              dirty ratio. The topic must be compacted.",
         example: "alter-config t cleanup.policy=compact\nproduce p a key=k\nproduce p b key=k\nroll t-0\ncompact t-0\nexpect { log 1 \"b@0\"; }",

@@ -23,6 +23,8 @@ pub(crate) struct Registry {
 struct Entry {
     spec: FaultSpec,
     fired: u64,
+    /// The reason that an immediate fault had no effect.
+    no_effect: Option<String>,
 }
 
 impl Registry {
@@ -31,7 +33,7 @@ impl Registry {
         if let Some(Fault::Disk { node, fault: DiskFault::BitRot { .. } }) = spec.as_basic() {
             self.corrupted_nodes.insert(*node);
         }
-        self.all.insert(id, Entry { spec, fired: 0 });
+        self.all.insert(id, Entry { spec, fired: 0, no_effect: None });
         self.armed.insert(id);
     }
 
@@ -55,6 +57,20 @@ impl Registry {
         if trace.is_enabled() {
             trace.record(at, node, TraceKind::FaultFired { fault: id.0, text: text() });
         }
+    }
+
+    /// Makes an immediate fault count as unfired. Its `FaultFired` event remains, because the
+    /// digests of recordings include it.
+    pub(crate) fn set_no_effect(&mut self, id: FaultId, reason: String) {
+        if let Some(entry) = self.all.get_mut(&id) {
+            entry.fired = 0;
+            entry.no_effect = Some(reason);
+        }
+    }
+
+    /// Returns the reason that an immediate fault had no effect.
+    pub(crate) fn no_effect(&self, id: FaultId) -> Option<&str> {
+        self.all.get(&id)?.no_effect.as_deref()
     }
 
     /// Attaches a request to the latest event of the trace.
@@ -106,7 +122,7 @@ impl Registry {
     }
 
     pub(crate) fn info(&self, id: FaultId) -> Option<FaultInfo> {
-        let Entry { spec, fired } = self.all.get(&id)?;
+        let Entry { spec, fired, .. } = self.all.get(&id)?;
         Some(FaultInfo { id, spec: spec.clone(), armed: self.is_armed(id), fired: *fired, held: 0 })
     }
 

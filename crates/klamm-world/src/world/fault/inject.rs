@@ -130,10 +130,13 @@ impl World {
             .collect()
     }
 
-    /// Returns a clause with the number of requests that matched a fault which has not fired, or
-    /// `None` if the fault does not wait for a request.
+    /// Returns a clause with the reason that a fault has not fired, such as the number of requests
+    /// that matched, or `None` if that is not known.
     #[doc(hidden)]
     pub fn unfired_reason(&self, id: FaultId) -> Option<String> {
+        if let Some(reason) = self.faults.registry.no_effect(id) {
+            return Some(reason.to_owned());
+        }
         let Matches { count, nth, preceded_by, rejected_writes } =
             self.matches(id).or_else(|| self.faults.healed_matches.get(&id).copied())?;
         if let (0, Some(earlier)) = (count, preceded_by) {

@@ -34,15 +34,21 @@ impl World {
             self.propagate_high_watermark(partition, &replicas, out);
         }
         let mut text = ClusterFault::Log { partition: partition.clone(), work }.to_string();
-        if is_corrected
-            && work == LogWork::Compact
-            && let Some(reason) = self.reason_for_no_compaction(partition, &replicas)
-        {
+        let mut obstacles = Vec::new();
+        if is_corrected && work == LogWork::Compact {
+            obstacles.extend(
+                replicas.iter().filter_map(|&replica| self.reason_for_no_compaction(partition, replica)),
+            );
+        }
+        if let Some(reason) = obstacles.first() {
             text = format!("{text}, which has no effect {reason}");
             self.faults.warnings.push(format!("fault {id} (compact {partition}) has no effect {reason}"));
         }
         self.faults.registry.disarm(id);
         self.fired(id, None, || text);
+        if let Some(reason) = obstacles.first().filter(|_| obstacles.len() == replicas.len()) {
+            self.faults.registry.set_no_effect(id, format!("it had no effect {reason}"));
+        }
         for replica in replicas {
             self.step_broker(replica, out, |broker, ctx| match work {
                 LogWork::Roll => broker.roll_log(ctx, partition),
@@ -71,23 +77,18 @@ impl World {
         }
     }
 
-    /// Returns a phrase with the first replica that has nothing to compact, and the reason.
-    fn reason_for_no_compaction(&self, partition: &TopicPartition, replicas: &[NodeId]) -> Option<String> {
-        for &replica in replicas {
-            let obstacle = self.broker(replica)?.compaction_obstacle(partition, self.wall_clock(replica)?);
-            let reason = match obstacle {
-                None => continue,
-                Some(CleaningObstacle::ActiveSegment) => "the log has only its active segment; roll it first",
-                Some(CleaningObstacle::LastStableOffset) => {
-                    "the first segment has records that are not replicated yet, or are in an open transaction"
-                }
-                Some(CleaningObstacle::MinCompactionLag) => {
-                    "the first segment has records that are newer than min.compaction.lag.ms"
-                }
-            };
-            return Some(format!("on broker {replica}: {reason}"));
-        }
-        None
+    /// Returns a phrase with the replica and the reason, if it has nothing to compact.
+    fn reason_for_no_compaction(&self, partition: &TopicPartition, replica: NodeId) -> Option<String> {
+        let reason = match self.broker(replica)?.compaction_obstacle(partition, self.wall_clock(replica)?)? {
+            CleaningObstacle::ActiveSegment => "the log has only its active segment; roll it first",
+            CleaningObstacle::LastStableOffset => {
+                "the first segment has records that are not replicated yet, or are in an open transaction"
+            }
+            CleaningObstacle::MinCompactionLag => {
+                "the first segment has records that are newer than min.compaction.lag.ms"
+            }
+        };
+        Some(format!("on broker {replica}: {reason}"))
     }
 
     /// Iterates over the brokers that host a replica of a partition and can step.

@@ -8,7 +8,7 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use crate::fault::armed::{Arrival, ExtraFilter, PendingResponseFault, PendingSelection, RequestRule};
 use crate::fault::armed::{Selection, prepare_throttled};
 use crate::fault::release::FormerRelease;
-use crate::fault::{FaultId, FaultSpec, MatchedRequest, RequestAction};
+use crate::fault::{FaultId, FaultSpec, MatchedRequest, RequestAction, RequestOrigin};
 use crate::input::Output;
 use crate::node::Node;
 use crate::world::World;
@@ -92,7 +92,8 @@ impl World {
             && matches!(incoming.reply_to, ReplyTo::Node { node, call }
                 if self.broker(node).is_some_and(|broker| broker.is_forwarding(call)));
         let is_eligible = |rule: &RequestRule| {
-            let was_counted = is_forwarded && rule.on.from.is_none() && rule.on.to.is_none();
+            let matches_any_sender = matches!(rule.on.from, None | Some(RequestOrigin::Any));
+            let was_counted = is_forwarded && matches_any_sender && rule.on.to.is_none();
             !was_counted && (rule.extra_filter != ExtraFilter::ReplicaFetches || is_between_brokers)
         };
         let expanded = self

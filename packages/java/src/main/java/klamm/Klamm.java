@@ -208,7 +208,7 @@ public final class Klamm implements AutoCloseable, Recipes {
   }
 
   /**
-   * Like {@link #on(String)}, but only for requests from clients. Brokers also send some APIs, such as Fetch.
+   * Like {@link #on(String)}, but only for requests from clients. Brokers also send some APIs, such as ListOffsets.
    *
    * @param name the Kafka API name
    * @return a builder: add filters, then call an action or list the requests

@@ -13,7 +13,8 @@ public final class On extends RequestQuery {
   }
 
   /**
-   * Match requests from {@code clients}, from {@code nodes} or from one node id.
+   * Match requests from {@code clients}, {@code nodes}, {@code any} or one node id (default: {@code clients} for
+   * Fetch, otherwise {@code any}).
    *
    * @param value a string
    * @return this builder
@@ -24,7 +25,8 @@ public final class On extends RequestQuery {
   }
 
   /**
-   * Match requests from {@code clients}, from {@code nodes} or from one node id.
+   * Match requests from {@code clients}, {@code nodes}, {@code any} or one node id (default: {@code clients} for
+   * Fetch, otherwise {@code any}).
    *
    * @param value a string
    * @return this builder

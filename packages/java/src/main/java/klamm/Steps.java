@@ -1432,8 +1432,8 @@ public final class Steps {
    * @param partition a partition, such as t-0
    * @return the line
    */
-  public static Step compact(String partition) {
-    return new Step("compact", partition);
+  public static Compact compact(String partition) {
+    return new Compact(partition);
   }
 
   /**
@@ -5236,7 +5236,8 @@ public final class Steps {
     }
 
     /**
-     * Match requests from {@code clients}, from {@code nodes} or from one node id.
+     * Match requests from {@code clients}, {@code nodes}, {@code any} or one node id (default: {@code clients} for
+     * Fetch, otherwise {@code any}).
      *
      * @param value a string
      * @return this line
@@ -5763,6 +5764,24 @@ public final class Steps {
      * @return this line
      */
     public HoldIsr mayNotFire(boolean value) {
+      put("may-not-fire", value);
+      return this;
+    }
+  }
+
+  /** A {@code compact} line, with methods to set its options. */
+  public static final class Compact extends Step {
+    private Compact(Object... args) {
+      super("compact", args);
+    }
+
+    /**
+     * Do not fail if there is nothing to compact (default: false in a test, true in a scenario file).
+     *
+     * @param value true or false
+     * @return this line
+     */
+    public Compact mayNotFire(boolean value) {
       put("may-not-fire", value);
       return this;
     }

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use klamm_common::EventId;
@@ -20,10 +20,12 @@ use crate::error::ApiError;
 use crate::instance::Instance;
 use crate::request::ApiRequest;
 use crate::route::{Reply, Route};
-use crate::routes::Proxied;
+use crate::routes::{Proxied, SessionResult};
 
 /// How long shutdown waits for a reset that is in progress.
 const RESET_WAIT: Duration = Duration::from_secs(1);
+/// How long the last check of the faults waits for steps that are still running.
+const STEPS_WAIT: Duration = Duration::from_secs(5);
 
 /// The cluster that the API controls.
 pub(crate) enum ApiBackend {
@@ -160,6 +162,18 @@ impl HostedCluster {
             (None, None) => {
                 Err(ApiError::invalid("the steps were cancelled because the client disconnected"))
             }
+        }
+    }
+
+    /// Describes the faults of the current session that had to fire and did not.
+    pub(crate) fn unfired_faults_message(&self) -> Option<String> {
+        let (instance, start) = (self.instance(), Instant::now());
+        let has_timed_out = || start.elapsed() > STEPS_WAIT;
+        match instance.step_queue.run(&Arc::default(), has_timed_out, |session| session.unfired()) {
+            Some(unfired) => SessionResult::with_replayed_faults(unfired, &instance.server).message,
+            // The call that found the cluster stopped has reported that.
+            None if instance.server.stop_reason().is_some() => None,
+            None => Some("the faults cannot be checked, because a step is still running".to_owned()),
         }
     }
 

@@ -93,6 +93,15 @@ impl ControlServer {
         }
     }
 
+    /// Describes the faults that had to fire and did not, since the step session last ended. Only a
+    /// cluster in this process is checked.
+    pub fn unfired_faults_message(&self) -> Option<String> {
+        match &self.api.backend {
+            ApiBackend::Hosted(hosted) => hosted.unfired_faults_message(),
+            ApiBackend::Proxied(_) => None,
+        }
+    }
+
     /// Serves the API on `listener` for an external cluster behind a proxy.
     ///
     /// # Errors

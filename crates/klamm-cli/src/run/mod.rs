@@ -53,6 +53,9 @@ pub(crate) struct Arguments {
     /// Start no cluster, because the command starts its own
     #[arg(long, requires = "virtual_time", conflicts_with = "export")]
     no_cluster: bool,
+    /// Do not exit with 1 if a fault that the command injected never fired
+    #[arg(long, conflicts_with_all = ["no_cluster", "scenario"])]
+    faults_may_not_fire: bool,
     #[command(flatten)]
     application: scenario::Options,
     #[command(flatten)]
@@ -75,7 +78,12 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
         }
     }
     if !arguments.no_cluster {
-        return run_with_cluster(&job, arguments.cluster, &arguments.application);
+        return run_with_cluster(
+            &job,
+            arguments.cluster,
+            &arguments.application,
+            arguments.faults_may_not_fire,
+        );
     }
     let exit = job.execute_without_cluster()?;
     if let Exit::NotStarted(_) = exit {
@@ -88,6 +96,7 @@ fn run_with_cluster(
     job: &Job,
     mut cluster: serve::Arguments,
     options: &scenario::Options,
+    faults_may_not_fire: bool,
 ) -> anyhow::Result<ExitCode> {
     let (json, scenario) = (cluster.json, options.load(&mut cluster)?);
     let mut first_seed = 0;
@@ -106,7 +115,7 @@ fn run_with_cluster(
     };
     let code = match scenario {
         Some(scenario) => scenario::run(job, &mut execution, &scenario, options)?,
-        None => run_command(job, &mut execution, first_seed)?,
+        None => run_command(job, &mut execution, first_seed, faults_may_not_fire)?,
     };
     match execution.cluster.stop() {
         Err(error) if code == 0 => return Err(error),
@@ -116,22 +125,37 @@ fn run_with_cluster(
     Ok(ExitCode::from(code))
 }
 
-/// Runs the command, explains its failure, and returns its exit code.
-fn run_command(job: &Job, execution: &mut Execution, first_seed: u64) -> anyhow::Result<u8> {
+/// Runs the command, explains its failure, and returns its exit code, or 1 for an unfired fault.
+fn run_command(
+    job: &Job,
+    execution: &mut Execution,
+    first_seed: u64,
+    faults_may_not_fire: bool,
+) -> anyhow::Result<u8> {
     let exit = execution.run(job, std::future::pending(), None, drop)?;
-    let failure = format!("{} {exit}", job.name());
+    let (mut failure, mut code) = (format!("{} {exit}", job.name()), exit.code());
     match exit {
-        Exit::Code(0) => {}
-        Exit::NotStarted(_) => note(&failure),
-        _ if !report::is_enabled() => {}
-        _ => {
-            let recording = recording::of(&execution.cluster);
-            crate::findings::summary(&recording).lines().for_each(note);
-            note(&klamm_server::seed_hint(recording::seed(&recording).unwrap_or(first_seed)));
-            note(&format!("{failure}; {}", report::write(&job.name(), &failure, recording)));
+        Exit::Code(0) if faults_may_not_fire => return Ok(code),
+        Exit::Code(0) => {
+            let Some(unfired) = execution.cluster.unfired_faults_message() else { return Ok(code) };
+            unfired.lines().for_each(note);
+            note("to accept faults that never fire, use --faults-may-not-fire");
+            failure += ", but not every fault fired";
+            code = 1;
         }
+        Exit::NotStarted(_) => {
+            note(&failure);
+            return Ok(code);
+        }
+        Exit::Code(_) | Exit::Signal(_) => {}
     }
-    Ok(exit.code())
+    if report::is_enabled() {
+        let recording = recording::of(&execution.cluster);
+        crate::findings::summary(&recording).lines().for_each(note);
+        note(&klamm_server::seed_hint(recording::seed(&recording).unwrap_or(first_seed)));
+        note(&format!("{failure}; {}", report::write(&job.name(), &failure, recording)));
+    }
+    Ok(code)
 }
 
 /// Prints a line to stderr. A closed pipe or terminal must not change the exit code, so errors are

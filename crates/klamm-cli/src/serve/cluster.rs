@@ -109,6 +109,15 @@ impl Cluster {
         Ok(Some((Self { owner, shutdown, tracer, _secured: secured }, announced)))
     }
 
+    /// Describes the faults that were injected through the control API, and never fired.
+    pub(crate) fn unfired_faults_message(&self) -> Option<String> {
+        match &self.owner {
+            #[cfg(feature = "http")]
+            Owner::ControlApi(api) => api.unfired_faults_message(),
+            Owner::Process(_) | Owner::ScenarioPort(_) => None,
+        }
+    }
+
     /// Returns the current server, unless the scenario port owns it. Drop it before [`Self::stop`].
     pub(crate) fn server(&self) -> Option<Arc<Server>> {
         match &self.owner {

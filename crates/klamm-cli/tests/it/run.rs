@@ -313,3 +313,19 @@ fn command_reads_the_terminal_and_receives_ctrl_c() {
         run.finish();
     }
 }
+
+#[test]
+fn unfired_fault_fails_only_a_command_that_succeeded() {
+    let run = |options: &[&str], script: &str| {
+        let script = format!(r#""$KLAMM" step "lose-ack t" && {script}"#);
+        Run::script(&[&["--http", "0"], options].concat(), &script).finish()
+    };
+    let unfired = run(&[], "true");
+    assert_eq!(unfired.code, Some(1), "{}", unfired.stderr);
+    for expected in ["it never fired", "--faults-may-not-fire", "report: "] {
+        assert!(unfired.stderr.contains(expected), "{}", unfired.stderr);
+    }
+    assert_eq!(run(&[], "exit 7").code, Some(7));
+    assert_eq!(run(&["--faults-may-not-fire"], "true").code, Some(0));
+    assert_eq!(run(&[], "echo a | produce").code, Some(0));
+}

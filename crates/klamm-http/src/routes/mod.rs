@@ -29,6 +29,7 @@ mod trace;
 mod waits;
 
 pub(crate) use self::proxied::Proxied;
+pub(crate) use self::steps::SessionResult;
 use crate::route::Route;
 
 /// Returns all routes.

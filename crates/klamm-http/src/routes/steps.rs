@@ -7,6 +7,7 @@ use hyper::StatusCode;
 use klamm_scenario::report::{self, Failure, UnfiredFault, json, text};
 use klamm_scenario::{Line, Scenario, ScenarioErrors, Session, syntax};
 use klamm_scenario_live::application::play_in_test;
+use klamm_server::Server;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -241,13 +242,13 @@ pub(super) struct FailedCheck {
 /// The result of ending the step session.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Ended")]
-pub(super) struct SessionResult {
+pub(crate) struct SessionResult {
     /// The old name of `passed`.
     held: bool,
     /// The faults that never fired.
     failures: Vec<FailedCheck>,
     /// A human-readable description of the failures.
-    message: Option<String>,
+    pub(crate) message: Option<String>,
     /// Whether every fault that was required to fire has fired.
     passed: bool,
 }
@@ -260,6 +261,17 @@ impl SessionResult {
         let lines: Vec<_> = failures.iter().map(line).collect();
         let passed = failures.is_empty();
         Self { held: passed, passed, message: (!passed).then(|| lines.join("\n")), failures }
+    }
+
+    /// Ends the replay of a token's faults, and adds those that never fired to the steps' faults.
+    pub(crate) fn with_replayed_faults(unfired: Vec<Failure>, server: &Server) -> Self {
+        let replayed = server.end_fault_replay().0.into_iter().map(|step| FailedCheck {
+            what: format!("the replayed fault {step}"),
+            expected: "it fires".to_owned(),
+            actual: "no matching request arrived; explore again for a new token".to_owned(),
+            ..FailedCheck::default()
+        });
+        Self::new(unfired.into_iter().map(FailedCheck::from).chain(replayed).collect())
     }
 }
 
@@ -313,19 +325,13 @@ pub(super) fn routes() -> Vec<Route> {
             "Ends the step session: heals the faults and closes the clients that steps created, and \
              frees their names. Reports the faults that never fired.",
             |hosted, request| {
-                let failures = hosted.run_steps(request, Session::end)?.into_iter().map(FailedCheck::from);
-                let unfired = hosted.server().end_fault_replay().0.into_iter().map(|step| FailedCheck {
-                    what: format!("the replayed fault {step}"),
-                    expected: "it fires".to_owned(),
-                    actual: "no matching request arrived; explore again for a new token".to_owned(),
-                    ..FailedCheck::default()
-                });
-                let failures: Vec<_> = failures.chain(unfired).collect();
+                let unfired = hosted.run_steps(request, Session::end)?;
+                let result = SessionResult::with_replayed_faults(unfired, &hosted.server());
                 // A test that fails here requests its findings and its report afterwards.
-                if failures.is_empty() {
+                if result.passed {
                     hosted.start_session();
                 }
-                Ok(SessionResult::new(failures))
+                Ok(result)
             },
         ),
     ]

@@ -173,6 +173,11 @@ impl<T: Backend> Session<T> {
         &mut self.runner.backend
     }
 
+    /// Returns a failure for each fault that has to fire and has not.
+    pub fn unfired(&self) -> Vec<Failure> {
+        self.runner.unfired()
+    }
+
     /// Ends the session: heals its faults, closes its clients and releases their names. Returns a
     /// failure for each fault that had to fire but did not.
     pub fn end(&mut self) -> Vec<Failure> {

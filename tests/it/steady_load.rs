@@ -102,7 +102,7 @@ fn run_with_klamm_step(case: &Case, library: Library) -> Outcome {
 }
 
 fn run_from_rust(builder: Builder, change: impl FnOnce(&Cluster) -> Result<(), klamm::Error>) -> Outcome {
-    let cluster = builder.start_blocking()?;
+    let cluster = builder.faults_may_not_fire().start_blocking()?;
     cluster.run(&format!("create-topic {TOPIC}"))?;
     let producer = SteadyProducer::start(Library::Rskafka, &cluster.bootstrap_servers());
     producer.wait_for_acknowledgements()?;

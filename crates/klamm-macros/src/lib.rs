@@ -16,7 +16,7 @@ use proc_macro::TokenStream;
 /// Runs a test with its own cluster.
 ///
 /// ```text
-/// #[klamm::test(topic("orders", 6, 3), faults_must_fire)]
+/// #[klamm::test(topic("orders", 6, 3))]
 /// async fn an_order_is_billed(cluster: &klamm::Cluster) -> anyhow::Result<()> {
 ///     cluster.spawn(billing::run(cluster.bootstrap_servers()));
 ///     cluster.produce("orders", "a book").await?;
@@ -44,7 +44,7 @@ use proc_macro::TokenStream;
 /// | `topic("users", 1, 3, config("cleanup.policy", "compact"))` | Creates a topic with one or more topic configs. |
 /// | `config("min.insync.replicas", "2")` | Sets a broker property. Can be repeated. |
 /// | `brokers = 1`, `controllers = 3`, `kafka_version = "3.9"`, `seed = 42` | Calls the `Builder` method with this name. |
-/// | `faults_must_fire`, `combined`, `fast`, `schema_registry` | Calls the `Builder` method with this name. |
+/// | `faults_may_not_fire`, `faults_must_fire`, `combined`, `fast`, `schema_registry` | Calls the `Builder` method with this name. |
 /// | `builder = secured_cluster()` | Starts from any `Builder`. The options above are applied to it. |
 /// | `timeout = "90s"` | Fails the test after this time, in `ms`, `s`, `m` or `h`. The default is 2 minutes, or 30 with `virtual_time`. |
 /// | `virtual_time` | Skips the time in which the test, its clients and the cluster all wait. Needs the `virtual-time` feature. |

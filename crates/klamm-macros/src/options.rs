@@ -28,7 +28,7 @@ const fn define(name: &'static str, form: Form, example: &'static str) -> Defini
 }
 
 /// All options. Those that [`Options::apply`] does not name are methods of the `Builder`.
-const DEFINITIONS: [Definition; 15] = [
+const DEFINITIONS: [Definition; 16] = [
     define("topic", Form::Call(3), r#"topic("orders", 6, 3)"#),
     define("config", Form::Call(2), r#"config("min.insync.replicas", "2")"#),
     define("brokers", Form::Value, "brokers = 3"),
@@ -36,6 +36,7 @@ const DEFINITIONS: [Definition; 15] = [
     define("kafka_version", Form::Value, r#"kafka_version = "3.9""#),
     define("seed", Form::Value, "seed = 42"),
     define("faults_must_fire", Form::Flag, "faults_must_fire"),
+    define("faults_may_not_fire", Form::Flag, "faults_may_not_fire"),
     define("fast", Form::Flag, "fast"),
     define("combined", Form::Flag, "combined"),
     define("schema_registry", Form::Flag, "schema_registry"),

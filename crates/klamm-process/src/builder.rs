@@ -35,7 +35,7 @@ pub struct Builder {
     has_port: bool,
     report: Option<bool>,
     seed: Option<u64>,
-    faults_must_fire: bool,
+    faults_may_not_fire: bool,
     start_timeout: Duration,
 }
 
@@ -48,7 +48,7 @@ impl Default for Builder {
             has_port: false,
             report: None,
             seed: None,
-            faults_must_fire: false,
+            faults_may_not_fire: false,
             start_timeout: Duration::from_secs(30),
         }
     }
@@ -319,17 +319,20 @@ impl Builder {
         self.with_flag("upstream", bootstrap_servers.into())
     }
 
-    /// Panics when the cluster is dropped if any injected fault never fired, because such a fault
-    /// tested nothing.
+    /// Fails the test if an injected fault never fired, because such a fault tested nothing. This
+    /// is the default, and the opposite of [`Builder::faults_may_not_fire`].
     ///
-    /// The panic message lists each of these faults with the source line that injected it. Faults
-    /// marked with [`may_not_fire`](crate::RequestRule::may_not_fire) are exempt.
-    ///
-    /// The check is skipped if the test is already panicking. If the test returns the error of a
-    /// [`TestResult`](crate::TestResult), the faults are listed after that error. The panic would
-    /// hide an error of any other type, so it includes the last one that klamm returned.
+    /// The faults are checked when the cluster is dropped, reset or restored. The message has the
+    /// source line that injected each of them, and never replaces the test's own panic or error.
+    /// Faults marked with [`may_not_fire`](crate::FaultHandle::may_not_fire) are exempt.
     pub const fn faults_must_fire(mut self) -> Self {
-        self.faults_must_fire = true;
+        self.faults_may_not_fire = false;
+        self
+    }
+
+    /// Lets a test pass although some of its faults never fired.
+    pub const fn faults_may_not_fire(mut self) -> Self {
+        self.faults_may_not_fire = true;
         self
     }
 
@@ -354,7 +357,7 @@ impl Builder {
     /// Returns [`Error::NoBinary`] if the klamm binary is not found. Returns [`Error::Start`] if
     /// the configuration is invalid, a port is in use, or the cluster does not become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
-        let (report, faults_must_fire) = (self.report_mode(), self.faults_must_fire);
+        let (report, faults_must_fire) = (self.report_mode(), !self.faults_may_not_fire);
         let (api, ready, topics) = spawn_blocking(move || self.spawn()).await?;
         Ok(Cluster::new(ClusterHandle::new(api, ready, topics, report, faults_must_fire)))
     }
@@ -365,7 +368,7 @@ impl Builder {
     ///
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
-        let (report, faults_must_fire) = (self.report_mode(), self.faults_must_fire);
+        let (report, faults_must_fire) = (self.report_mode(), !self.faults_may_not_fire);
         let (api, ready, topics) = self.spawn()?;
         Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(
             api,

@@ -4,7 +4,7 @@ use std::panic::Location;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use klamm_test_support::{Monitor, ReportMode, Reporter, TestLock, TestedCluster};
+use klamm_test_support::{MAY_NOT_FIRE_HINT, Monitor, ReportMode, Reporter, TestLock, TestedCluster};
 use tinyjson::JsonValue;
 
 use crate::api::Api;
@@ -24,6 +24,9 @@ struct InjectedFault {
     /// The source location in the test.
     location: &'static Location<'static>,
     is_network_fault: bool,
+    /// The id of the first fault of the same step, which the test's handle has.
+    first_of_step: u32,
+    may_not_fire: bool,
 }
 
 /// A running cluster and the faults that its test has injected.
@@ -109,8 +112,21 @@ impl ClusterHandle {
             id: *id,
             location,
             is_network_fault,
+            first_of_step: ids[0],
+            may_not_fire: false,
         }));
         Ok(ids)
+    }
+
+    /// Exempts a fault, and the others of its step, from the check at the end of the test.
+    pub(crate) fn make_optional(&self, id: u32) {
+        for fault in lock(&self.injected).iter_mut().filter(|fault| fault.first_of_step == id) {
+            fault.may_not_fire = true;
+        }
+    }
+
+    fn is_optional(&self, id: i32) -> bool {
+        lock(&self.injected).iter().any(|fault| fault.may_not_fire && u32::try_from(id) == Ok(fault.id))
     }
 
     /// Returns each broker's id and current address, or those at startup if the process has exited.
@@ -183,12 +199,13 @@ impl ClusterHandle {
         // Read the faults first, because ending the session heals them all.
         let faults = self.unfired()?;
         let ended = self.api.post("/v1/steps/end")?;
-        let failures = ended.at("failures").elements();
+        let mut failures = Vec::from_iter(ended.at("failures").elements());
+        failures.retain(|failure| !self.is_optional(failure.at("fault_id").int_or_minus_one()));
         if failures.is_empty() {
             return Ok(());
         }
         let mut unfired = String::new();
-        for failure in failures {
+        for failure in &failures {
             let id = failure.at("fault_id").int_or_minus_one();
             let description = match faults.iter().find(|fault| u32::try_from(id) == Ok(fault.id.0)) {
                 Some(fault) => self.describe(fault),
@@ -205,9 +222,7 @@ impl ClusterHandle {
             Some(error) => format!(" The last error that klamm returned was:\n{error}"),
             None => String::new(),
         };
-        Err(Error::Failed(format!(
-            "{count} never fired:{unfired}\nIf that is expected, call may_not_fire().{hint}"
-        )))
+        Err(Error::Failed(format!("{count} never fired:{unfired}\n{MAY_NOT_FIRE_HINT}{hint}")))
     }
 
     /// Reports on a test when it drops the cluster or its guard. Returns the message for its failed

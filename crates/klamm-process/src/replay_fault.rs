@@ -5,9 +5,8 @@ use crate::error::Error;
 
 /// # Explorations
 impl Cluster {
-    /// Injects the faults of a token from an exploration when their requests arrive. With
-    /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), the test fails if they
-    /// never do.
+    /// Injects the faults of a token from an exploration when their requests arrive. The test
+    /// fails if they never do.
     ///
     /// # Errors
     ///

@@ -25,8 +25,7 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after the reset
-    /// if a fault never fired.
+    /// Panics afterwards if a fault that [must fire](crate::Builder::faults_must_fire) never did.
     pub async fn reset(&mut self) -> Result<(), Error> {
         let checked = self.handle().check_faults();
         self.handle().reporter.set_evidence(self.handle().api.clone());
@@ -49,8 +48,7 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after restoring
-    /// the cluster if a fault never fired.
+    /// Panics afterwards if a fault that [must fire](crate::Builder::faults_must_fire) never did.
     pub async fn restore(&self) -> Result<(), Error> {
         let (checked, api) = (self.handle().check_faults(), self.handle().api.clone());
         spawn_blocking(move || restore(&api)).await?;

@@ -5,12 +5,15 @@
 
 mod blocked_runtime;
 mod error_kind;
+mod exit_failures;
 mod harness;
 mod monitor;
 mod name;
 mod panic_hook;
+mod platform;
 mod producer_record;
 mod reporter;
+mod return_type;
 mod runner;
 #[cfg(feature = "tokio")]
 mod service;
@@ -89,6 +92,9 @@ impl ReportMode {
 
 /// The line that ends a failed test's summary if reports are disabled.
 pub const ENABLE_REPORT_HINT: &str = "set KLAMM_REPORT=1 for an HTML report";
+
+/// The line that follows the list of the faults that never fired.
+pub const MAY_NOT_FIRE_HINT: &str = "If that is expected, call may_not_fire() on the fault, or give the cluster the option faults_may_not_fire.";
 
 /// Locks a mutex and ignores poisoning. A panic cannot leave this crate's data inconsistent.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

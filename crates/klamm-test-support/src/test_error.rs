@@ -10,6 +10,8 @@ use std::panic::Location;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use crate::{exit_failures, return_type};
+
 thread_local! {
     static LATEST: RefCell<Weak<Failure>> = const { RefCell::new(Weak::new()) };
 }
@@ -101,14 +103,18 @@ pub(crate) fn returned_error() -> Option<String> {
     in_flight().map(|failure| failure.message.clone())
 }
 
-/// Fails the current test from a destructor, without hiding the [`TestError`] that it is returning.
+/// Fails the current test from a destructor, without hiding the error that it is returning.
+///
+/// A [`TestError`] gets the message added. An error of another type is invisible here, and a panic
+/// would discard it, so a test that can return one fails when the process exits.
 ///
 /// # Panics
 ///
-/// Panics with `message` if there is no such error.
+/// Panics with `message` in any other test.
 pub fn fail_test(message: &str) {
     match in_flight() {
         Some(failure) => failure.unreported().push(message.to_owned()),
+        None if return_type::may_return_other_error() => exit_failures::add(message),
         None => panic!(
             "{message}\nIf the test returned an error, this panic hides it; return klamm::TestResult to see it, \
              or use #[klamm::test]."

@@ -48,7 +48,7 @@ pub struct Builder {
     records: Vec<RecordsOption>,
     secure: Option<SecurityProtocol>,
     report: Option<bool>,
-    faults_must_fire: bool,
+    faults_may_not_fire: bool,
     is_combined: bool,
     /// The number of controllers, if it has been set.
     controllers: Option<u16>,
@@ -356,28 +356,20 @@ impl Builder {
         self
     }
 
-    /// Panics when the cluster is dropped if any injected fault never fired, because such a fault
-    /// tested nothing.
+    /// Fails the test if an injected fault never fired, because such a fault tested nothing. This
+    /// is the default, and the opposite of [`Builder::faults_may_not_fire`].
     ///
-    /// The panic message lists each of these faults with the source line that injected it. This is
-    /// the automatic form of [`Faults::assert_all_fired`](crate::Faults::assert_all_fired).
-    ///
-    /// The check is skipped if the test is already panicking. If the test has `#[klamm::test]` or
-    /// returns the error of a [`TestResult`](crate::TestResult), the faults are listed after that
-    /// error. Otherwise, the panic hides the test's error.
-    ///
-    /// ```
-    /// use klamm::Cluster;
-    ///
-    /// # fn main() -> Result<(), klamm::Error> {
-    /// let cluster = Cluster::builder().topic("orders", 1, 3).faults_must_fire().start_blocking()?;
-    /// let pause = cluster.broker(1)?.pause()?; // fires immediately
-    /// pause.heal();
-    /// # Ok(())
-    /// # }
-    /// ```
+    /// The faults are checked when the cluster is dropped, reset or restored. The message has the
+    /// source line that injected each of them, and never replaces the test's own panic or error.
+    /// Faults marked with [`may_not_fire`](crate::FaultHandle::may_not_fire) are exempt.
     pub const fn faults_must_fire(mut self) -> Self {
-        self.faults_must_fire = true;
+        self.faults_may_not_fire = false;
+        self
+    }
+
+    /// Lets a test pass although some of its faults never fired.
+    pub const fn faults_may_not_fire(mut self) -> Self {
+        self.faults_may_not_fire = true;
         self
     }
 
@@ -423,7 +415,7 @@ impl Builder {
     /// `ServerHandle`.
     #[cfg_attr(not(feature = "scenarios"), expect(unused_mut, reason = "only a scenario changes it"))]
     fn prepare(mut self) -> Result<(ServerSettings, impl FnOnce(Server) -> ServerHandle), StartError> {
-        let faults_must_fire = self.faults_must_fire;
+        let faults_must_fire = !self.faults_may_not_fire;
         let mode = self.report_mode();
         #[cfg(feature = "scenarios")]
         let scenario = self.scenario.load(&self.settings)?;

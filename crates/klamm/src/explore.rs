@@ -10,7 +10,7 @@ use klamm_explore::{
     Ending, Job, Language, OptionStyle, Options, Runner, Sentence, Summary, TestResult, Workspace, text,
 };
 use klamm_report::TestReport;
-use klamm_test_support::{ENABLE_REPORT_HINT, Evidence, Report, ReportMode, Reporter};
+use klamm_test_support::{ENABLE_REPORT_HINT, Evidence, Report, ReportMode, Reporter, TestedCluster as _};
 use klamm_world::FaultError;
 use parking_lot::Mutex;
 
@@ -175,8 +175,8 @@ impl Exploration {
 
 /// # Explorations
 impl Cluster {
-    /// Injects the faults of a token from an exploration when their requests arrive. With
-    /// [`Builder::faults_must_fire`], the test fails if they never do.
+    /// Injects the faults of a token from an exploration when their requests arrive. The test
+    /// fails if they never do.
     ///
     /// # Errors
     ///
@@ -232,12 +232,9 @@ impl<F: Fn(&blocking::Cluster) -> crate::TestResult + Sync> Runner for Test<F> {
         let result = failure_of(|| (self.test)(&cluster));
         let duration = started.elapsed();
         *self.last_failed.lock() = result.is_some().then(|| cluster.handle().history.clone().freeze());
-        // Dropping the cluster panics if it has `faults_must_fire` and one has not fired.
-        let dropped = failure_of(|| {
-            drop(cluster);
-            Ok(())
-        });
-        let ending = result.or(dropped).map_or(Ending::Passed, Ending::Failed);
+        let further_failure = cluster.handle().report_outcome();
+        cluster.handle().close();
+        let ending = result.or(further_failure).map_or(Ending::Passed, Ending::Failed);
         Ok(TestResult { ending, duration, ..TestResult::default() })
     }
 }

@@ -37,8 +37,7 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after the reset
-    /// if a fault never fired.
+    /// Panics afterwards if a fault that [must fire](crate::Builder::faults_must_fire) never did.
     pub async fn reset(&mut self) -> Result<(), Error> {
         let unfired = self.handle().check_faults();
         let monitor = Arc::clone(self.handle().monitor());
@@ -60,8 +59,7 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), panics after restoring
-    /// the cluster if a fault never fired.
+    /// Panics afterwards if a fault that [must fire](crate::Builder::faults_must_fire) never did.
     pub async fn restore(&self) -> Result<(), Error> {
         let unfired = self.handle().check_faults();
         self.call("restore()", self.server().restore(DEFAULT_TIMEOUT)).await.map_err(

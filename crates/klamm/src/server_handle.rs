@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use klamm_server::{ClientSettings, FailedChange, Server, ServerSettings, StartError};
 use klamm_sorted::SortedMap;
-use klamm_test_support::{Monitor, ReportMode, Reporter, TestLock, TestedCluster};
+use klamm_test_support::{MAY_NOT_FIRE_HINT, Monitor, ReportMode, Reporter, TestLock, TestedCluster};
 use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
 use parking_lot::Mutex;
 
@@ -115,14 +115,17 @@ impl ServerHandle {
 
     /// Like [`ServerHandle::check_faults`], without a report.
     pub(crate) fn end_faults(&self) -> Option<String> {
+        // Steps check their own faults, and so does an exploration.
+        let must_fire =
+            |id| self.injected_at.lock().contains_key(&id) && !self.optional_faults.lock().contains(&id);
         #[cfg_attr(not(feature = "scenarios"), expect(unused_mut, reason = "only steps add to it"))]
-        let mut unfired = self
-            .unfired_fault_lines(|id| !self.is_from_step(id) && !self.optional_faults.lock().contains(&id));
+        let mut unfired = self.unfired_fault_lines(must_fire);
         #[cfg(feature = "scenarios")]
         unfired.extend(self.steps.end());
         self.warn_about_unknown_names();
         self.first_fault.store(self.server.inspect(World::next_fault_id).0, Ordering::Relaxed);
-        unfired_message(&unfired).filter(|_| self.faults_must_fire)
+        let message = unfired_message(&unfired).filter(|_| self.faults_must_fire)?;
+        Some(format!("{message}\n{MAY_NOT_FIRE_HINT}"))
     }
 
     /// Prints a warning for each of the test's faults whose topic or group never existed.
@@ -134,17 +137,6 @@ impl ServerHandle {
                 klamm_test_support::warn_about_test(&warning);
             }
         }
-    }
-
-    /// Returns whether a step has injected a fault. Its session knows whether it must fire.
-    #[cfg(feature = "scenarios")]
-    fn is_from_step(&self, id: FaultId) -> bool {
-        self.steps.has_injected(id) && !self.injected_at.lock().contains_key(&id)
-    }
-
-    #[cfg(not(feature = "scenarios"))]
-    const fn is_from_step(&self, _: FaultId) -> bool {
-        false
     }
 
     /// Returns the current test's faults that never fired.
@@ -161,7 +153,8 @@ impl ServerHandle {
 
     #[track_caller]
     pub(crate) fn inject(&self, fault: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
-        let spec: FaultSpec = fault.into();
+        let mut spec: FaultSpec = fault.into();
+        spec.apply_default_sender();
         let id = self.history.act(format!("inject {}", spec.describe()), || self.server.inject_spec(spec))?;
         self.injected_at.lock().insert(id, Location::caller());
         Ok(id)

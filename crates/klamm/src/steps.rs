@@ -1,18 +1,16 @@
 //! Runs steps and expectations of the scenario language on a running cluster, and scenario files.
 
-use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use klamm_scenario::report::{TimelineEntry, text};
+use klamm_scenario::report::{Failure, TimelineEntry, text};
 use klamm_scenario::{ApplicationScenario, Options, ScenarioErrors, Session, StateDetail};
 use klamm_scenario_live::application::{STARTUP_TIMEOUT, play_in_test};
 use klamm_scenario_live::{AttachedBackend, StepQueue};
 use klamm_server::Server;
 use klamm_test_support::{CallError as _, Monitor};
-use klamm_world::{FaultId, World};
 use parking_lot::Mutex;
 
 use crate::block_on;
@@ -25,8 +23,6 @@ use crate::{Cluster, blocking};
 pub(crate) struct StepSession {
     /// `None` until the test's first step.
     queue: Mutex<Option<Arc<StepQueue<AttachedBackend>>>>,
-    /// The ids of the faults that were injected while steps ran.
-    faults: Mutex<Vec<Range<u32>>>,
     /// The scenario whose header describes the cluster.
     pub(crate) scenario: Option<Arc<ApplicationScenario>>,
 }
@@ -65,13 +61,11 @@ impl StepSession {
         steps: impl FnOnce(&mut Session<AttachedBackend>) -> Result<Vec<TimelineEntry>, Error> + Send + 'static,
     ) -> Result<(), Error> {
         let queue = self.queue.lock().get_or_insert_with(|| Arc::new(StepQueue::attach(server))).clone();
-        let first_fault = server.inspect(World::next_fault_id).0;
         let is_cancelled = Arc::new(AtomicBool::new(false));
         let for_listener = Arc::clone(&is_cancelled);
         let _listener = monitor.on_failure(move |_| for_listener.store(true, Ordering::Relaxed));
         let run = move || queue.run(&is_cancelled, || false, steps);
         let result = server.run_blocking(run).await;
-        self.faults.lock().push(first_fault..server.inspect(World::next_fault_id).0);
         if let Some(failure) = monitor.failure() {
             return Err(Error::service_failed(failure));
         }
@@ -87,17 +81,16 @@ impl StepSession {
         }
     }
 
-    pub(crate) fn has_injected(&self, id: FaultId) -> bool {
-        self.faults.lock().iter().any(|ids| ids.contains(&id.0))
-    }
-
     /// Heals the steps' faults and closes their clients. Describes each fault that had to fire and
     /// did not.
     pub(crate) fn end(&self) -> Vec<String> {
-        self.faults.lock().clear();
         let Some(queue) = self.queue.lock().take() else { return Vec::new() };
         let failures = queue.run(&Arc::default(), || false, Session::end).unwrap_or_default();
-        failures.into_iter().map(|failure| failure.subject).collect()
+        let describe = |failure: Failure| match failure.unfired.and_then(|fault| fault.reason) {
+            Some(reason) => format!("{}; {reason}", failure.subject),
+            None => failure.subject,
+        };
+        failures.into_iter().map(describe).collect()
     }
 }
 

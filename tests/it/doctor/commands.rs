@@ -204,7 +204,7 @@ fn diagnostic_commands_show_the_problem() {
     let Some(shell) = Shell::open("doctor looks") else { return };
     let cluster = healthy().controllers(3).log_dirs(["/d0", "/d1"]).start_blocking().unwrap();
     let full = DiskFault::Full { scope: DiskScope::Path("d1".to_owned()), after_bytes: 1_000_000 };
-    let _ = cluster.broker(2).unwrap().disk(full).unwrap();
+    let _ = cluster.broker(2).unwrap().disk(full).unwrap().may_not_fire();
     (0..6).for_each(|partition| produce(&cluster.bootstrap_servers(), "orders", partition, 10));
     let full = find_with(&cluster, "disk-full", &Thresholds { disk_percent: 0, ..limits() });
     let text = shell.run(&full.commands[0]);

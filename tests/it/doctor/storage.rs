@@ -39,7 +39,7 @@ fn nearly_full_disk_is_reported() {
     let at = cluster.bootstrap_servers();
     let limits = Thresholds::default();
     let full = DiskFault::Full { scope: DiskScope::Path("d1".to_owned()), after_bytes: 1_000_000 };
-    let fault = cluster.broker(2).unwrap().disk(full).unwrap();
+    let fault = cluster.broker(2).unwrap().disk(full).unwrap().may_not_fire();
     // With 1 MB free, usage stays below the threshold up to 9 MB of data.
     assert_eq!(kinds(&diagnose(&at, &limits)), [""; 0]);
     (0..6).for_each(|partition| produce(&at, "orders", partition, 2_000));

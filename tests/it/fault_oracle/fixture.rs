@@ -38,7 +38,12 @@ impl Fixture {
     /// Starts a cluster in which broker 1 leads everything. With one replica, each topic has two
     /// partitions. With two, each has one partition, and only `victim` is replicated.
     pub(super) fn start(replicas: u16, mode: Mode) -> Self {
-        let mut builder = Cluster::builder().brokers(replicas).seed(1).report(false).log_dirs(["/data"]);
+        let mut builder = Cluster::builder()
+            .brokers(replicas)
+            .seed(1)
+            .report(false)
+            .log_dirs(["/data"])
+            .faults_may_not_fire();
         for (key, value) in [
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
             ("allow.everyone.if.no.acl.found", "true"),

@@ -254,7 +254,7 @@ fn fault_that_a_follower_or_klamm_triggers_gets_one_warning() {
     let f = Fixture::start(2, Mode::Injected);
     let delay = RequestAction::Delay(Duration::ZERO);
     f.inject(RequestMatch::api(ApiKey::Fetch).from_nodes().first(1).then(delay));
-    f.inject(RequestMatch::api(ApiKey::Fetch).topic("victim").then(delay));
+    f.inject(RequestMatch::any().topic("victim").then(delay));
     f.inject(RequestMatch::api(ApiKey::CreateTopics).from_clients().then(delay));
     f.settle();
     f.cluster.create_topic("fixture", 1, 1).unwrap();

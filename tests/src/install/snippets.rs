@@ -177,7 +177,7 @@ mod shared_cluster {
     use klamm::{Cluster, TestResult, blocking};
 
     static KAFKA: LazyLock<blocking::Cluster> =
-        LazyLock::new(|| Cluster::builder().topic("orders", 1, 3).faults_must_fire().start_blocking().unwrap());
+        LazyLock::new(|| Cluster::builder().topic("orders", 1, 3).start_blocking().unwrap());
 
     #[test]
     fn failover() -> TestResult {

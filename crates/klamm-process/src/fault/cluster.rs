@@ -14,8 +14,7 @@ use crate::or_panic;
 
 /// The entry point for injecting, listing and healing a cluster's faults.
 ///
-/// With [`Builder::faults_must_fire`](crate::Builder::faults_must_fire), a fault that never fired
-/// fails the test when the cluster is dropped.
+/// A fault that never fired [fails the test](crate::Builder::faults_must_fire).
 #[derive(Debug, Clone, Copy)]
 pub struct Faults<'a> {
     pub(super) handle: &'a ClusterHandle,
@@ -23,7 +22,7 @@ pub struct Faults<'a> {
 
 impl<'a> Faults<'a> {
     /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
-    /// fault.
+    /// fault. A Fetch rule matches only consumers, unless it names a sender.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         let name = api.into().name();
         RequestRule {
@@ -34,7 +33,7 @@ impl<'a> Faults<'a> {
     }
 
     /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such
-    /// as Fetch.
+    /// as ListOffsets.
     pub fn on_client(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         self.on(api).from_clients()
     }
@@ -122,13 +121,15 @@ impl<'a> Faults<'a> {
     }
 
     /// Compacts all segments except the active one on every replica of a partition, regardless of
-    /// the dirty ratio.
+    /// the dirty ratio. If no replica has anything to compact, the fault has not fired, which fails
+    /// the test.
     ///
     /// # Errors
     ///
     /// Returns an error if the partition does not exist or its topic is not compacted.
+    #[track_caller]
     pub fn compact_now(self, topic: &str, partition: i32) -> Result<(), Error> {
-        self.run_step("compact", &[&named(topic, partition)])
+        self.handle.inject(Line::new("compact").arg(&named(topic, partition)).text()).map(drop)
     }
 
     /// Makes a group's coordinator start a rebalance.

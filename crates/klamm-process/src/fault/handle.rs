@@ -114,6 +114,12 @@ impl FaultHandle<'_> {
     pub fn heal(self) {
         self.into_owned().heal();
     }
+
+    /// Lets the test pass although this fault never fired.
+    pub fn may_not_fire(self) -> Self {
+        self.handle.make_optional(self.id);
+        self
+    }
 }
 
 /// A [`FaultHandle`] that can move into a task or a thread. It does not keep the cluster running,

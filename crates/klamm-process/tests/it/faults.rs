@@ -35,8 +35,8 @@ fn error_fault_fails_requests_until_healed() -> Result<(), Error> {
 }
 
 #[test]
-fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
-    let cluster = local_binary::cluster().topic("t", 1, 3).faults_must_fire().start_blocking()?;
+fn unfired_fault_panics() -> Result<(), Error> {
+    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_response()?;
     let _ = cluster.faults().on(ApiKey::Fetch).client_id("nobody").may_not_fire().drop_request()?;
     assert!(cluster.expect("partition t-0 high-watermark=7").is_err());
@@ -56,7 +56,7 @@ fn unfired_fault_panics_with_faults_must_fire() -> Result<(), Error> {
 #[test]
 fn unfired_fault_is_distinguished_from_an_equal_one_that_may_not_fire() -> Result<(), Error> {
     for is_first_required in [true, false] {
-        let cluster = local_binary::cluster().brokers(1).faults_must_fire().start_blocking()?;
+        let cluster = local_binary::cluster().brokers(1).start_blocking()?;
         let optional = || cluster.faults().on(ApiKey::Produce).may_not_fire().drop_request().map(drop);
         if !is_first_required {
             optional()?;
@@ -71,16 +71,9 @@ fn unfired_fault_is_distinguished_from_an_equal_one_that_may_not_fire() -> Resul
 }
 
 #[test]
-fn unfired_fault_is_allowed_by_default() -> Result<(), Error> {
-    let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
-    let _ = cluster.faults().on(ApiKey::Produce).topic("t").drop_response()?;
-    Ok(())
-}
-
-#[test]
 fn unfired_fault_does_not_hide_test_panic() {
     let message = panic_message(|| {
-        let cluster = local_binary::cluster().faults_must_fire().start_blocking().unwrap();
+        let cluster = local_binary::cluster().start_blocking().unwrap();
         let _ = cluster.faults().on_any_request().client_id("nobody").drop_answer().unwrap();
         panic!("{}", "an order is lost");
     });
@@ -111,7 +104,7 @@ fn proxy_injects_faults_in_front_of_existing_cluster() -> Result<(), Error> {
     let proxy = local_binary::cluster().upstream(cluster.bootstrap_servers()).start_blocking()?;
     assert_ne!(proxy.bootstrap_servers(), cluster.bootstrap_servers());
     assert_eq!(proxy.partition("t", 0)?.leader, cluster.partition("t", 0)?.leader);
-    let lost = proxy.faults().on(ApiKey::Produce).drop_answer()?;
+    let lost = proxy.faults().on(ApiKey::Produce).drop_answer()?.may_not_fire();
     assert!(lost.is_armed());
     assert_eq!(proxy.broker(1)?.crash().unwrap_err().name(), "NEEDS_KLAMM");
     Ok(())
@@ -121,7 +114,7 @@ fn proxy_injects_faults_in_front_of_existing_cluster() -> Result<(), Error> {
 fn breakpoint_holds_request_until_released() -> Result<(), Error> {
     let cluster = local_binary::cluster().topic("t", 1, 3).start_blocking()?;
     let held = cluster.breakpoint("after_append_before_ack").partition("t", 0).arm()?;
-    let _ = cluster.breakpoint("coordinator_loading").arm()?;
+    let _ = cluster.breakpoint("coordinator_loading").may_not_fire().arm()?;
     cluster.run("producer p\nsend p a")?;
     held.reached_blocking()?;
     assert_eq!(held.held(), 1);

@@ -16,7 +16,7 @@ fn client_config_returns_sasl_and_tls_settings() -> Result<(), Error> {
     cluster.alter_user("alice", "other")?;
     cluster.delete_user("alice")?;
     assert!(cluster.delete_user("alice").is_err());
-    let _ = cluster.faults().inject("wrong-certificate 2 other-host")?;
+    let _ = cluster.faults().inject("wrong-certificate 2 other-host")?.may_not_fire();
     let error = cluster.client_config("bob").unwrap_err();
     assert_eq!(error.to_string(), "user bob does not exist; add users with Builder::user");
     Ok(())

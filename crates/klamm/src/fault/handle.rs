@@ -82,13 +82,15 @@ impl FaultHandle<'_> {
         self.into_owned().heal();
     }
 
-    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire)
-    /// unless `must_fire`.
-    pub(super) fn with_must_fire(self, must_fire: bool) -> Self {
-        if !must_fire {
-            self.handle.optional_faults.lock().push(self.id);
-        }
+    /// Lets the test pass although this fault never fired.
+    pub fn may_not_fire(self) -> Self {
+        self.handle.optional_faults.lock().push(self.id);
         self
+    }
+
+    /// Calls [`Self::may_not_fire`] unless `must_fire`.
+    pub(super) fn with_must_fire(self, must_fire: bool) -> Self {
+        if must_fire { self } else { self.may_not_fire() }
     }
 }
 

@@ -39,7 +39,7 @@ use crate::server_handle::ServerHandle;
 /// use klamm::{ApiKey, Cluster, ErrorCode};
 ///
 /// # fn main() -> Result<(), klamm::Error> {
-/// let cluster = Cluster::builder().topic("orders", 1, 3).start_blocking()?;
+/// let cluster = Cluster::builder().topic("orders", 1, 3).faults_may_not_fire().start_blocking()?;
 /// // Apply the second produce request to "orders", but drop its response.
 /// let lost = cluster.faults().on_client(ApiKey::Produce).topic("orders").nth(2).drop_response()?;
 /// // Fail 10% of all metadata requests.
@@ -59,7 +59,7 @@ pub struct Faults<'a> {
 
 impl<'a> Faults<'a> {
     /// Starts a rule for the requests of one API. Add filters, then call an action to inject the
-    /// fault.
+    /// fault. A Fetch rule matches only consumers, unless it names a sender.
     pub fn on(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         RequestRule {
             handle: self.handle,
@@ -70,7 +70,7 @@ impl<'a> Faults<'a> {
     }
 
     /// Like [`Faults::on`], but only for requests from clients. Brokers also send some APIs, such
-    /// as Fetch.
+    /// as ListOffsets.
     pub fn on_client(self, api: impl Into<ApiKey>) -> RequestRule<'a> {
         self.on(api).from_clients()
     }
@@ -108,7 +108,7 @@ impl<'a> Faults<'a> {
     /// let cluster = klamm::Cluster::builder().topic("orders", 1, 3).start_blocking()?;
     /// # use klamm::fault::FaultSpec;
     /// let spec = FaultSpec::rebalance_mid_batch("billing").client_id("billing-1").nth(2);
-    /// assert!(cluster.faults().inject_spec(spec)?.is_armed());
+    /// assert!(cluster.faults().inject_spec(spec)?.may_not_fire().is_armed());
     /// # Ok(())
     /// # }
     /// ```
@@ -188,15 +188,18 @@ impl<'a> Faults<'a> {
     }
 
     /// Compacts all segments except the active one on every replica of a partition, regardless of
-    /// the dirty ratio.
+    /// the dirty ratio. If no replica has anything to compact, the fault has not fired, which fails
+    /// the test.
     ///
     /// # Errors
     ///
     /// Returns an error if the partition does not exist or its topic is not compacted.
+    #[track_caller]
     pub fn compact_now(self, topic: &str, partition: i32) -> Result<(), Error> {
         self.log_work(topic, partition, LogWork::Compact)
     }
 
+    #[track_caller]
     fn log_work(self, topic: &str, partition: i32, work: LogWork) -> Result<(), Error> {
         let partition = crate::topic_partition(topic, partition);
         self.inject(ClusterFault::Log { partition, work }).map(drop)
@@ -258,8 +261,8 @@ impl<'a> Faults<'a> {
     /// Asserts that every injected fault has fired, so that a test cannot pass because its fault
     /// had no effect.
     ///
-    /// [`Builder::faults_must_fire`](crate::Builder::faults_must_fire) runs this check
-    /// automatically at the end of the test, except for the faults marked with `may_not_fire`.
+    /// This check also runs [at the end of the test](crate::Builder::faults_must_fire), except for
+    /// the faults marked with `may_not_fire`.
     ///
     /// # Panics
     ///
@@ -302,7 +305,8 @@ impl Cluster {
     /// ```
     /// # fn main() -> Result<(), klamm::Error> {
     /// let cluster = klamm::Cluster::builder().topic("orders", 1, 3).start_blocking()?;
-    /// let held = cluster.breakpoint("after_append_before_ack").partition("orders", 0).arm()?;
+    /// let breakpoint = cluster.breakpoint("after_append_before_ack").partition("orders", 0);
+    /// let held = breakpoint.may_not_fire().arm()?;
     /// // After a client produces, `held.reached().await` returns once the batch is in the log.
     /// assert_eq!(held.held(), 0);
     /// held.release();

@@ -18,7 +18,7 @@ use crate::server_handle::ServerHandle;
 /// use klamm::fault::Peer;
 ///
 /// # fn main() -> Result<(), klamm::Error> {
-/// let cluster = Cluster::builder().brokers(3).start_blocking()?;
+/// let cluster = Cluster::builder().brokers(3).faults_may_not_fire().start_blocking()?;
 /// let cut = cluster.network().cut(1, 2)?;
 /// cluster.network().latency(3, Peer::Clients, Duration::from_millis(50))?;
 /// cut.heal();

@@ -183,6 +183,7 @@ impl<'a> Broker<'a> {
     /// # {
     /// let cluster = Cluster::builder().secure(SecurityProtocol::Ssl).start_blocking()?;
     /// let wrong = cluster.broker(1)?.wrong_certificate(WrongCertificate::UnknownAuthority)?;
+    /// # let wrong = wrong.may_not_fire();
     /// // Connect your service here, and check that it reports the certificate error.
     /// wrong.heal();
     /// # }

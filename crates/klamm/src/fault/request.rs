@@ -56,6 +56,11 @@ impl<'a> RequestRule<'a> {
         self.with(RequestMatch::from_nodes)
     }
 
+    /// Matches requests from clients, brokers and controllers.
+    pub fn from_any(self) -> Self {
+        self.with(RequestMatch::from_any)
+    }
+
     /// Matches only requests from this broker or controller.
     pub fn from_node(self, node: impl Into<BrokerId>) -> Self {
         self.with(|on| on.from_node(node.into().node()))
@@ -97,7 +102,7 @@ impl<'a> RequestRule<'a> {
         self.with(|on| on.chance(Chance::percent(percent)))
     }
 
-    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire).
+    /// Lets the test pass although this fault never fired.
     pub const fn may_not_fire(mut self) -> Self {
         self.must_fire = false;
         self

@@ -80,7 +80,7 @@ impl<'a> SchemaRegistryRule<'a> {
         self.inject(SchemaRegistryAction::Status(status))
     }
 
-    /// Exempts the fault from [`Builder::faults_must_fire`](crate::Builder::faults_must_fire).
+    /// Lets the test pass although this fault never fired.
     pub const fn may_not_fire(mut self) -> Self {
         self.must_fire = false;
         self

@@ -34,7 +34,8 @@ fn paused_clock_delays_long_poll_until_advanced() {
 fn advance_reports_progress_and_can_be_stopped() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     // This fault counts every heartbeat, so no time can be skipped.
-    let _fault = cluster.faults().on(ApiKey::BrokerHeartbeat).nth(1_000_000).drop_request().unwrap();
+    let _fault =
+        cluster.faults().on(ApiKey::BrokerHeartbeat).nth(1_000_000).drop_request().unwrap().may_not_fire();
     let clock = cluster.clock();
     clock.pause();
     let before = clock.elapsed();
@@ -94,7 +95,7 @@ fn scaled_clock_runs_faster_than_real_time() {
 fn clock_scale_beyond_machine_speed_does_not_starve_clients() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     // This fault never fires, but idle time is not skipped while it is armed.
-    let _ = cluster.faults().on(ApiKey::DeleteTopics).first(1).close_after().unwrap();
+    let _ = cluster.faults().on(ApiKey::DeleteTopics).first(1).close_after().unwrap().may_not_fire();
     cluster.clock().scale(1e6);
     let mut before = cluster.clock().elapsed();
     for _ in 0..100 {

@@ -68,7 +68,7 @@ fn replayed_fault_fires() {
 #[test]
 #[should_panic = "never fired"]
 fn replayed_fault_must_fire() {
-    let cluster = builder().faults_must_fire().start_blocking().unwrap();
+    let cluster = builder().start_blocking().unwrap();
     cluster.replay_fault("retriable-error@Produce:test:other:0:0").unwrap();
     store(&cluster, 1);
 }
@@ -95,7 +95,7 @@ fn allowed_class_does_not_fail_the_exploration() {
 #[test]
 fn coordinator_moves_at_the_first_join_of_a_group() {
     let builder = Cluster::builder().config("group.initial.rebalance.delay.ms", "0");
-    let cluster = builder.report(false).faults_must_fire().start_blocking().unwrap();
+    let cluster = builder.report(false).start_blocking().unwrap();
     cluster.replay_fault("move-coordinator@JoinGroup:test:g:0").unwrap();
     let mut client = Client::connect(cluster.bootstrap_servers().split(',').next().unwrap());
     let (find, started) =

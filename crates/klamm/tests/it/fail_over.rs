@@ -32,7 +32,7 @@ fn assert_rejected(cluster: &Cluster, message: &str) {
 fn new_leader_serves_clients_while_the_clock_stands_still() {
     let dir = tempfile::tempdir().unwrap();
     for builder in [builder(), builder().controllers(3), builder().data_dir(dir.path())] {
-        let cluster = builder.faults_must_fire().start_blocking().unwrap();
+        let cluster = builder.start_blocking().unwrap();
         let [first, second, third] = replicas(&cluster);
         Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["a"], -1).unwrap();
         cluster.clock().pause();

@@ -61,7 +61,7 @@ fn assert_all_fired_panics_on_unfired_fault() {
 fn assert_all_fired_panics_at_callers_location() {
     static PANIC_LOCATION: Mutex<Option<(String, u32)>> = Mutex::new(None);
     let cluster = cluster();
-    let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
+    let _ = cluster.faults().on(ApiKey::DeleteTopics).may_not_fire().drop_request().unwrap();
     let (before, here) = (std::panic::take_hook(), std::thread::current().id());
     std::panic::set_hook(Box::new(move |panic| {
         if std::thread::current().id() == here {
@@ -76,10 +76,6 @@ fn assert_all_fired_panics_at_callers_location() {
     assert_eq!(*PANIC_LOCATION.lock().unwrap(), Some((file!().to_owned(), line)));
 }
 
-fn cluster_with_faults_must_fire() -> klamm::blocking::Cluster {
-    Cluster::builder().topic("t", 1, 3).faults_must_fire().start_blocking().unwrap()
-}
-
 /// Runs `f` and returns its panic message.
 fn panic_message(f: impl FnOnce()) -> String {
     let payload = catch_unwind(AssertUnwindSafe(f)).unwrap_err();
@@ -92,7 +88,7 @@ fn panic_message(f: impl FnOnce()) -> String {
 #[test]
 fn dropping_cluster_reports_unfired_faults_with_source_lines() {
     for end in [drop as fn(_), klamm::blocking::Cluster::stop] {
-        let cluster = cluster_with_faults_must_fire();
+        let cluster = cluster();
         let address = leader(&cluster, "t", 0);
         let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
         let first = line!() - 1;
@@ -113,7 +109,7 @@ fn dropping_cluster_reports_unfired_faults_with_source_lines() {
 #[test]
 fn unfired_fault_does_not_hide_test_panic() {
     let message = panic_message(|| {
-        let cluster = cluster_with_faults_must_fire();
+        let cluster = cluster();
         let _ = cluster.faults().on(ApiKey::DeleteTopics).drop_request().unwrap();
         panic!("the reason");
     });
@@ -122,7 +118,7 @@ fn unfired_fault_does_not_hide_test_panic() {
 
 #[test]
 fn dropping_cluster_does_not_panic_if_all_faults_fired() {
-    let cluster = cluster_with_faults_must_fire();
+    let cluster = cluster();
     // Faults that take effect immediately count as fired.
     cluster.faults().set_isr("t", 0, &[1, 2, 3]).unwrap();
     cluster.node(100).monotonic_clock(Duration::from_millis(10)).unwrap();
@@ -140,7 +136,7 @@ fn no_op_commands_and_faults_on_future_topics_are_accepted() {
     // Injected as a fault, the same crash is rejected.
     assert!(matches!(cluster.node(2).crash(), Err(klamm::Error::Fault(_))));
     // The topic may be created later.
-    let fault = cluster.faults().on(ApiKey::Produce).topic("late").drop_response().unwrap();
+    let fault = cluster.faults().on(ApiKey::Produce).topic("late").drop_response().unwrap().may_not_fire();
     assert!(fault.is_armed());
 }
 
@@ -274,7 +270,7 @@ fn every_fault_kind_can_be_injected_in_one_call() {
         broker.disk(DiskFault::Full { scope: DiskScope::Everything, after_bytes: 1 << 30 }),
     ];
     for fault in healed {
-        fault.unwrap().heal();
+        fault.unwrap().may_not_fire().heal();
     }
     let _ = cluster.network().reset(1, 2).unwrap();
     cluster.node(100).monotonic_clock(ms(10)).unwrap();

@@ -8,7 +8,7 @@ use klamm::{ApiKey, BreakpointKind, Cluster, EventKind, TracePattern, World};
 
 #[test]
 fn old_and_standard_methods_are_equivalent() -> Result<(), klamm::Error> {
-    let cluster = Cluster::builder().start_blocking()?;
+    let cluster = Cluster::builder().faults_may_not_fire().start_blocking()?;
     let rule = || cluster.faults().on(ApiKey::Produce);
     let delay = Duration::from_millis(5);
     let _ = [rule().drop_response()?, rule().drop_answer()?];

@@ -13,7 +13,7 @@ use crate::client::Client;
 use crate::cluster::leader;
 
 fn builder() -> Builder {
-    Cluster::builder().topic("t", 1, 3).faults_must_fire()
+    Cluster::builder().topic("t", 1, 3)
 }
 
 fn produce(cluster: &Cluster, value: &str, acks: i16) -> Result<i64, i16> {
@@ -38,8 +38,8 @@ fn metadata_and_version_faults_reach_a_client_and_the_run_replays() {
     assert_eq!(first.produce("t", 0, &["kept"], -1), Ok(1));
 
     // klamm's own requests are exempt from a limit.
-    let _ = cluster.limit_api_version(1, ApiKey::CreateTopics, 2).unwrap();
-    let _ = cluster.faults().on_any_request().group("g").hold().unwrap();
+    let _ = cluster.limit_api_version(1, ApiKey::CreateTopics, 2).unwrap().may_not_fire();
+    let _ = cluster.faults().on_any_request().group("g").hold().unwrap().may_not_fire();
     cluster.create_topic("u", 1, 1).unwrap();
     assert!(cluster.limit_api_version(100, ApiKey::Fetch, 4).is_err());
     assert!(cluster.faults().on(ApiKey::Fetch).group("g").hold().is_err());
@@ -170,7 +170,7 @@ fn recreated_topic_keeps_its_layout_although_a_client_creates_it_automatically()
 #[test]
 fn paused_broker_is_named_by_a_rolling_restart_and_a_slow_advance() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
-    let _harmless = cluster.lose_ack("t").unwrap();
+    let _harmless = cluster.lose_ack("t").unwrap().may_not_fire();
     let paused = cluster.broker(3).unwrap().pause().unwrap();
     let error = cluster.rolling_restart().unwrap_err();
     assert_eq!(error.to_string(), "cannot restart the brokers while broker 3 is paused; resume it first");

@@ -146,7 +146,7 @@ fn failure_prints_findings_without_a_report() {
 
 #[test]
 fn a_fault_for_nothing() {
-    let cluster = Cluster::builder().brokers(1).report(true).faults_must_fire().start_blocking().unwrap();
+    let cluster = Cluster::builder().brokers(1).report(true).start_blocking().unwrap();
     if should_fail() {
         let _ = cluster.faults().on(ApiKey::Produce).error(ErrorCode::NotLeaderOrFollower).unwrap();
     }

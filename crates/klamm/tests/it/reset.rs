@@ -38,7 +38,7 @@ fn reset_keeps_only_the_startup_state_and_the_addresses() {
     let before = addresses(&cluster);
     produce(&cluster, "a").unwrap();
     cluster.create_topic("more", 1, 1).unwrap();
-    let _ = cluster.faults().on(ApiKey::Produce).drop_response().unwrap();
+    let _ = cluster.faults().on(ApiKey::Produce).drop_response().unwrap().may_not_fire();
     cluster.broker(2).unwrap().crash().unwrap();
 
     cluster.reset().unwrap();
@@ -128,7 +128,7 @@ fn restore_of_a_healthy_cluster_keeps_its_connections() {
 
 #[test]
 fn unfired_fault_fails_only_its_own_test() {
-    let cluster = builder().faults_must_fire().start_blocking().unwrap();
+    let cluster = builder().start_blocking().unwrap();
     let _ = cluster.faults().on(ApiKey::Produce).drop_response().unwrap();
     let panic = catch_unwind(AssertUnwindSafe(|| cluster.restore())).unwrap_err();
     assert!(panic.downcast_ref::<String>().unwrap().contains("never fired"));

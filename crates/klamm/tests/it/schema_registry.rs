@@ -21,7 +21,7 @@ fn fetch(url: &str) -> Option<u16> {
 fn faults_fire_and_a_restore_heals_them() -> Result<(), Error> {
     let schemas = tempfile::tempdir().unwrap();
     std::fs::write(schemas.path().join("a.avsc"), r#""int""#).unwrap();
-    let builder = Cluster::builder().brokers(1).report(false).faults_must_fire();
+    let builder = Cluster::builder().brokers(1).report(false);
     let cluster = builder.schemas(schemas.path()).start_blocking()?;
     let (url, rule) = (cluster.schema_registry_url().unwrap(), || cluster.faults().on_schema_registry());
 

@@ -92,7 +92,7 @@ async fn rskafka_follows_a_failover() -> TestResult {
 
 #[tokio::test]
 async fn rskafka_writes_a_duplicate_after_a_lost_ack() -> TestResult {
-    let cluster = builder().topic("orders", 1, 3).faults_must_fire().start().await?;
+    let cluster = builder().topic("orders", 1, 3).start().await?;
     let orders = orders(&cluster).await?;
     let _fault = cluster.lose_ack("orders")?;
     // rskafka retries, and has no idempotent producer.

@@ -92,7 +92,7 @@ fn tasks_are_dropped_before_the_cluster() {
 
 #[test]
 fn task_that_never_stops_neither_blocks_the_test_nor_hides_an_unfired_fault() -> ExitCode {
-    #[klamm_macros::test(builder = builder(), topic("t", 1, 3), faults_must_fire)]
+    #[klamm_macros::test(builder = builder(), topic("t", 1, 3))]
     async fn test(cluster: Arc<Cluster>) -> TestResult {
         cluster.broker(2)?.crash().await?;
         let _lost = cluster.lose_ack("t")?;
@@ -111,7 +111,7 @@ fn task_that_never_stops_neither_blocks_the_test_nor_hides_an_unfired_fault() ->
 
 #[test]
 fn error_of_any_type_is_reported_before_an_unfired_fault() -> ExitCode {
-    #[klamm_macros::test(builder = builder(), topic("t", 1, 3), faults_must_fire)]
+    #[klamm_macros::test(builder = builder(), topic("t", 1, 3))]
     async fn test(cluster: &Cluster) -> Result<(), Box<dyn std::error::Error>> {
         cluster.broker(2)?.crash().await?;
         let _lost = cluster.lose_ack("t")?;
@@ -181,7 +181,7 @@ fn test_that_should_panic_returns_after_any_other_failure() {
     fn does_not_start(_: &blocking::Cluster) {
         panic!("expected");
     }
-    #[klamm_macros::test(builder = builder(), topic("t", 1, 3), faults_must_fire)]
+    #[klamm_macros::test(builder = builder(), topic("t", 1, 3))]
     #[should_panic = "expected"]
     fn has_unfired_fault(cluster: &blocking::Cluster) {
         let _lost = cluster.lose_ack("t").unwrap();

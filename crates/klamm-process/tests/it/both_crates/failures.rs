@@ -9,7 +9,7 @@ use super::builder;
 use super::subprocess::{Run, is_subprocess, run_again};
 
 fn with_crash() -> blocking::Cluster {
-    let cluster = builder().topic("t", 1, 3).faults_must_fire().start_blocking().unwrap();
+    let cluster = builder().topic("t", 1, 3).start_blocking().unwrap();
     cluster.broker(2).unwrap().crash().unwrap();
     cluster
 }
@@ -178,7 +178,7 @@ fn caught_panic_leaves_no_report() {
 #[test]
 fn guard_reports_and_leaves_a_clean_cluster_to_the_next_test() {
     if is_subprocess() {
-        let shared = builder().topic("t", 1, 3).faults_must_fire().start_blocking().unwrap();
+        let shared = builder().topic("t", 1, 3).start_blocking().unwrap();
         let failed = catch_unwind(AssertUnwindSafe(|| {
             let cluster = shared.for_test();
             cluster.broker(2).unwrap().crash().unwrap();
@@ -198,7 +198,7 @@ fn guard_reports_and_leaves_a_clean_cluster_to_the_next_test() {
 
 #[test]
 fn guards_take_turns_and_check_their_own_faults() {
-    let shared = builder().topic("t", 1, 3).report(false).faults_must_fire().start_blocking().unwrap();
+    let shared = builder().topic("t", 1, 3).report(false).start_blocking().unwrap();
     std::thread::scope(|scope| {
         for _ in 0..2 {
             scope.spawn(|| {
@@ -232,7 +232,8 @@ fn read_waits_for_a_stale_high_watermark_or_warns() -> TestResult {
         cluster.clock().pause();
         assert!(cluster.committed_records("t", 0)?.len() < 2);
         cluster.clock().resume();
-        let _delay = cluster.faults().on(ApiKey::Fetch).topic("t").delay(Duration::from_millis(100))?;
+        let _delay =
+            cluster.faults().on(ApiKey::Fetch).from_nodes().topic("t").delay(Duration::from_millis(100))?;
         paused.heal();
         assert_eq!(cluster.committed_records("t", 0)?.len(), 2);
         return Ok(());

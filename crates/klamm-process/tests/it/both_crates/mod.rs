@@ -14,6 +14,7 @@ mod in_process {
     mod services;
     mod subprocess;
     mod suite;
+    mod unfired;
     mod waits;
 }
 
@@ -29,5 +30,6 @@ mod child_process {
     mod services;
     mod subprocess;
     mod suite;
+    mod unfired;
     mod waits;
 }

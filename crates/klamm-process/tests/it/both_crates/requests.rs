@@ -39,7 +39,7 @@ fn held_request_is_listed_with_its_fault() -> Result<(), Error> {
 fn waits_time_out_if_only_followers_fetch() -> Result<(), Error> {
     let cluster = builder().topic("t", 1, 3).start_blocking()?;
     let (fetches, timeout) = (cluster.faults().on_client(ApiKey::Fetch), Duration::from_millis(20));
-    let fault = fetches.clone().close_before()?;
+    let fault = fetches.clone().close_before()?.may_not_fire();
     cluster.clock().advance(Duration::from_secs(2));
     for (error, expected) in [
         (fault.wait_until_fired_blocking(1, timeout).unwrap_err(), "never fired: no request matched"),

@@ -38,7 +38,7 @@ fn block_forever() -> ! {
 
 #[test]
 fn error_of_a_service_fails_a_test_that_waits_for_something_else() -> ExitCode {
-    #[klamm_macros::test(builder = builder(), topic("t", 1, 3), faults_must_fire, timeout = "1h")]
+    #[klamm_macros::test(builder = builder(), topic("t", 1, 3), timeout = "1h")]
     async fn test(cluster: &Cluster) {
         cluster.broker(2).unwrap().crash().await.unwrap();
         let _lost = cluster.lose_ack("t").unwrap();
@@ -142,7 +142,7 @@ fn service_stops_on_request_and_before_the_cluster() -> TestResult {
 
 #[test]
 fn passing_test_shows_its_warnings_and_not_the_output_of_its_service() -> ExitCode {
-    #[klamm_macros::test(builder = builder(), topic("invoices", 1, 3), topic("deleted", 1, 3))]
+    #[klamm_macros::test(builder = builder(), topic("invoices", 1, 3), topic("deleted", 1, 3), faults_may_not_fire)]
     async fn test(cluster: &Cluster) -> TestResult {
         let (started, has_started) = oneshot::channel();
         cluster.spawn(async move {

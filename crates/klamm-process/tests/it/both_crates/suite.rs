@@ -81,7 +81,7 @@ fn cut_broker_leaves_the_isr_until_it_is_healed() -> Result<(), Error> {
 
 #[test]
 fn heal_all_disarms_request_faults_that_have_not_fired() -> Result<(), Error> {
-    let cluster = builder().topic("t", 1, 3).start_blocking()?;
+    let cluster = builder().topic("t", 1, 3).faults_may_not_fire().start_blocking()?;
     let faults = [
         cluster.faults().on(ApiKey::Produce).topic("t").nth(2).drop_response()?,
         cluster.lose_ack("t")?,

@@ -33,7 +33,8 @@ type Exploration struct {
 	Allow []string
 	// Baseline is the path of a file that lists accepted failures.
 	Baseline string
-	// Guarantee fails the runs whose findings break it: "at-least-once" or "exactly-once".
+	// Guarantee fails the runs whose findings break it: "at-least-once", which is the default,
+	// "exactly-once" or "none".
 	Guarantee string
 	// Budget limits the duration of the exploration. Zero means no limit.
 	Budget time.Duration

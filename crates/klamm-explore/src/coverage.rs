@@ -3,6 +3,7 @@
 use klamm_explore_plan::{Action, Api, Plan, Traffic};
 use klamm_sorted::SortedSet;
 
+use crate::class::Class;
 use crate::discovery::{Test, Unexplored};
 use crate::explanation;
 use crate::ignored_clients::Role;
@@ -143,8 +144,8 @@ pub(crate) fn violation_without_faults(options: &Options, run: &Run, place: &str
     let class = conclusion.class.filter(|_| conclusion.verdict.is_failed())?;
     let mut violations =
         run.warnings().filter(|finding| finding.breaks.is_some() && explanation::shows(finding, class));
-    // A test that injects a fault itself expects its effects.
-    let finding = violations.find(|finding| finding.fault.is_none() || options.guarantee.is_some())?;
+    // A test that injects a fault itself expects the loss that follows.
+    let finding = violations.find(|finding| finding.fault.is_none() || class != Class::Lost)?;
     Some(format!(
         "Even without faults{place}, {}. If that is intended, {}, or exclude the client with {}.",
         finding.message,

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_explore_plan::Step;
 use klamm_findings::{Finding, FindingKind, Guarantee, Severity};
 use klamm_wire::ErrorCode;
 
@@ -33,6 +34,8 @@ pub(crate) struct Evidence {
     pub(crate) has_abandoned_record: bool,
     /// In addition, it gave up: the error was not retriable, or it wrote later records.
     pub(crate) has_dropped_record: bool,
+    /// A fault killed a service, whose next process may have written its records with other contents.
+    pub(crate) was_killed: bool,
     /// The test's failure message names the broker's error for every unwritten record.
     pub(crate) names_broker_error: bool,
     /// A record was written or processed twice, or out of order.
@@ -65,6 +68,7 @@ impl Evidence {
             is_unfinished: run.scenario().is_some_and(|scenario| scenario.unfinished.is_some()),
             has_failed: run.result.ending != Ending::Passed || run.has_skipped,
             has_timed_out: run.result.ending == Ending::TimedOut,
+            was_killed: run.journal.fired.iter().any(kills_service),
             since_fault: Duration::from_millis(run.decided_ms().saturating_sub(run.journal.fired_at_ms)),
             ..Self::default()
         };
@@ -81,6 +85,14 @@ impl Evidence {
             evidence.looks_like_own_client = test.own_clients.are_affected_in(run, &test.reference);
         }
         evidence
+    }
+
+    /// Returns whether a record that was never written is the only sign of a loss, because the test
+    /// passed and no output was compared.
+    pub(crate) fn has_unnoticed_drop(&self) -> bool {
+        let is_compared = self.service.as_ref().is_some_and(|service| service.is_compared);
+        let is_unwritten = self.has_dropped_record || self.has_abandoned_record;
+        is_unwritten && !self.has_failed && !self.has_lost_record && !is_compared
     }
 
     pub(crate) fn add(&mut self, finding: &Finding) {
@@ -103,6 +115,11 @@ impl Evidence {
             self.has_dropped_record |= send.is_final;
         }
     }
+}
+
+fn kills_service(step: &Step) -> bool {
+    use klamm_explore_plan::Action::{CrashAfter, CrashBefore, CrashKeepMember, CrashWhileWritesFail};
+    matches!(step.action.base(), CrashBefore | CrashAfter | CrashKeepMember | CrashWhileWritesFail)
 }
 
 fn names_all_send_errors(run: &Run) -> bool {

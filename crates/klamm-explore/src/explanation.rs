@@ -108,8 +108,10 @@ pub(crate) fn ending(run: &Run, options: &Options) -> String {
     let finding = run.class.and_then(|class| run.new_warnings().find(|finding| shows(finding, class)));
     match (finding, options.guarantee) {
         _ if run.has_skipped => "the test skipped itself".to_owned(),
-        (Some(finding), Some(claimed)) => format!("the run broke the guarantee {claimed} ({})", finding.kind),
-        (Some(finding), None) => format!("{passed}, but the recording shows a loss ({})", finding.kind),
+        (Some(finding), Some(claimed)) if !run.evidence.has_lost_record => {
+            format!("the run broke the guarantee {claimed} ({})", finding.kind)
+        }
+        (Some(finding), _) => format!("{passed}, but the recording shows a loss ({})", finding.kind),
         (None, _) => passed.to_owned(),
     }
 }
@@ -211,6 +213,11 @@ pub(crate) fn qualification(trial: &Trial) -> Option<String> {
         Verdict::Failed | Verdict::Accepted | Verdict::NeverFired | Verdict::Passed => return None,
         Verdict::MaybeOwnClient => {
             "The client looks like the test's own, but a guess cannot excuse a loss or a hang.".to_owned()
+        }
+        Verdict::MaybeLost if trial.class == Some(Class::Lost) => {
+            "The killed service never wrote that record. klamm cannot see whether the next process wrote it with \
+             other contents, such as a new id."
+                .to_owned()
         }
         Verdict::MaybeLost if run.evidence.has_unwritten_record => {
             "A record was never written, and nothing shows that its error reached the test.".to_owned()

@@ -60,7 +60,7 @@ pub use coverage::Coverage;
 pub use discovery::{Test, Unexplored, Untried};
 pub use explanation::{Sentence, Suggestion};
 pub use line::{Line, Style};
-pub use options::{OptionStyle, Options};
+pub use options::{CheckedGuarantee, OptionStyle, Options, parse_guarantee};
 pub use output::{Comparison, Detail, FieldPattern};
 pub use replay::{Replay, replay};
 pub use run::Run;

@@ -8,7 +8,23 @@ use klamm_findings::Guarantee;
 use crate::baseline::Baseline;
 use crate::class::{Allowance, Class};
 use crate::output::Comparison;
+use crate::runner::Error;
 use crate::selection::Selection;
+
+/// The guarantee that an exploration checks, or `None` if the application may drop records.
+pub type CheckedGuarantee = Option<Guarantee>;
+
+/// Parses the value of `--guarantee`.
+///
+/// # Errors
+///
+/// Returns an error that lists the valid values.
+pub fn parse_guarantee(name: &str) -> Result<CheckedGuarantee, Error> {
+    if name == "none" {
+        return Ok(None);
+    }
+    name.parse().map(Some).map_err(|error| Error::new(format!("{error}, none")))
+}
 
 /// The settings of an exploration.
 #[derive(Debug, Clone)]
@@ -31,7 +47,7 @@ pub struct Options {
     /// The shard to explore, from 0, and the number of shards.
     pub shard: (u16, u16),
     /// The guarantee that a run must not break, even if the test passes.
-    pub guarantee: Option<Guarantee>,
+    pub guarantee: CheckedGuarantee,
     /// Whether clusters keep their configured numbers of brokers and replicas.
     pub as_configured: bool,
     /// Whether each test gets a verdict of its own: it shares no faults with other tests, and does
@@ -94,7 +110,7 @@ impl Default for Options {
             fault_duration: DEFAULT_FAULT_DURATION,
             max_delay: Duration::ZERO,
             shard: (0, 1),
-            guarantee: None,
+            guarantee: Some(Guarantee::AtLeastOnce),
             as_configured: false,
             each_test: false,
             allowed: Vec::new(),

@@ -99,8 +99,9 @@ impl Run {
             Ok(analysis) => analysis,
             Err(error) if options.guarantee.is_some() => {
                 return Err(Error::new(format!(
-                    "--guarantee cannot be checked, because a cluster's recording cannot be read: {error}; \
-                     the test must not record its clusters itself"
+                    "the guarantee cannot be checked, because a cluster's recording cannot be read: {error}; \
+                     the test must not record its clusters itself, unless you use {}",
+                    options.style.with_value("--guarantee", "none")
                 )));
             }
             Err(error) => {
@@ -158,6 +159,10 @@ impl Run {
         // The missing records were not merged with later ones, so this option would hide a loss.
         if self.evidence.has_unwritten_record || self.evidence.has_lost_record {
             self.suggestions.retain(|suggestion| suggestion.arguments[0] != LAST_PER_KEY);
+        }
+        if self.class == Some(Class::Lost) && self.evidence.has_unnoticed_drop() {
+            let condition = "the application may drop a record whose send has failed".to_owned();
+            self.suggestions.push(Suggestion::new(condition, "--guarantee", "none"));
         }
         self.ending = symptom.unwrap_or_else(|| explanation::ending(self, options));
     }

@@ -95,10 +95,20 @@ pub(crate) fn run_with_forks(
     can_fork: bool,
     behave: impl Fn(&Context<'_>) -> Behavior + Sync,
 ) -> (u8, String) {
+    // The model has no recording in which a guarantee could be checked.
+    let options = Options { guarantee: None, ..options };
     let workspace = Workspace::new().unwrap();
     let results = explore(&options, &Model { behave, can_fork, runs: Mutex::default() }, &workspace).unwrap();
     let summary = Summary::new(&options, &results, None);
     (summary.exit_code(), text::render(&summary).join("\n"))
+}
+
+#[test]
+fn missing_recording_is_an_error_by_default() {
+    let model =
+        Model { behave: |run: &Context<'_>| only_a(run, false), can_fork: false, runs: Mutex::default() };
+    let error = explore(&Options::default(), &model, &Workspace::new().unwrap()).err().unwrap();
+    assert!(error.message.ends_with("unless you use --guarantee none"), "{error}");
 }
 
 #[track_caller]

@@ -23,6 +23,7 @@ pub struct Exploration {
     builder: Builder,
     faults: String,
     allowed: Vec<String>,
+    guarantee: Option<String>,
     baseline: Option<PathBuf>,
     options: Options,
 }
@@ -45,6 +46,7 @@ impl Builder {
             builder: self,
             faults: "default".to_owned(),
             allowed: Vec::new(),
+            guarantee: None,
             baseline: None,
             options: Options { style: OptionStyle::Methods, ..Options::default() },
         }
@@ -72,6 +74,14 @@ impl Exploration {
         self
     }
 
+    /// Fails the runs that break a guarantee, even if the test passes: `at-least-once`, which is
+    /// the default, `exactly-once` or `none`. With `none`, a producer may drop a record whose send
+    /// has failed.
+    pub fn guarantee(mut self, guarantee: impl Into<String>) -> Self {
+        self.guarantee = Some(guarantee.into());
+        self
+    }
+
     /// Accepts the failures that a baseline file lists.
     pub fn baseline(mut self, file: impl Into<PathBuf>) -> Self {
         self.baseline = Some(file.into());
@@ -88,8 +98,8 @@ impl Exploration {
     ///
     /// # Errors
     ///
-    /// Returns an error if a cluster does not start, or if a fault name, a class or the baseline
-    /// file is invalid.
+    /// Returns an error if a cluster does not start, or if a fault name, a class, the guarantee or
+    /// the baseline file is invalid.
     ///
     /// # Panics
     ///
@@ -141,10 +151,13 @@ impl Exploration {
     /// See [`Exploration::run`].
     #[track_caller]
     pub fn try_run(self, test: impl Fn(&blocking::Cluster) -> crate::TestResult + Sync) -> Result<(), Error> {
-        let Self { builder, faults, allowed, baseline, mut options } = self;
+        let Self { builder, faults, allowed, guarantee, baseline, mut options } = self;
         options.selection.actions = faults.parse().map_err(invalid)?;
         options.allowed =
             allowed.iter().map(|class| class.parse()).collect::<Result<_, _>>().map_err(invalid)?;
+        if let Some(name) = guarantee {
+            options.guarantee = klamm_explore::parse_guarantee(&name).map_err(invalid)?;
+        }
         if let Some(file) = baseline {
             options.baseline = klamm_explore::Baseline::read(&file).map_err(invalid)?;
         }

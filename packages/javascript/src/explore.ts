@@ -24,8 +24,8 @@ export interface Exploration {
   allow?: string[];
   /** The path of a file that lists accepted failures. */
   baseline?: string;
-  /** Fails the runs whose findings break this guarantee. */
-  guarantee?: "at-least-once" | "exactly-once";
+  /** Fails the runs whose findings break this guarantee. The default is `at-least-once`. */
+  guarantee?: "at-least-once" | "exactly-once" | "none";
   /** The time limit of the exploration. */
   budget?: Time;
   /** Whether to keep the configured brokers and replication factors, instead of raising them to three. */

@@ -184,9 +184,12 @@ pub(crate) struct Arguments {
     /// expire), or a name such as rebalance.
     #[arg(long, value_name = "LIST")]
     faults: Option<ActionSet>,
-    /// Fail runs whose findings break this guarantee: at-least-once or exactly-once
-    #[arg(long)]
-    guarantee: Option<Guarantee>,
+    /// Fail runs that break this guarantee, even if the test passes: at-least-once, exactly-once or none
+    ///
+    /// With none, a producer may drop a record whose send has failed. The loss of an acknowledged
+    /// record still fails.
+    #[arg(long, default_value = "at-least-once", value_parser = klamm_explore::parse_guarantee)]
+    guarantee: klamm_explore::CheckedGuarantee,
     /// Accept these comma-separated kinds of failures
     ///
     /// Each is a class (lost, stuck, changed, duplicate or error), or short-wait for a test that
@@ -205,10 +208,10 @@ pub(crate) struct Arguments {
     /// Do not compare the topics that match, such as 'metrics-*'; can be repeated
     #[arg(long, value_name = "TOPIC", requires = "service", conflicts_with = "command")]
     pub(super) ignore_topic: Vec<String>,
-    /// Fail if these details of the output differ, separated by commas: headers, order
+    /// Fail at any difference in these details of the output, separated by commas: headers, order
     ///
-    /// The order is that of the records with the same key. Without this option, klamm only reports
-    /// such a difference.
+    /// The order is that of the records with the same key. Without this option, a lost or changed
+    /// header fails, and klamm only reports an added header or another order.
     #[arg(
         long,
         value_name = "DETAILS",

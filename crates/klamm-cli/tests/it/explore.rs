@@ -126,6 +126,29 @@ fn recorded_loss_fails_although_the_test_passes() {
 }
 
 #[test]
+fn dropped_record_fails_although_the_test_passes() {
+    let explore =
+        |options: &[&str]| explore(&[&["--faults=non-retriable-error"], options].concat(), "produce || true");
+    let explored = explore(&["--allow=error"]);
+    explored.assert(1, "the run broke the guarantee at-least-once (record-not-retried)");
+    explored.assert(1, "Pass --guarantee none if");
+    explore(&["--guarantee=none"]).assert(0, "Warnings from runs that passed:");
+}
+
+#[test]
+fn record_of_a_killed_service_is_undecided_unless_it_is_written_again() {
+    let script = r#"until [ -e "$KLAMM_RUN_DIR/done" ]; do sleep 0.01; done"#;
+    for (value, code, text) in
+        [("a", 0, "PASSED"), ("id-$$", 2, "The killed service never wrote that record")]
+    {
+        let service =
+            format!(r#"echo {value} | "$KLAMM" produce t; touch "$KLAMM_RUN_DIR/done"; sleep 1000"#);
+        let options = ["--faults=crash-while-writes-fail", "--fault-duration=1s", "--service", &service];
+        explore(&options, script).assert(code, text);
+    }
+}
+
+#[test]
 fn words_of_an_assertion_do_not_make_a_duplicate_an_error() {
     let script = "produce --acks 1; (check) || { echo \"Exception: {'errors': 0}\"; exit 1; }";
     explore(&["--faults", "lose-response", "--allow", "error"], script).assert(1, "Duplicate or reordered");
@@ -334,7 +357,7 @@ fn one_broker_and_one_replica_become_three() {
     let script = r#"
         "$KLAMM" topics --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" create one:1:1 >/dev/null
         echo a | "$KLAMM" produce --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" one --acks 1"#;
-    let options = ["--brokers", "1", "--faults", "failover", "--guarantee", "at-least-once"];
+    let options = ["--brokers", "1", "--faults", "failover"];
     explore_in(&options, script).assert(1, "Lost records:");
     explore_in(&[&options[..], &["--as-configured"]].concat(), script).assert(2, "no selected fault applies");
 }
@@ -342,8 +365,7 @@ fn one_broker_and_one_replica_become_three() {
 #[test]
 fn exported_variable_has_only_the_configured_broker() {
     let script = r#"case "$ONE" in *,*) exit 1; esac; KLAMM_BOOTSTRAP_SERVERS=$ONE produce --acks 1"#;
-    let options =
-        ["--brokers", "1", "--export", "ONE", "--faults", "failover", "--guarantee", "at-least-once"];
+    let options = ["--brokers", "1", "--export", "ONE", "--faults", "failover"];
     explore_in(&options, script).assert(1, "Lost records:");
 }
 
@@ -398,8 +420,6 @@ fn loss_of_the_seeding_producer_is_undecided_until_the_user_declares_it() {
     assert_eq!(explored.json()["undecided"][0]["options"], json!([["--ignore-client", "producer=seed-*"]]));
     let declared = explore(&["--faults", "failover", "--ignore-client", "producer=seed-*"], &script);
     declared.assert(0, "Excluded by --ignore-client: the producer klamm of seed-");
-    let options = ["--faults", "failover", "--guarantee", "at-least-once"];
-    explore(&options, &script).assert(1, "Lost records:");
 }
 
 #[test]

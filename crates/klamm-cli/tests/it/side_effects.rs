@@ -14,10 +14,10 @@ const FUNCTIONS: &str = r#"
 cd "$KLAMM_RUN_DIR"; read -r line
 send() { echo "k|$line" | "$KLAMM" produce --key '|' "$@"; }
 "#;
-/// Sends a rejected record after the next one, and without its header.
+/// Sends a rejected record after the next one, and with another header.
 const RESEND_LATER: &str = r#"
 if ! send out -H tenant=t1; then echo "$line" >held
-elif [ -e held ]; then read -r line <held; rm held; send out
+elif [ -e held ]; then read -r line <held; rm held; send out -H tenant=t1 -H resent=yes
 fi"#;
 
 struct Explored {
@@ -73,8 +73,17 @@ fn exit_of_a_service_that_recovers_is_listed_with_its_error() {
 }
 
 #[test]
-fn headers_and_order_are_reported_and_fail_only_if_they_are_required() {
-    let [order, headers] = ["for the key k, b came after c.", "b lacked the header tenant."];
+fn lost_header_fails_unless_it_is_ignored() {
+    let feed = "send out -H tenant=t1 || send out -H resent=yes";
+    let explored = explore(feed, &[]);
+    explored.assert(1, &["b lacked the header tenant.", "Pass --ignore-header tenant if"]);
+    assert_eq!(explored.json["failures"][0]["class"], "changed");
+    explore(feed, &["--ignore-header=tenant"]).assert(0, &["b had the new header resent=yes."]);
+}
+
+#[test]
+fn added_header_and_order_are_reported_and_fail_only_if_they_are_required() {
+    let [order, headers] = ["for the key k, b came after c.", "b had the new header resent=yes."];
     let reported = explore(RESEND_LATER, &[]);
     reported.assert(0, &[order, headers, "--require-same order makes this a failure"]);
     assert!(!reported.json["warnings"].to_string().contains("record-not-retried"), "{}", reported.json);

@@ -22,7 +22,7 @@ pub struct Comparison {
     pub ignored_topics: Vec<String>,
     /// Glob patterns for the names of the headers that are not compared.
     pub ignored_headers: Vec<String>,
-    /// The details in which a difference is a failure, instead of a side effect.
+    /// The details in which every difference is a failure, instead of a side effect.
     pub required: Vec<Detail>,
 }
 

@@ -105,8 +105,11 @@ impl Relay {
     }
 
     /// Returns the side effects of a run, given the second run without faults. Asserts that exactly
-    /// those fail the run that `--require-same` names.
+    /// those fail the run that `--require-same` names, unless a record's `tenant` is not its own.
     fn side_effects(&self, second: &[usize], state: &ServiceState, ignored: &[&str]) -> Vec<SideEffectKind> {
+        let tenants = [0, 1, 2].map(|tenant| header("tenant", tenant));
+        let has_tenant = |record: &Record| record.headers.iter().any(|header| tenants.contains(header));
+        let is_broken = !ignored.contains(&"tenant") && !state.output["out"].records.iter().all(has_tenant);
         let (first, second) = (self.state(&self.as_fed(), 1), self.state(second, 2));
         let mut kinds = Vec::new();
         for (required, failing) in [
@@ -122,7 +125,7 @@ impl Relay {
             let evidence =
                 Evidence { has_fired: true, service: Some(assessment.evidence), ..Evidence::default() };
             let conclusion = decide_alone(&evidence, &Declarations::of(&options));
-            let must_fail = failing.is_some_and(|kind| kinds.contains(&kind));
+            let must_fail = is_broken || failing.is_some_and(|kind| kinds.contains(&kind));
             assert_eq!(conclusion.verdict.exit_code(), u8::from(must_fail));
             assert_eq!(conclusion.class == Some(Class::Changed), must_fail);
         }

@@ -50,7 +50,7 @@ pub(super) struct ChangedDetail {
     pub(super) detail: Detail,
     pub(super) topic: String,
     pub(super) clause: String,
-    /// Whether `--require-same` makes it a failure.
+    /// Whether a header is lost or changed, or `--require-same` makes it a failure.
     pub(super) is_failure: bool,
 }
 

@@ -19,6 +19,14 @@ pub(super) struct ExpectedHeaders {
     optional: SortedSet<String>,
 }
 
+/// How the headers of a topic's records differ from the expected ones.
+pub(super) struct HeaderChange {
+    pub(super) clause: String,
+    /// The headers that were equal in both runs without faults, and that a record has lost or
+    /// changed.
+    pub(super) broken: SortedSet<String>,
+}
+
 impl ExpectedHeaders {
     pub(super) fn learn(runs: [&[Arrival<'_>]; 2]) -> Self {
         let mut headers =
@@ -55,27 +63,38 @@ impl ExpectedHeaders {
         sentences
     }
 
-    /// Returns a clause about the records whose headers differ, if there are any.
+    /// Returns how the headers differ, if they do.
     pub(super) fn compare(
         &self,
         topic: &str,
         run: &[Arrival<'_>],
         comparison: &Comparison,
-    ) -> Option<String> {
-        let (mut changed, mut example) = (0_usize, None);
+    ) -> Option<HeaderChange> {
+        let (mut changed, mut example, mut broken) = (0_usize, None, SortedSet::new());
         for Arrival { expected, record } in run {
             let usual = &self.records[expected];
             let mut compared = names(usual.iter().chain([*record]));
             compared.retain(|name| !self.optional.contains(*name) && !comparison.ignores_header(name));
-            let differs = |name: &&str| !usual.iter().any(|usual| self.is_same(record, usual, name));
-            if let Some(name) = compared.into_iter().find(differs) {
-                changed += 1;
-                example.get_or_insert_with(|| {
-                    format!("{} {}", Shown::new(topic, record).text, describe(record, &usual[0], name))
-                });
+            compared.retain(|name| !usual.iter().any(|usual| self.is_same(record, usual, name)));
+            changed += usize::from(!compared.is_empty());
+            for name in compared {
+                let is_added =
+                    usual.iter().any(|usual| values(record, name).starts_with(&values(usual, name)));
+                let is_broken = !is_added && !self.volatile.contains(name);
+                if example.is_none() || (is_broken && broken.is_empty()) {
+                    example = Some(format!(
+                        "{} {}",
+                        Shown::new(topic, record).text,
+                        describe(record, &usual[0], name)
+                    ));
+                }
+                if is_broken {
+                    broken.insert(name.to_owned());
+                }
             }
         }
-        Some(format!("the headers of {} in {topic} changed: {}.", count(changed, "record"), example?))
+        let clause = format!("the headers of {} in {topic} changed: {}.", count(changed, "record"), example?);
+        Some(HeaderChange { clause, broken })
     }
 
     fn is_same(&self, record: &Record, usual: &Record, name: &str) -> bool {

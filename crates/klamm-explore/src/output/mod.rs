@@ -29,9 +29,9 @@ use klamm_sorted::{SortedMap, SortedSet};
 
 use self::difference::{ChangedDetail, Shown};
 use self::fields::{Fields, contains_input, fields};
-use self::headers::ExpectedHeaders;
+use self::headers::{ExpectedHeaders, HeaderChange};
 use self::order::ExpectedOrder;
-use self::topic::{ExpectedTopic, TopicSample};
+use self::topic::{ExpectedTopic, TopicSample, list};
 use crate::explanation::Suggestion;
 use crate::service::{Input, OBSERVED, Output, Record};
 
@@ -182,13 +182,17 @@ impl ExpectedOutput {
         let mut difference = self.compare(output);
         for (name, ExpectedDetails { headers, order }) in &self.details {
             let arrivals = self.topics[name].arrivals(records(output, name));
-            for (detail, clause) in [
-                (Detail::Order, order.compare(name, &arrivals, inputs)),
-                (Detail::Headers, headers.compare(name, &arrivals, &self.comparison)),
-            ] {
-                let Some(clause) = clause else { continue };
-                let is_failure = self.comparison.required.contains(&detail);
+            let mut add = |detail, clause, is_broken: bool| {
+                let is_failure = is_broken || self.comparison.required.contains(&detail);
                 difference.details.push(ChangedDetail { detail, topic: name.clone(), clause, is_failure });
+            };
+            if let Some(clause) = order.compare(name, &arrivals, inputs) {
+                add(Detail::Order, clause, false);
+            }
+            if let Some(HeaderChange { clause, broken }) = headers.compare(name, &arrivals, &self.comparison)
+            {
+                add(Detail::Headers, clause, !broken.is_empty());
+                difference.suggestions.extend(suggest_ignoring_headers(broken));
             }
         }
         difference
@@ -230,6 +234,11 @@ fn suggest_last_per_key(topic: &str) -> Suggestion {
     let claim =
         format!("each record in {topic} replaces the earlier ones with its key, so that they may be lost");
     Suggestion::new(claim, LAST_PER_KEY, topic)
+}
+
+fn suggest_ignoring_headers(names: SortedSet<String>) -> Option<Suggestion> {
+    let claim = format!("{} may be missing, or have any value", list(&names));
+    (!names.is_empty()).then(|| Suggestion::repeated(claim, "--ignore-header", names))
 }
 
 fn suggest_ignoring(topic: &str) -> Option<Suggestion> {

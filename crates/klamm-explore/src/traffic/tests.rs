@@ -98,7 +98,9 @@ impl Relay {
             inputs: vec!["in".to_owned()],
             ..Selection::default()
         };
-        let options = Options { selection, baseline: baseline.parse().unwrap(), ..Options::default() };
+        // The relay has no recording in which a guarantee could be checked.
+        let options =
+            Options { selection, baseline: baseline.parse().unwrap(), guarantee: None, ..Options::default() };
         let workspace = Workspace::new().unwrap();
         let results = explore(&options, self, &workspace).unwrap();
         let summary = Summary::new(&options, &results, None);

@@ -34,7 +34,8 @@ pub enum Verdict {
     Failed,
     /// A client that looks like the test's lost a record or hung.
     MaybeOwnClient,
-    /// The failure would not count, but it may be the result of a lost record.
+    /// A record may be lost: it may explain a failure that would not count, or a killed service
+    /// never wrote it.
     MaybeLost,
     /// The test also fails if the cluster only pauses, so it does not show a recovery.
     ShortWait,
@@ -238,7 +239,7 @@ fn failed_runs<'a>(facts: &'a Facts, declared: &Declarations) -> Vec<FailedRun<'
     let mut failures = Vec::new();
     for (index, evidence) in facts.runs.iter().enumerate() {
         let class = match &evidence.service {
-            Some(service) => classify_service(evidence, service, declared),
+            Some(service) => classify_service(evidence, service, facts, declared),
             None => classify_test(evidence, facts, declared),
         };
         let Some(class) = class else { continue };
@@ -246,7 +247,7 @@ fn failed_runs<'a>(facts: &'a Facts, declared: &Declarations) -> Vec<FailedRun<'
             Some(_) => class != Class::Stuck,
             None => evidence.has_lost_record,
         };
-        let is_proven = is_proven || breaks_guarantee(evidence, declared);
+        let is_proven = is_proven || class_of_violation(evidence, facts, declared).is_some();
         failures.push(FailedRun { index, evidence, class, is_proven });
     }
     failures
@@ -258,7 +259,7 @@ fn classify_test(run: &Evidence, facts: &Facts, declared: &Declarations) -> Opti
         return Some(Class::Lost);
     }
     if !run.has_failed {
-        return class_of_violation(run, declared);
+        return class_of_violation(run, facts, declared);
     }
     // A test that fails when it gets a duplicate leaves its remaining steps undone.
     let is_ended_by_duplicate = run.has_duplicate && run.idle < NORMAL_RECOVERY;
@@ -275,7 +276,12 @@ fn classify_test(run: &Evidence, facts: &Facts, declared: &Declarations) -> Opti
 }
 
 /// Returns the class of a run of a service without a test, or `None` if it passed.
-fn classify_service(run: &Evidence, service: &ServiceEvidence, declared: &Declarations) -> Option<Class> {
+fn classify_service(
+    run: &Evidence,
+    service: &ServiceEvidence,
+    facts: &Facts,
+    declared: &Declarations,
+) -> Option<Class> {
     // If the service has written a lost record again, its output is complete.
     let may_be_made_up = service.is_compared && !service.has_missing_record && !run.has_skipped_record;
     let is_loss_recorded =
@@ -291,19 +297,20 @@ fn classify_service(run: &Evidence, service: &ServiceEvidence, declared: &Declar
     } else if service.has_duplicate {
         Some(Class::Duplicate)
     } else {
-        class_of_violation(run, declared).or_else(|| run.has_failed.then_some(Class::Error))
+        class_of_violation(run, facts, declared).or_else(|| run.has_failed.then_some(Class::Error))
     }
 }
 
 /// Returns the class of what breaks the declared guarantee in a run.
-fn class_of_violation(run: &Evidence, declared: &Declarations) -> Option<Class> {
+fn class_of_violation(run: &Evidence, facts: &Facts, declared: &Declarations) -> Option<Class> {
     let guarantee = declared.guarantee?;
     let (is_lost, is_duplicated) = match &run.service {
         Some(service) if service.is_compared => (run.has_skipped_record, service.has_duplicate),
         _ => {
-            // A test that fails may have ended the producer's backoff.
-            let is_abandoned = run.has_abandoned_record && !run.has_failed;
-            (run.has_lost_record || run.has_dropped_record || is_abandoned, run.has_duplicate)
+            // A test that fails may have ended the producer's backoff, so it must have given up.
+            let is_dropped =
+                run.has_unnoticed_drop() || (run.has_dropped_record && !is_error_reported(run, facts));
+            (run.has_lost_record || is_dropped, run.has_duplicate)
         }
     };
     if is_lost {
@@ -313,10 +320,6 @@ fn class_of_violation(run: &Evidence, declared: &Declarations) -> Option<Class> 
     } else {
         None
     }
-}
-
-fn breaks_guarantee(run: &Evidence, declared: &Declarations) -> bool {
-    class_of_violation(run, declared).is_some()
 }
 
 /// Returns whether the test failed with the error of its unwritten records. Until the control run,
@@ -347,12 +350,14 @@ fn judge(
     }
     let verdict = if declared.allows(class) && run.has_fired {
         Verdict::Accepted
-    } else if breaks_guarantee(run, declared) {
+    } else if class_of_violation(run, facts, declared) == Some(Class::Duplicate) {
         return Ok(Verdict::Failed);
     } else if class == Class::Duplicate && run.service.is_some() {
         Verdict::Accepted
     } else if run.looks_like_own_client && class.is_severe() {
         return Ok(Verdict::MaybeOwnClient);
+    } else if class == Class::Lost && run.was_killed && run.has_unnoticed_drop() {
+        return Ok(Verdict::MaybeLost);
     } else if is_proven {
         return Ok(Verdict::Failed);
     } else if run.looks_like_own_client && run.has_fired {

@@ -22,7 +22,8 @@ struct Case {
 
 impl Case {
     fn of(runs: impl IntoIterator<Item = Evidence>) -> Self {
-        Self { runs: runs.into_iter().collect(), ..Self::default() }
+        let declared = Declarations::of(&Options::default());
+        Self { runs: runs.into_iter().collect(), declared, ..Self::default() }
     }
 
     fn allow(mut self, names: &str) -> Self {
@@ -36,7 +37,7 @@ impl Case {
     }
 
     fn guarantee(mut self, name: &str) -> Self {
-        self.declared.guarantee = Some(name.parse().unwrap());
+        self.declared.guarantee = crate::parse_guarantee(name).unwrap();
         self
     }
 
@@ -118,6 +119,10 @@ fn own(run: Evidence) -> Evidence {
     Evidence { looks_like_own_client: true, ..run }
 }
 
+fn killed(run: Evidence) -> Evidence {
+    Evidence { was_killed: true, ..run }
+}
+
 fn unnoticed(run: Evidence) -> Evidence {
     Evidence { has_failed: false, ..run }
 }
@@ -173,13 +178,19 @@ fn examples(rule: usize) -> Vec<Case> {
             of(service(|it| (it.has_missing_record, it.commits, it.is_overtaken) = (true, false, true))),
         ],
         3 => vec![
-            of(unnoticed(dropped())).guarantee("at-least-once"),
-            of(unnoticed(abandoned())).guarantee("at-least-once"),
+            of(unnoticed(dropped())),
+            of(unnoticed(abandoned())).allow("error"),
+            of(Evidence { has_dropped_record: true, ..service(|it| it.is_compared = false) }),
             of(unnoticed(duplicate())).guarantee("exactly-once"),
             of(Evidence { has_duplicate: true, ..service(|it| it.is_compared = false) })
                 .guarantee("exactly-once"),
         ],
-        4 => vec![of(dropped()).short_wait(), of(named(dropped())).allow("error"), of(dropped()).reported()],
+        4 => vec![
+            of(dropped()).short_wait(),
+            of(dropped()).guarantee("none"),
+            of(named(dropped())).allow("error"),
+            of(dropped()).reported(),
+        ],
         5 => vec![
             of(stuck()),
             of(Evidence { has_duplicate: true, idle: NORMAL_RECOVERY, ..stuck() }).allow("duplicate"),
@@ -211,15 +222,17 @@ fn examples(rule: usize) -> Vec<Case> {
         ],
         10 => vec![
             of(passed()),
-            of(unnoticed(dropped())),
-            of(unnoticed(duplicate())).guarantee("at-least-once"),
+            of(unnoticed(dropped())).guarantee("none"),
+            of(Evidence { has_dropped_record: true, ..service(|_| {}) }),
+            of(unnoticed(duplicate())),
             of(Evidence { has_unwritten_record: true, ..passed() }).guarantee("exactly-once"),
             of(Evidence { has_jump: true, ..service(|it| it.is_compared = false) }),
             of(Evidence { has_lost_record: true, has_duplicate: true, ..service(|_| {}) })
                 .guarantee("exactly-once"),
         ],
         11 => vec![
-            of(own(lost())).allow("lost").guarantee("at-least-once"),
+            of(own(lost())).allow("lost"),
+            of(unnoticed(dropped())).baseline(Class::Lost),
             of(stuck()).allow("stuck").short_wait(),
             of(changed()).allow("changed"),
             of(duplicate()).allow("duplicate").short_wait(),
@@ -230,23 +243,33 @@ fn examples(rule: usize) -> Vec<Case> {
             of(abandoned()).allow("lost,error"),
             of(idle(abandoned())).short_wait().baseline(Class::Error),
         ],
-        12 => vec![
-            of(own(lost())).guarantee("at-least-once").baseline(Class::Duplicate),
-            once(own(dropped())).guarantee("at-least-once"),
-            once(own(duplicate())).guarantee("exactly-once"),
+        12 => vec![once(own(duplicate())).guarantee("exactly-once")],
+        13 => vec![of(copied()), of(copied()).guarantee("none").short_wait()],
+        14 => vec![
+            of(own(lost())).baseline(Class::Duplicate),
+            of(own(dropped())),
+            of(own(unnoticed(dropped()))),
+            of(own(stuck())).guarantee("exactly-once"),
         ],
-        13 => vec![of(copied()), of(copied()).guarantee("at-least-once").short_wait()],
-        14 => vec![of(own(lost())), of(own(dropped())), of(own(stuck())).guarantee("exactly-once")],
-        15 => vec![once(lost()), once(changed()), of(early(lost())), Case::of([error(), lost(), passed()])],
-        16 => vec![of(own(duplicate())).guarantee("at-least-once"), of(own(error()))],
+        15 => vec![
+            once(lost()),
+            once(dropped()),
+            once(unnoticed(dropped())),
+            of(killed(unnoticed(lost()))),
+            of(killed(dropped())),
+            once(changed()),
+            of(early(lost())),
+            Case::of([error(), lost(), passed()]),
+        ],
+        16 => vec![of(own(duplicate())), of(own(error())), of(own(named(dropped()))).reported()],
         17 => vec![
-            of(dropped()),
+            of(dropped()).guarantee("none"),
             Case::of([stuck(), passed(), stuck(), passed()]),
             of(Evidence { stall: Some(SECOND), ..duplicate() }).short_wait(),
             once(error()).knowing(|facts| facts.confirmed_classes = vec![Class::Error]),
         ],
         18 => vec![
-            once(dropped()),
+            once(dropped()).guarantee("none"),
             once(stuck()),
             once(behind()),
             of(early(stuck())).short_wait(),
@@ -260,13 +283,15 @@ fn examples(rule: usize) -> Vec<Case> {
         20 => vec![
             of(stuck()).short_wait(),
             once(stuck()).short_wait(),
-            of(abandoned()).short_wait().guarantee("at-least-once"),
+            of(abandoned()).short_wait(),
+            of(named(dropped())).reported().short_wait(),
             of(error()).allow("error").short_wait().knowing(|facts| facts.only_inserts = true),
             of(own(error())).short_wait(),
             of(Evidence { stall: Some(SECOND), ..duplicate() }).allow("duplicate").short_wait(),
             of(refetched()).allow("duplicate").short_wait(),
         ],
         21 => vec![
+            of(killed(unnoticed(dropped()))),
             of(abandoned()).allow("error"),
             of(named(abandoned())).allow("error"),
             of(own(abandoned())),
@@ -344,7 +369,7 @@ fn only_the_needed_runs_are_requested() {
     assert_eq!(reruns(&[idle(error())]), [WithFault, WithoutFaults, WithPause(NORMAL_RECOVERY)]);
     assert_eq!(reruns(&[stuck()]), [WithFaultAlone, WithoutFaults, WithPause(NORMAL_RECOVERY)]);
     assert_eq!(reruns(&[behind()]), [WithFault, WithoutFaults]);
-    assert_eq!(reruns(&[named(dropped())]), [WithOtherError, WithFault, WithoutFaults]);
+    assert_eq!(reruns(&[named(dropped())]), [WithOtherError]);
     assert_eq!(reruns(&[duplicate(), passed()]), [WithFault; 5]);
     assert_eq!(reruns(&[behind(), passed()]), [WithFault; 14]);
     assert_eq!(reruns(&[stuck(), passed()])[..3], [WithFaultAlone, WithFault, WithFault]);
@@ -367,7 +392,7 @@ fn fault_that_may_race_must_pass_several_times() {
 
 #[test]
 fn run_with_proof_is_the_one_that_is_shown() {
-    assert_eq!(Case::of([dropped(), passed(), lost()]).play().0.run, 2);
+    assert_eq!(Case::of([dropped(), passed(), lost()]).guarantee("none").play().0.run, 2);
     let facts = Facts { runs: vec![lost(), dropped()], ..Facts::default() };
     let expected = Conclusion { verdict: Verdict::Failed, class: Some(Class::Lost), run: 0 };
     assert_eq!(decide(&facts, &Declarations::default()), Decision::Done(expected));

@@ -92,6 +92,22 @@ fn allowed_class_does_not_fail_the_exploration() {
     exploration.allow("lost").allow("error").run(|cluster| store(cluster, 1)).unwrap();
 }
 
+/// Writes one record, and ignores the result.
+fn send_unchecked(cluster: &klamm::blocking::Cluster) {
+    let _ = Client::connect(&cluster.bootstrap_servers()).produce("t", 0, &["a"], -1);
+}
+
+#[test]
+#[should_panic = "Call .guarantee(\"none\") if"]
+fn dropped_record_fails_although_the_test_passes() {
+    builder().explore().faults("non-retriable-error").run(send_unchecked).unwrap();
+}
+
+#[test]
+fn dropped_record_passes_without_a_guarantee() {
+    builder().explore().faults("non-retriable-error").guarantee("none").run(send_unchecked).unwrap();
+}
+
 #[test]
 fn coordinator_moves_at_the_first_join_of_a_group() {
     let builder = Cluster::builder().config("group.initial.rebalance.delay.ms", "0");

@@ -310,7 +310,7 @@ impl<'a> Deployment<'a> {
             match child.try_wait()? {
                 Some(status) => break status,
                 None if started.elapsed() > COMMAND_TIMEOUT => {
-                    platform::ProcessTree::kill_by_id(child.id());
+                    platform::ProcessTree::kill_by_id(child.id().into());
                     child.kill().and_then(|()| child.wait())?;
                     bail!(
                         "the command of {option} did not finish in {:.0} s",

@@ -1,6 +1,6 @@
 //! A process that kills the tests and deletes the temporary directory if klamm is killed.
 //!
-//! klamm writes `+ID` to its stdin for each process tree that it starts, and `-ID` when that has
+//! klamm writes `+ID` to its stdin for each id of a process tree that it starts, and `-ID` when that has
 //! ended. The operating system closes the pipe however klamm exits.
 
 use std::io::{self, Write as _};
@@ -40,16 +40,22 @@ impl Guard {
 
     /// Starts a command, whose exit notifies `wakeup`.
     pub(super) fn spawn(&self, command: &mut Command, wakeup: &Wakeup) -> io::Result<Guarded<'_>> {
-        let tree = ProcessTree::spawn(command)?;
+        Ok(self.watch(ProcessTree::spawn(command)?, wakeup))
+    }
+
+    /// Takes over a tree, whose command's exit notifies `wakeup`.
+    pub(super) fn watch(&self, tree: ProcessTree, wakeup: &Wakeup) -> Guarded<'_> {
         wakeup.notify_at_exit(tree.leader());
         self.send('+', &tree);
-        Ok(Guarded(tree, self))
+        Guarded(tree, self)
     }
 
     fn send(&self, sign: char, tree: &ProcessTree) {
         if let Some(mut stdin) = self.0.as_ref().and_then(|guard| guard.stdin.as_ref()) {
-            // Without its guard, klamm still cleans up unless it is killed.
-            let _ = stdin.write_all(format!("{sign}{}\n", tree.id()).as_bytes());
+            for id in tree.ids() {
+                // Without its guard, klamm still cleans up unless it is killed.
+                let _ = stdin.write_all(format!("{sign}{id}\n").as_bytes());
+            }
         }
     }
 }
@@ -85,7 +91,8 @@ pub(super) fn run(dir: &Path) -> ExitCode {
             Err(_) => false,
         };
     }
-    trees.into_iter().filter_map(|id| id.try_into().ok()).for_each(ProcessTree::kill_by_id);
+    // A service's descendants have the higher id, and are found best while its group is alive.
+    trees.into_iter().rev().filter_map(|id| id.try_into().ok()).for_each(ProcessTree::kill_by_id);
     if !dir.file_name().is_some_and(|name| name.to_string_lossy().starts_with("klamm-explore-")) {
         return ExitCode::FAILURE;
     }

@@ -45,6 +45,8 @@ pub(super) struct Instance<'a> {
     /// The time of the last start, in milliseconds since the Unix epoch.
     pub(super) started_ms: u64,
     command: Command,
+    /// Whether its descendants in other process groups end with it.
+    is_service: bool,
     run_dir: &'a Path,
     state: State<'a>,
     /// How it ended each time that it failed by itself.
@@ -66,6 +68,7 @@ impl<'a> Instance<'a> {
             is_wanted: false,
             started_ms: 0,
             command,
+            is_service: false,
             run_dir,
             state: State::Stopped,
             exits: Vec::new(),
@@ -74,6 +77,11 @@ impl<'a> Instance<'a> {
             log_start: 0,
             cpu: CpuMeter::start(),
         }
+    }
+
+    /// Makes this an instance of a service, whose crash ends all of its descendants.
+    pub(super) fn of_service(self) -> Self {
+        Self { is_service: true, ..self }
     }
 
     /// Adds an event to the report of the run. `label` names it in one word.
@@ -122,8 +130,9 @@ impl<'a> Instance<'a> {
         self.record(verb, &format!("was {verb}"));
         (self.cpu, self.started_ms) = (CpuMeter::start(), now().unsigned_abs());
         self.log_start = std::fs::metadata(&self.log).map_or(0, |metadata| metadata.len());
-        let tree = guard.spawn(&mut self.command, wakeup);
-        self.state = State::Running(tree.with_context(|| format!("cannot start {}", self.title))?);
+        let spawn = if self.is_service { ProcessTree::spawn_service } else { ProcessTree::spawn };
+        let tree = spawn(&mut self.command).with_context(|| format!("cannot start {}", self.title))?;
+        self.state = State::Running(guard.watch(tree, wakeup));
         Ok(())
     }
 

@@ -25,7 +25,8 @@ pub(super) struct Service<'a> {
 
 impl<'a> Service<'a> {
     /// Creates a service whose first instance is due.
-    pub(super) fn new(name: &'a str, [mut first, second]: [Instance<'a>; 2]) -> Self {
+    pub(super) fn new(name: &'a str, instances: [Instance<'a>; 2]) -> Self {
+        let [mut first, second] = instances.map(Instance::of_service);
         first.restart();
         Self { name, first, second, starts: 0, keeps_members: false }
     }

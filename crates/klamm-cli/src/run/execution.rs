@@ -105,12 +105,13 @@ impl Job {
 
 impl Execution {
     /// Runs the command with this process's standard streams. It gets SIGTERM when `cancelled`
-    /// completes, and SIGKILL after `kill_after`. `on_start` gets its process id.
+    /// completes. A service gets SIGKILL after `service_shutdown`, and none of its descendants
+    /// survives. `on_start` gets its process id.
     pub(crate) fn run(
         &mut self,
         job: &Job,
         cancelled: impl Future<Output = ()>,
-        kill_after: Option<Duration>,
+        service_shutdown: Option<Duration>,
         on_start: impl FnOnce(u32),
     ) -> io::Result<Exit> {
         let mut command = platform::command(&job.program);
@@ -121,7 +122,7 @@ impl Execution {
                 () = self.cluster.shutdown.parent_exited() => {}
             }
         };
-        self.runtime.block_on(self.supervisor.run(command, cancelled, kill_after, on_start))
+        self.runtime.block_on(self.supervisor.run(command, cancelled, service_shutdown, on_start))
     }
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+mod descendants;
 mod proc;
 mod supervisor;
 mod system;

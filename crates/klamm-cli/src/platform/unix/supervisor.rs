@@ -8,6 +8,7 @@ use std::io;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::pin::pin;
 use std::process::{Command, ExitStatus};
+use std::sync::OnceLock;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -15,6 +16,7 @@ use libc::{SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM, SIGTSTP, c_int};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+use super::descendants::Descendants;
 use super::system::{self, FileLimit, ProcessGroup};
 use super::terminal::Terminal;
 use crate::run::Exit;
@@ -23,6 +25,9 @@ use crate::run::Exit;
 const GRACE_PERIOD: Duration = Duration::from_secs(5);
 /// Interval for checking whether those processes have exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The limit on open files from before the first cluster has raised it.
+static FILE_LIMIT: OnceLock<FileLimit> = OnceLock::new();
 
 /// Runs a command, and forwards this process's signals to it.
 pub(crate) struct Supervisor {
@@ -39,7 +44,8 @@ impl Supervisor {
         let listen = |number| Ok((number, signal(SignalKind::from_raw(number))?));
         let forwarded =
             [SIGINT, SIGTERM].into_iter().chain(optional).map(listen).collect::<io::Result<_>>()?;
-        Ok(Self { forwarded, file_limit: FileLimit::current()? })
+        let current = FileLimit::current()?;
+        Ok(Self { forwarded, file_limit: *FILE_LIMIT.get_or_init(|| current) })
     }
 
     /// Returns the exit for an interrupted startup. The exit of the parent counts as SIGTERM.
@@ -48,13 +54,15 @@ impl Supervisor {
     }
 
     /// Runs the command until all processes of its group have exited. Sends SIGTERM to them when
-    /// `cancelled` completes, and SIGKILL if the command still runs after `kill_after`. `on_start`
-    /// gets its process id.
+    /// `cancelled` completes. `on_start` gets its process id.
+    ///
+    /// With `service_shutdown`, the command is a service. It gets SIGKILL that long after the
+    /// SIGTERM, and its descendants in other groups end with it.
     pub(crate) async fn run(
         &mut self,
         mut command: Command,
         cancelled: impl Future<Output = ()>,
-        kill_after: Option<Duration>,
+        service_shutdown: Option<Duration>,
         on_start: impl FnOnce(u32),
     ) -> io::Result<Exit> {
         let mut child_changed = signal(SignalKind::child())?;
@@ -66,6 +74,7 @@ impl Supervisor {
         let mut terminal = Terminal::open();
         let foreground = terminal.as_mut().and_then(Terminal::lend_at_start);
         system::prepare(command.process_group(0), self.file_limit, foreground);
+        let descendants = service_shutdown.map(|_| Descendants::of(&mut command));
         let group = match command.spawn() {
             Ok(child) => {
                 on_start(child.id());
@@ -91,7 +100,7 @@ impl Supervisor {
                 number = self.next_signal() => number,
                 () = &mut cancelled, if !is_cancelled => {
                     is_cancelled = true;
-                    kill_at = kill_after.map(|delay| Instant::now() + delay);
+                    kill_at = service_shutdown.map(|delay| Instant::now() + delay);
                     SIGTERM
                 }
                 () = sleep_until(kill_at.unwrap_or_else(Instant::now)), if kill_at.is_some() => {
@@ -110,29 +119,44 @@ impl Supervisor {
         drop(terminal);
         // The terminal sends Ctrl-C directly to a command in the foreground.
         is_signalled |= status.signal() == Some(SIGINT);
-        self.end_leftovers(group, is_signalled).await;
+        self.end_leftovers(group, descendants, is_signalled).await;
         Ok(exit(status))
     }
 
     /// Ends the processes that outlive the command. If they have received a signal, they may be
     /// shutting down, and get time to finish first.
-    async fn end_leftovers(&mut self, group: ProcessGroup, is_signalled: bool) {
+    async fn end_leftovers(
+        &mut self,
+        group: ProcessGroup,
+        descendants: Option<Descendants>,
+        is_signalled: bool,
+    ) {
         if is_signalled {
-            self.wait_until_empty(group).await;
+            self.wait_until(|| group.is_empty()).await;
         }
+        let is_empty =
+            || group.is_empty() && descendants.is_none_or(|descendants| descendants.find().is_empty());
         for number in [SIGTERM, SIGKILL] {
-            if group.is_empty() {
+            if is_empty() {
                 return;
             }
-            group.signal(number);
-            self.wait_until_empty(group).await;
+            match descendants {
+                Some(descendants) if number == SIGKILL => descendants.kill(),
+                Some(descendants) => descendants.signal_outside(group.id(), number),
+                None => {}
+            }
+            // The id of an empty group can be reused.
+            if !group.is_empty() {
+                group.signal(number);
+            }
+            self.wait_until(is_empty).await;
         }
     }
 
-    /// Waits until the group is empty, the grace period ends, or a signal arrives.
-    async fn wait_until_empty(&mut self, group: ProcessGroup) {
+    /// Waits until no process is left, the grace period ends, or a signal arrives.
+    async fn wait_until(&mut self, is_empty: impl Fn() -> bool) {
         let emptied = async {
-            while !group.is_empty() {
+            while !is_empty() {
                 sleep(POLL_INTERVAL).await;
             }
         };

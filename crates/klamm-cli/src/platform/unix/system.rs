@@ -7,19 +7,71 @@ use std::{io, mem, ptr};
 
 use libc::{c_int, pid_t};
 
-/// Returns a descriptor that becomes readable when a process exits.
+/// Returns a descriptor that refers to a process even after its id is reused.
 #[cfg(target_os = "linux")]
-pub(super) fn open_process(id: u32) -> io::Result<tokio::io::unix::AsyncFd<std::os::fd::OwnedFd>> {
+fn open_pidfd(id: u32) -> io::Result<std::os::fd::OwnedFd> {
     // SAFETY: the call takes no pointers.
     let descriptor = unsafe { libc::syscall(libc::SYS_pidfd_open, id, 0) };
     if descriptor < 0 {
         return Err(io::Error::last_os_error());
     }
     // SAFETY: the kernel has just returned this descriptor, so nothing else owns it.
-    let owned = unsafe { std::os::fd::FromRawFd::from_raw_fd(descriptor as RawFd) };
+    Ok(unsafe { std::os::fd::FromRawFd::from_raw_fd(descriptor as RawFd) })
+}
+
+/// Returns a descriptor that becomes readable when a process exits.
+#[cfg(target_os = "linux")]
+pub(super) fn open_process(id: u32) -> io::Result<tokio::io::unix::AsyncFd<std::os::fd::OwnedFd>> {
+    let owned = open_pidfd(id)?;
     // SAFETY: an `OwnedFd` keeps its descriptor open until it is dropped.
     Ok(unsafe { tokio::io::unix::AsyncFd::register(owned) }?)
 }
+
+/// Signals the process with an id, if `is_wanted` confirms it once it has been opened. Returns
+/// whether that succeeded.
+pub(super) fn signal_process(id: u32, signal: c_int, is_wanted: impl Fn() -> bool) -> bool {
+    #[cfg(target_os = "linux")]
+    if let Ok(process) = open_pidfd(id) {
+        let (descriptor, info) = (std::os::fd::AsRawFd::as_raw_fd(&process), ptr::null::<libc::siginfo_t>());
+        // SAFETY: the descriptor is open, and the call accepts a null `info`.
+        return is_wanted()
+            && unsafe { libc::syscall(libc::SYS_pidfd_send_signal, descriptor, signal, info, 0) } == 0;
+    }
+    // Linux before 5.3 has no pidfd. An id below 1 would select a whole group.
+    // SAFETY: the call takes no pointers.
+    id.cast_signed() > 0 && is_wanted() && unsafe { libc::kill(id.cast_signed(), signal) } == 0
+}
+
+/// Returns the soft `RLIMIT_LOCKS` of a process, if this one may read it.
+#[cfg(target_os = "linux")]
+pub(super) fn lock_limit(id: u32) -> Option<u64> {
+    let mut limit = libc::rlimit64 { rlim_cur: 0, rlim_max: 0 };
+    // SAFETY: `limit` is valid for writes, and a null new limit changes nothing.
+    let result =
+        unsafe { libc::prlimit64(id.cast_signed(), libc::RLIMIT_LOCKS, ptr::null(), &raw mut limit) };
+    (result == 0).then_some(limit.rlim_cur)
+}
+
+/// Makes a command start with this soft `RLIMIT_LOCKS`, unless its hard limit is lower.
+#[cfg(target_os = "linux")]
+pub(super) fn set_lock_limit(command: &mut Command, soft: u64) {
+    let limit = libc::rlimit64 { rlim_cur: soft, rlim_max: libc::RLIM64_INFINITY };
+    // SAFETY: between `fork` and `exec`, the closure only makes a system call.
+    unsafe {
+        command.pre_exec(move || {
+            libc::prlimit64(0, libc::RLIMIT_LOCKS, &raw const limit, ptr::null_mut());
+            Ok(())
+        });
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(super) const fn lock_limit(_: u32) -> Option<u64> {
+    None
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(super) const fn set_lock_limit(_: &mut Command, _: u64) {}
 
 /// A process group. Its id is the process id of its leader.
 #[derive(Clone, Copy)]
@@ -40,6 +92,10 @@ impl ProcessGroup {
     /// Returns the group whose leader has this process id.
     pub(super) const fn with_id(id: u32) -> Self {
         Self(id.cast_signed())
+    }
+
+    pub(super) const fn id(self) -> u32 {
+        self.0.cast_unsigned()
     }
 
     /// Sends a signal to every process of the group, if there is any.

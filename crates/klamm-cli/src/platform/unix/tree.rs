@@ -7,28 +7,47 @@ use std::os::unix::net::UnixStream;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::process::Command;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use shared_child::SharedChild;
 
+use super::descendants::Descendants;
 use super::proc;
 use super::system::ProcessGroup;
 use crate::run::Exit;
 
-/// A process group. Dropping it kills its processes.
+/// A process group and, for a service, its descendants in other groups. Dropping it kills them.
 pub(crate) struct ProcessTree {
     leader: Arc<SharedChild>,
     group: ProcessGroup,
+    /// Whether the group was empty, so that its id may now be another group's.
+    has_group_ended: AtomicBool,
+    descendants: Option<Descendants>,
 }
 
 impl ProcessTree {
     /// Whether the processes can be suspended, and [`Self::terminate`] is a graceful shutdown.
     pub(crate) const HAS_SIGNALS: bool = true;
 
+    /// Starts a command whose daemons survive it.
     pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
         // It gets no parent-death signal, because Linux sends that when the calling thread exits.
         let leader = command.process_group(0).spawn()?;
-        Ok(Self { group: ProcessGroup::led_by(&leader), leader: Arc::new(SharedChild::new(leader)?) })
+        Ok(Self {
+            group: ProcessGroup::led_by(&leader),
+            leader: Arc::new(SharedChild::new(leader)?),
+            has_group_ended: AtomicBool::new(false),
+            descendants: None,
+        })
+    }
+
+    /// Starts a command whose descendants all belong to the tree.
+    pub(crate) fn spawn_service(command: &mut Command) -> io::Result<Self> {
+        let descendants = Descendants::of(command);
+        let mut tree = Self::spawn(command)?;
+        tree.descendants = Some(descendants);
+        Ok(tree)
     }
 
     /// Returns the command's own process.
@@ -36,14 +55,31 @@ impl ProcessTree {
         &self.leader
     }
 
-    /// Returns the id that [`Self::kill_by_id`] takes.
-    pub(crate) fn id(&self) -> u32 {
-        self.leader.id()
+    /// Returns the ids that [`Self::kill_by_id`] takes: the descendants' mark and the group.
+    pub(crate) fn ids(&self) -> Vec<u64> {
+        self.descendants.map(Descendants::mark).into_iter().chain([self.group.id().into()]).collect()
     }
 
-    /// Kills a tree whose owner has exited.
-    pub(crate) fn kill_by_id(id: u32) {
-        ProcessGroup::with_id(id).signal(libc::SIGKILL);
+    /// Kills a part of a tree whose owner has exited.
+    pub(crate) fn kill_by_id(id: u64) {
+        if let Some(descendants) = Descendants::with_mark(id) {
+            descendants.kill();
+        } else if let Ok(group) = id.try_into() {
+            ProcessGroup::with_id(group).signal(libc::SIGKILL);
+        }
+    }
+
+    fn signal_group(&self, signal: libc::c_int) {
+        if !self.has_group_ended.load(Ordering::Relaxed) {
+            self.group.signal(signal);
+        }
+    }
+
+    fn signal(&self, signal: libc::c_int) {
+        self.signal_group(signal);
+        if let Some(descendants) = self.descendants {
+            descendants.signal_outside(self.group.id(), signal);
+        }
     }
 
     /// Returns how the command ended, if it has.
@@ -55,18 +91,22 @@ impl ProcessTree {
 
     /// Sends SIGTERM to all processes.
     pub(crate) fn terminate(&self) {
-        self.group.signal(libc::SIGTERM);
+        self.signal(libc::SIGTERM);
     }
 
     /// Sends SIGINT to all processes, as Ctrl-C does.
     pub(crate) fn interrupt(&self) {
-        self.group.signal(libc::SIGINT);
+        self.signal(libc::SIGINT);
     }
 
     /// Returns the CPU time of the processes and of the children that they have reaped. Only Linux
     /// reports it.
     pub(crate) fn cpu_time(&self) -> Option<Duration> {
-        Self::cpu_time_by_id(self.id())
+        let descendants = self.descendants.map(Descendants::find).unwrap_or_default();
+        if descendants.is_empty() {
+            return Self::cpu_time_by_id(self.group.id());
+        }
+        Some(descendants.iter().map(|process| process.cpu_time).sum())
     }
 
     /// Like [`Self::cpu_time`], for the group whose leader has this process id.
@@ -76,21 +116,32 @@ impl ProcessTree {
 
     /// Stops all processes with SIGSTOP, or lets them continue.
     pub(crate) fn set_suspended(&self, is_suspended: bool) {
-        self.group.signal(if is_suspended { libc::SIGSTOP } else { libc::SIGCONT });
+        self.signal(if is_suspended { libc::SIGSTOP } else { libc::SIGCONT });
     }
 
     /// Returns whether all processes have exited.
     pub(crate) fn is_empty(&self) -> io::Result<bool> {
         // Process 1 reaps the orphans in real time, and in some containers never.
-        let has_only_zombies =
-            || proc::members(self.id()).is_some_and(|members| members.iter().all(|member| member.is_zombie));
-        Ok(self.exit()?.is_some() && (self.group.is_empty() || has_only_zombies()))
+        let has_only_zombies = || {
+            proc::members(self.group.id())
+                .is_some_and(|members| members.iter().all(|member| member.is_zombie))
+        };
+        let has_descendants = || self.descendants.is_some_and(|descendants| !descendants.find().is_empty());
+        let has_group_ended = self.has_group_ended.load(Ordering::Relaxed)
+            || (self.exit()?.is_some() && (self.group.is_empty() || has_only_zombies()));
+        self.has_group_ended.store(has_group_ended, Ordering::Relaxed);
+        Ok(has_group_ended && !has_descendants())
     }
 }
 
 impl Drop for ProcessTree {
     fn drop(&mut self) {
-        self.group.signal(libc::SIGKILL);
+        if let Some(descendants) = self.descendants {
+            // The group must not continue its work during the search for the other processes.
+            self.signal_group(libc::SIGSTOP);
+            descendants.kill();
+        }
+        self.signal_group(libc::SIGKILL);
         // The leader may have left its group. An error means that it has been reaped.
         let _ = self.leader.kill().and_then(|()| self.leader.wait());
     }

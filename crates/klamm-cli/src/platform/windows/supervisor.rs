@@ -42,7 +42,7 @@ impl Supervisor {
         &mut self,
         mut command: Command,
         cancelled: impl Future<Output = ()>,
-        _kill_after: Option<Duration>,
+        _service_shutdown: Option<Duration>,
         on_start: impl FnOnce(u32),
     ) -> io::Result<Exit> {
         let job = JobObject::new()?;

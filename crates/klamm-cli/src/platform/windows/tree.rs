@@ -27,18 +27,23 @@ impl ProcessTree {
         Ok(Self { leader: Arc::new(SharedChild::new(job.spawn(command)?)?), job })
     }
 
+    /// Like [`Self::spawn`], because a job has all descendants anyway.
+    pub(crate) fn spawn_service(command: &mut Command) -> io::Result<Self> {
+        Self::spawn(command)
+    }
+
     /// Returns the command's own process.
     pub(crate) const fn leader(&self) -> &Arc<SharedChild> {
         &self.leader
     }
 
-    /// Returns the id that [`Self::kill_by_id`] takes.
-    pub(crate) fn id(&self) -> u32 {
-        self.leader.id()
+    /// Returns the ids that [`Self::kill_by_id`] takes.
+    pub(crate) fn ids(&self) -> Vec<u64> {
+        vec![self.leader.id().into()]
     }
 
     /// Does nothing, because Windows kills a job's processes when its owner exits.
-    pub(crate) const fn kill_by_id(_: u32) {}
+    pub(crate) const fn kill_by_id(_: u64) {}
 
     /// Returns how the command ended, if it has.
     pub(crate) fn exit(&self) -> io::Result<Option<Exit>> {

@@ -9,7 +9,6 @@ use klamm_wire::StrBytes;
 use klamm_world::recording::RecordingError;
 
 pub use crate::consumers::Interference;
-use crate::leaderless::Leaderless;
 pub use crate::observer::Moment;
 use crate::observer::Observer;
 pub use crate::volume::{Consumption, PendingRecord, Production};
@@ -117,7 +116,6 @@ impl Activity {
     /// See [`analyze`](crate::analyze).
     pub fn replay(recording: impl Read, since: EventId) -> Result<Self, RecordingError> {
         let mut observer = Observer::new(since);
-        observer.leaderless = Some(Leaderless::default());
         Ok(Self { analysis: crate::replay_with(recording, &mut observer)?, observer })
     }
 
@@ -133,7 +131,7 @@ impl Activity {
     /// Returns what each group or standalone consumer has received from each partition.
     pub fn consumption(&self) -> Vec<Consumption> {
         let Observer { model, consumers, .. } = &self.observer;
-        consumers.reads(model).iter().map(|read| Consumption::of(&self.observer, read)).collect()
+        consumers.reads(model).iter().map(|read| Consumption::of(model, read)).collect()
     }
 
     /// Returns what each producer has written.

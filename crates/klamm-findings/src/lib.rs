@@ -22,8 +22,6 @@ mod diagnoses;
 mod faults;
 mod finding;
 mod fix;
-#[cfg(feature = "activity")]
-mod leaderless;
 mod library;
 mod logs;
 mod observer;

@@ -86,9 +86,6 @@ pub(crate) struct Observer {
     pub(crate) consumers: Consumers,
     transactions: Transactions,
     evidence: Evidence,
-    /// It is `None` unless needed, because it visits all partitions.
-    #[cfg(feature = "activity")]
-    pub(crate) leaderless: Option<crate::leaderless::Leaderless>,
     since: u64,
     /// The findings and faults at `since`.
     earlier: Option<(Vec<Finding>, Vec<FiredFault>)>,
@@ -140,10 +137,6 @@ impl Observer {
         }
         for output in outputs {
             self.advance(world.now());
-            #[cfg(feature = "activity")]
-            if let Some(leaderless) = &mut self.leaderless {
-                leaderless.on_output(world, self.model.now, output);
-            }
             self.on_output(world, output, fired);
         }
     }

@@ -8,7 +8,7 @@ use klamm_wire::StrBytes;
 
 use crate::consumers::Read;
 use crate::logs::EntryId;
-use crate::observer::{Model, Observer};
+use crate::observer::Model;
 use crate::producers::Attempt;
 
 /// What a group or a standalone consumer has received from one partition.
@@ -22,11 +22,9 @@ pub struct Consumption {
     pub received: usize,
     /// The number of those that a later commit has covered.
     pub committed: usize,
-    /// For each topic, the number that it received while a partition of that topic had no running
-    /// leader.
-    pub received_without_leader: SortedMap<StrBytes, usize>,
     /// The first record that it has not committed, or else the last one.
     pub pending: Option<PendingRecord>,
+    records: Vec<EntryId>,
 }
 
 /// A record that a consumer may still have been processing.
@@ -45,25 +43,24 @@ pub struct Production {
     pub client: StrBytes,
     /// The number of records that are neither lost nor aborted.
     pub records: usize,
-    /// The topics to which it has sent records.
-    pub topics: SortedSet<StrBytes>,
     /// The cluster time at which the last of them was appended, in milliseconds.
     pub last_at_ms: i64,
 }
 
 impl Consumption {
-    pub(crate) fn of(Observer { model, leaderless, .. }: &Observer, read: &Read<'_>) -> Self {
+    /// Returns the number of different records that any of these readers has received.
+    pub fn count_distinct(all: &[Self]) -> usize {
+        SortedSet::from_iter(all.iter().flat_map(|read| &read.records)).len()
+    }
+
+    pub(crate) fn of(model: &Model, read: &Read<'_>) -> Self {
         // For each commit, the highest offset that it or a later one has.
         let mut highest = Vec::from_iter(read.commits.iter().map(|commit| commit.offset));
         for index in (1..highest.len()).rev() {
             highest[index - 1] = highest[index - 1].max(highest[index]);
         }
         let mut uncommitted: Vec<EntryId> = Vec::new();
-        let mut received_without_leader: SortedMap<StrBytes, usize> = SortedMap::new();
         for (id, received) in read.delivered.iter() {
-            for topic in leaderless.iter().flat_map(|leaderless| leaderless.at(received.first)) {
-                *received_without_leader.entry(topic.clone()).or_default() += 1;
-            }
             let next_commit = read.commits.partition_point(|commit| commit.at < received.first);
             if highest.get(next_commit).is_none_or(|offset| *offset <= model.logs[*id].offset) {
                 uncommitted.push(*id);
@@ -82,8 +79,8 @@ impl Consumption {
             partition,
             received: read.delivered.len(),
             committed: read.delivered.len() - uncommitted.len(),
-            received_without_leader,
             pending,
+            records: read.delivered.keys().copied().collect(),
         }
     }
 }
@@ -98,11 +95,9 @@ impl Production {
         let mut all = Vec::new();
         for (client, entries) in written {
             let last_at_ms = entries.iter().map(|id| model.logs[*id].appended.time.as_millis()).max();
-            let own_attempts = attempts.iter().filter(|attempt| attempt.client == *client);
             all.push(Self {
                 client: client.clone(),
                 records: entries.len(),
-                topics: own_attempts.map(|attempt| attempt.partition.topic.clone()).collect(),
                 last_at_ms: last_at_ms.unwrap_or(0),
             });
         }

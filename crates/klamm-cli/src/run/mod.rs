@@ -33,6 +33,7 @@ pub(crate) use execution::{Exit, Job};
     serve::OPTION_GROUPS.iter().flat_map(|group| group.members)
 )))]
 #[command(mut_arg("scenario", |scenario| scenario.help(scenario::HELP).long_help(scenario::LONG_HELP)))]
+#[command(mut_arg("variant", |variant| variant.help("Play only this variant of the scenario [default: all]")))]
 #[command(group = clap::ArgGroup::new("skips_time").args(["virtual_time", "scenario"]).multiple(true))]
 #[command(option_groups = scenario::OPTION_GROUPS, option_groups = serve::OPTION_GROUPS)]
 #[command(main_options = &["export", "virtual_time", "scenario", "compose", "fast", "topic", "records"])]
@@ -74,8 +75,11 @@ pub(crate) fn run(arguments: Arguments) -> anyhow::Result<ExitCode> {
             note(&format!("running in real time, because {}", virtual_time::describe(&reason)));
         }
     }
+    if has_scenario {
+        return scenario::play_variants(&job, arguments.cluster, &arguments.application).map(ExitCode::from);
+    }
     if !arguments.no_cluster {
-        return run_with_cluster(&job, arguments.cluster, &arguments.application);
+        return run_with_cluster(&job, arguments.cluster, &arguments.application).map(ExitCode::from);
     }
     let exit = job.execute_without_cluster()?;
     if let Exit::NotStarted(_) = exit {
@@ -88,8 +92,8 @@ fn run_with_cluster(
     job: &Job,
     mut cluster: serve::Arguments,
     options: &scenario::Options,
-) -> anyhow::Result<ExitCode> {
-    let (json, scenario) = (cluster.json, options.load(&mut cluster)?);
+) -> anyhow::Result<u8> {
+    let (json, scenario) = (cluster.json, cluster.load_scenario()?);
     let mut first_seed = 0;
     let start = job.start(cluster, report::is_enabled(), |banner, warnings| {
         first_seed = banner.server.seed();
@@ -102,7 +106,7 @@ fn run_with_cluster(
     })?;
     let mut execution = match start {
         Start::Ready(execution) => execution,
-        Start::Interrupted(exit) => return Ok(ExitCode::from(exit.code())),
+        Start::Interrupted(exit) => return Ok(exit.code()),
     };
     let code = match scenario {
         Some(scenario) => scenario::run(job, &mut execution, &scenario, options)?,
@@ -113,7 +117,7 @@ fn run_with_cluster(
         Err(error) => note(&format!("{error:#}")),
         Ok(()) => {}
     }
-    Ok(ExitCode::from(code))
+    Ok(code)
 }
 
 /// Runs the command, explains its failure, and returns its exit code.

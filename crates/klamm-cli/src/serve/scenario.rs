@@ -6,6 +6,7 @@ use std::sync::Arc;
 use clap::ArgAction;
 use clap::builder::NonEmptyStringValueParser;
 use klamm_scenario::{ApplicationScenario, LoadError, ScenarioChoice};
+use klamm_server::records::file::RecordsOption;
 
 use super::Arguments;
 use crate::errors::UsageError;
@@ -37,19 +38,46 @@ pub(crate) struct ScenarioOptions {
 impl Arguments {
     /// Returns the scenario of `--scenario`. Prints its errors if it is invalid.
     pub(crate) fn load_scenario(&mut self) -> Result<Option<Arc<ApplicationScenario>>, UsageError> {
-        self.load_scenario_with(&self.scenario_choice())
-    }
-
-    /// Like [`Self::load_scenario`], with further choices.
-    pub(crate) fn load_scenario_with(
-        &mut self,
-        choice: &ScenarioChoice,
-    ) -> Result<Option<Arc<ApplicationScenario>>, UsageError> {
-        let options = &mut self.scenario;
+        let (choice, options) = (&self.scenario_choice(), &mut self.scenario);
         if let Some(path) = options.scenario.first().filter(|_| options.loaded.is_none()) {
             options.loaded = Some(Arc::new(load(&path.display().to_string(), &read(path)?, choice)?));
         }
         Ok(options.loaded.clone())
+    }
+
+    /// Returns the selected variant of the scenario of `--scenario`, or else all of them.
+    pub(crate) fn load_variants(
+        &self,
+        choice: &ScenarioChoice,
+    ) -> Result<Vec<ApplicationScenario>, UsageError> {
+        let Some(path) = self.scenario.scenario.first() else { return Ok(Vec::new()) };
+        let (name, text) = (path.display().to_string(), read(path)?);
+        let first = load(&name, &text, choice)?;
+        if choice.variant.is_some() || first.variants.is_empty() {
+            return Ok(vec![first]);
+        }
+        let choices = first
+            .variants
+            .into_iter()
+            .map(|variant| ScenarioChoice { variant: Some(variant), ..choice.clone() });
+        choices.map(|choice| load(&name, &text, &choice)).collect()
+    }
+
+    /// Makes the cluster start with a result of [`Self::load_variants`].
+    pub(crate) fn use_scenario(&mut self, scenario: ApplicationScenario) {
+        self.scenario.loaded = Some(Arc::new(scenario));
+    }
+
+    /// Returns a clause about an option that a second cluster cannot use again, if there is one.
+    pub(crate) fn single_use(&self, other_records: &[RecordsOption]) -> Option<String> {
+        let outputs =
+            [("--data-dir", &self.data_dir), ("--record", &self.record), ("--trace-file", &self.trace_file)];
+        if let Some((option, _)) = outputs.iter().find(|(_, path)| path.is_some()) {
+            return Some(format!("{option} stores only one"));
+        }
+        let records = self.records.iter().chain(other_records).map(|records| &records.path);
+        let pipe = records.chain(&self.properties).find(|path| path.exists() && !path.is_file())?;
+        Some(format!("{} is not a regular file, so it can be read only once", pipe.display()))
     }
 
     /// Returns the variant, the release and the names that the options select.

@@ -1,7 +1,7 @@
 //! Collects the warnings that are logged during startup, for the JSON ready line.
 
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -11,6 +11,9 @@ use super::stderr_log;
 /// The warnings so far, or `None` once startup has finished.
 pub(super) struct StartupWarnings(Mutex<Option<Vec<String>>>);
 
+/// The log is global, so the clusters that a process starts one after another share it.
+static INSTALLED: OnceLock<Arc<StartupWarnings>> = OnceLock::new();
+
 impl StartupWarnings {
     /// Prints `notes` to stderr, and installs a log that writes to stderr and the returned value.
     pub(super) fn install(notes: Vec<String>) -> Arc<Self> {
@@ -18,7 +21,13 @@ impl StartupWarnings {
             // Ignore errors: stderr may be closed.
             let _ = writeln!(io::stderr(), "klamm: {}", klamm_common::printable_lines(&note.to_string()));
         }
-        let warnings = Arc::new(Self(Mutex::new(Some(notes))));
+        let warnings = INSTALLED.get_or_init(Self::install_log);
+        *warnings.lock() = Some(notes);
+        Arc::clone(warnings)
+    }
+
+    fn install_log() -> Arc<Self> {
+        let warnings = Arc::new(Self(Mutex::new(None)));
         let messages = tracing_subscriber::fmt::layer().without_time().with_level(false).with_target(false);
         stderr_log().with(messages.with_ansi(false).with_writer(warnings.clone())).init();
         warnings

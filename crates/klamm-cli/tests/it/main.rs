@@ -6,6 +6,7 @@ mod client_commands;
 mod compatibility;
 mod compose;
 mod control;
+mod descendants;
 mod doctor;
 mod doctor_authorization;
 mod explore;

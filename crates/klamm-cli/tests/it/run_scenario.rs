@@ -131,22 +131,48 @@ fn last_line_has_the_counts_and_another_command_compares_the_output() {
 }
 
 #[test]
-fn fewer_writes_than_reads_are_unverified_only_after_input_during_an_outage_of_the_output() {
-    let script = r#""$KLAMM" consume t --from-beginning --raw | while read value; do
-        [ $value = skip ] || echo $value | "$KLAMM" produce out; done"#;
-    let steps = |during: &str, after: &str| {
-        format!(
-            "topic out replicas=\"2\"\nproduce p a to=t-0\nadvance 5s\nremove-leader out-0\n{during}\nadvance 5s\n\
-             heal\nadvance 20s\n{after}\nadvance 5s"
-        )
-    };
-    run(&steps("produce p skip to=t-0", "produce p b to=t-0"), &[], script).assert(
-        0,
-        "UNVERIFIED: the application may have dropped the 1 record that it received while a partition of out had \
-         no leader; read 3 records, committed 0, wrote 2",
+fn fewer_writes_than_reads_are_unverified_unless_they_are_allowed() {
+    let filter = r#""$KLAMM" consume t --from-beginning --raw | while read value; do
+        case $value in [ab]) echo $value | "$KLAMM" produce out; esac; done"#;
+    let steps = "topic out\nproduce p a skip b to=t-0";
+    run(steps, &["--catch-up-timeout=5s"], filter).assert(
+        2,
+        "UNVERIFIED: the application may have dropped 1 record; if it filters or aggregates, pass \
+         --allow-fewer-writes; read 3 records, committed 0, wrote 2",
     );
-    run(&steps("", "produce p skip to=t-0"), &[], script).assert(0, "PASSED");
-    run(&steps("produce p b to=t-0", ""), &[], script).assert(0, "PASSED");
+    run(steps, &["--allow-fewer-writes"], filter).assert(0, "PASSED");
+    let inserted = "topic out\nproduce p a to=t-0\ninsert-tombstone t-0 key=a\ninsert-poison-pill t-0\n\
+                    send p gone tombstone=#true to=t-0\nproduce p b to=t-0";
+    run(inserted, &[], filter).assert(0, "read 5 records, committed 0, wrote 2");
+}
+
+#[test]
+fn declared_output_must_be_written_but_may_be_late() {
+    let steps = "topic out\napplication produces=out\nproduce p a to=t-0";
+    run(steps, &["--ready=sleep 1", "--catch-up-timeout=1s"], CONSUMER).assert(2, "UNVERIFIED");
+    let slow = r#""$KLAMM" consume t --from-beginning --raw | while read value; do
+        sleep 5; echo $value | "$KLAMM" produce out; done"#;
+    run(steps, &["--ready=sleep 1"], slow).assert(0, "PASSED");
+}
+
+#[test]
+fn each_variant_gets_a_new_cluster_and_a_new_command() {
+    let steps =
+        "variants calm wrong last\nproduce p a\nadvance 1s\nwhen wrong { expect { partition leader=3; }; }";
+    let finished = run(steps, &[], CONSUMER);
+    finished.assert(1, "FAILED: 1 of 3 variants (wrong) failed\n");
+    assert_eq!(finished.stdout, "a\na\na\n");
+    assert!(finished.dir.path().join("klamm-report/run-sh-wrong.html").exists());
+    assert_eq!(run(steps, &["--variant=last"], CONSUMER).stdout, "a\n");
+    run(steps, &["--record=run.klamm"], CONSUMER).assert(2, "select one with --variant");
+}
+
+#[test]
+fn signal_ends_all_variants_although_the_command_exits_with_0() {
+    let script = "echo started; trap 'exit 0' TERM; kill $PPID; sleep 9999 & wait";
+    let finished = run("variants first second\nadvance 1s", &[], script);
+    finished.assert(143, "INTERRUPTED");
+    assert_eq!(finished.stdout, "started\n");
 }
 
 #[test]

@@ -7,8 +7,10 @@ mod roles;
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode, KafkaVersion, Request, Response};
+use klamm_world::FaultSpec;
 
 pub use self::records::{RecordContent, ScenarioRecord, SuppliedRecords, TooFewRecords};
 use self::rename::{NewNames, Subject};
@@ -18,7 +20,7 @@ use crate::error::ScenarioErrors;
 use crate::line::{Line, Scenario};
 use crate::plan::{self, ApplicationSpec, ClusterSpec, Run};
 use crate::run::{requests, users};
-use crate::step::{AdminOp, Step, When};
+use crate::step::{AdminOp, Inject, Step, When};
 
 /// The time limit of a step that waits and has no `within`. It is twice the commit interval of
 /// Kafka Connect, and exceeds a session timeout with the rebalance after it.
@@ -61,8 +63,8 @@ pub enum LoadError {
 pub struct ApplicationScenario {
     pub id: String,
     pub title: String,
-    /// The number of combinations of variants and releases that were not selected.
-    pub other_runs: usize,
+    /// Whether the scenario lists releases that were not selected.
+    pub has_other_releases: bool,
     /// The variants that the selected release has.
     pub variants: Vec<String>,
     /// The names that it has taken from the service of its [`ScenarioChoice`].
@@ -126,7 +128,7 @@ impl ApplicationScenario {
         let mut loaded = Self {
             id: plan.id.clone(),
             title: plan.title.clone(),
-            other_runs: plan.runs.len() - 1,
+            has_other_releases: plan.runs.iter().any(|other| other.cluster.release != run.cluster.release),
             variants: of_release.filter_map(|run| run.variant.clone()).collect(),
             renamed: Vec::new(),
             no_commits: choice.no_commits,
@@ -156,6 +158,17 @@ impl ApplicationScenario {
     /// Returns the names of the header's topics.
     pub fn topics(&self) -> Vec<&str> {
         self.run.topics.iter().map(|topic| &*topic.name).collect()
+    }
+
+    /// Returns the number of tombstones and poison pills that the steps write to these partitions.
+    pub fn inserted_records(&self, partitions: &[&TopicPartition]) -> usize {
+        let inserts = |inject: &&Inject| matches!(&inject.fault, FaultSpec::InsertRecord { partition, .. } if partitions.contains(&partition));
+        let count = |step: &Step| match step {
+            Step::Send { send, .. } if send.tombstone && partitions.contains(&&send.to) => send.records.len(),
+            Step::Inject(all) => all.iter().filter(inserts).count(),
+            _ => 0,
+        };
+        self.run.steps.iter().map(|planned| count(&planned.step)).sum()
     }
 
     pub const fn step_count(&self) -> usize {

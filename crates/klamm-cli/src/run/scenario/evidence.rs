@@ -9,7 +9,6 @@ use klamm_common::state::GroupType;
 use klamm_findings::Finding;
 use klamm_findings::activity::{Activity, Consumption, Production};
 use klamm_scenario_live::ClientOwner;
-use klamm_wire::StrBytes;
 use klamm_world::World;
 use klamm_world::wait::LogEnds;
 
@@ -31,21 +30,14 @@ pub(super) struct Evidence {
     pub(super) consumption: Vec<Consumption>,
     pub(super) production: Vec<Production>,
     pub(super) has_produced: bool,
+    /// The number of records that it has read, and may have dropped.
+    pub(super) missing_writes: usize,
     /// Whether it has received a record, or fetched from one of the scenario's topics.
     pub(super) has_consumed: bool,
     /// A clause about what is still unavailable.
     pub(super) outage: Option<String>,
     /// The time for which it has made no progress.
     pub(super) silence: Duration,
-}
-
-/// The records that an application received while its output was unavailable, if it has written
-/// fewer records than it has read.
-#[derive(Debug)]
-pub(super) struct DoubtfulInput {
-    pub(super) records: usize,
-    /// The topic that had a partition without a running leader.
-    pub(super) output: StrBytes,
 }
 
 impl Evidence {
@@ -90,6 +82,7 @@ impl Evidence {
                 evidence.production.push(written);
             }
         }
+        evidence.missing_writes = evidence.count_missing_writes(player);
         let reads = lags::reads(server, steps)?;
         let topics = player.scenario.topics();
         evidence.has_consumed =
@@ -121,35 +114,33 @@ impl Evidence {
     }
 
     pub(super) fn records_read(&self) -> usize {
-        self.consumption.iter().map(|read| read.received).sum()
+        Consumption::count_distinct(&self.consumption)
     }
 
     pub(super) fn records_written(&self) -> usize {
         self.production.iter().map(|written| written.records).sum()
     }
 
-    /// Returns the input that may have been dropped without any request that shows it. `declared`
-    /// is the output topic of the scenario's `application` line.
-    pub(super) fn doubtful_input(&self, declared: Option<&str>) -> Option<DoubtfulInput> {
-        if self.records_written() >= self.records_read() {
-            return None;
+    /// Returns the number by which the application's output falls short of one record for each
+    /// record that it has read.
+    fn count_missing_writes(&self, player: &Player<'_>) -> usize {
+        let declares_output =
+            player.scenario.application().is_some_and(|application| application.produces.is_some());
+        if player.options.allow_fewer_writes || !(declares_output || self.has_produced) {
+            return 0;
         }
-        let declared = declared.map(|topic| StrBytes::from(topic.to_owned()));
-        let written = self.production.iter().flat_map(|written| &written.topics);
-        for output in declared.iter().chain(written) {
-            let counts = self.consumption.iter().filter_map(|read| read.received_without_leader.get(output));
-            let records: usize = counts.sum();
-            if records > 0 {
-                return Some(DoubtfulInput { records, output: output.clone() });
-            }
-        }
-        None
+        let partitions = Vec::from_iter(self.consumption.iter().map(|read| &read.partition));
+        let inserted = player.scenario.inserted_records(&partitions);
+        self.records_read().saturating_sub(inserted + self.records_written())
     }
 
     /// Returns a measure of what is left to fetch, commit and write.
     pub(super) fn work_left(&self) -> usize {
         let unread = self.lags.all.iter().map(|lag| lag.work);
-        unread.chain(self.unwritten().map(|finding| finding.count as usize)).sum()
+        unread
+            .chain(self.unwritten().map(|finding| finding.count as usize))
+            .chain([self.missing_writes])
+            .sum()
     }
 }
 

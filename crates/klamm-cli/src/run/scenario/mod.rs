@@ -4,6 +4,7 @@
 //! steps (`player.rs`), and lets it catch up (`catch_up.rs`). `evidence.rs` collects the facts
 //! about the application, with the records that it has left (`lags.rs`, `excuses.rs`), and
 //! `verdict.rs` states them. `comparison.rs` has the command that would compare its output.
+//! `variants.rs` repeats all of that for each variant.
 
 mod catch_up;
 mod comparison;
@@ -11,6 +12,7 @@ mod evidence;
 mod excuses;
 mod lags;
 mod player;
+mod variants;
 mod verdict;
 
 use std::sync::atomic::Ordering;
@@ -20,26 +22,27 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use klamm_explore_plan::application::Limits;
 use klamm_findings::Guarantee;
-use klamm_scenario::{ApplicationScenario, ScenarioChoice};
+use klamm_scenario::ApplicationScenario;
 use klamm_server::Server;
 use klamm_server::records::Encoders;
 use klamm_server::records::file::{RecordsFile, RecordsOption};
 use tokio::sync::oneshot;
 
 use self::player::Player;
+pub(super) use self::variants::play as play_variants;
 use self::verdict::{CommandEnd, Verdict};
 use super::execution::Execution;
 use super::{Exit, Job, note, recording, report};
 use crate::application::{self, Contents, Stage};
+use crate::duration;
 use crate::errors::UsageError;
 use crate::help::Group;
-use crate::{duration, serve};
 
 pub(super) const HELP: &str = "Play this scenario next to the command";
 pub(super) const LONG_HELP: &str = "Play this scenario next to the command\n\n\
     FILE can be the id of an included scenario. Its header describes the cluster, and its steps start when the \
-    application is ready. Exits with 0 if the application survives them, 1 if it does not, and 2 if that could not be \
-    decided.";
+    application is ready. Each variant gets a new cluster and a new start of the command. Exits with 0 if the \
+    application survives them, 1 if it does not, and 2 if that could not be decided.";
 pub(super) const OPTION_GROUPS: &[Group] = &[Group {
     heading: "Scenario",
     members: &[
@@ -50,6 +53,7 @@ pub(super) const OPTION_GROUPS: &[Group] = &[Group {
         "catch_up_timeout",
         "guarantee",
         "no_commits",
+        "allow_fewer_writes",
         "real_time",
     ],
 }];
@@ -82,6 +86,9 @@ pub(super) struct Options {
     /// The application stores its offsets elsewhere, so it only has to fetch every record
     #[arg(long, requires = "scenario")]
     no_commits: bool,
+    /// The application filters or aggregates, so it may write fewer records than it reads
+    #[arg(long, requires = "scenario")]
+    allow_fewer_writes: bool,
     /// Do not skip the time in which the application and the scenario only wait
     #[arg(long, requires = "scenario", conflicts_with_all = ["virtual_time", "ignore_udp"])]
     pub(super) real_time: bool,
@@ -94,19 +101,6 @@ impl Options {
 
     fn limits(&self) -> Limits {
         Limits { startup: self.startup_timeout.unwrap_or(Limits::SCENARIO.startup), ..Limits::SCENARIO }
-    }
-
-    /// Returns the scenario of `--scenario`, with waits that suit the application.
-    pub(super) fn load(
-        &self,
-        cluster: &mut serve::Arguments,
-    ) -> Result<Option<Arc<ApplicationScenario>>, UsageError> {
-        let min_wait = self.catch_up_timeout.unwrap_or_default();
-        cluster.load_scenario_with(&ScenarioChoice {
-            no_commits: self.no_commits,
-            min_wait,
-            ..cluster.scenario_choice()
-        })
     }
 
     /// Returns the scenario with the contents of `--scenario-records`, which the cluster encodes.
@@ -185,7 +179,9 @@ pub(super) fn run(
         note(&format!("to compare the output, run: {command}"));
     }
     if verdict.exit_code != 0 && report::is_enabled() {
-        note(&report::write(&end.name, &verdict.headline, recording::of(&execution.cluster)));
+        let name =
+            scenario.variant().map_or_else(|| end.name.clone(), |variant| format!("{} {variant}", end.name));
+        note(&report::write(&name, &verdict.headline, recording::of(&execution.cluster)));
     }
     note(&verdict.headline);
     Ok(verdict.exit_code)
@@ -193,12 +189,12 @@ pub(super) fn run(
 
 fn announce(scenario: &ApplicationScenario) {
     let separator = if scenario.title.is_empty() { "" } else { ": " };
-    note(&format!("scenario {}{separator}{}", scenario.id, scenario.title));
-    if scenario.other_runs > 0 {
-        let variant = scenario.variant().map(|name| format!("the variant {name} on ")).unwrap_or_default();
+    let variant = scenario.variant().map(|name| format!(", variant {name}")).unwrap_or_default();
+    note(&format!("scenario {}{variant}{separator}{}", scenario.id, scenario.title));
+    if scenario.has_other_releases {
+        let release = scenario.cluster().release;
         note(&format!(
-            "running only {variant}Kafka {}; --variant and --kafka-version select the scenario's other runs",
-            scenario.cluster().release
+            "running only on Kafka {release}; --kafka-version selects the scenario's other releases"
         ));
     }
     let minutes = scenario.min_duration().as_secs() / 60;

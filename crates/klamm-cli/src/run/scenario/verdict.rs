@@ -13,7 +13,7 @@ use klamm_sorted::SortedSet;
 use klamm_world::wait::LogEnds;
 
 use super::RECORDS_OPTION;
-use super::evidence::{DoubtfulInput, Evidence};
+use super::evidence::Evidence;
 use super::lags::{Lag, LagKind};
 use super::player::{Player, Progress};
 use crate::application::{Steps, describe_short_load};
@@ -21,7 +21,7 @@ use crate::run::Exit;
 
 const SIGHUP: i32 = 1;
 const SIGINT: i32 = 2;
-const SIGTERM: i32 = 15;
+pub(super) const SIGTERM: i32 = 15;
 /// The maximum number of findings, and of partitions, that are printed.
 const MAX_LISTED: usize = 10;
 
@@ -104,9 +104,8 @@ impl Verdict {
             _ if end.is_interrupted() => (end.exit.code(), "INTERRUPTED", failures),
             Judgement::Failed(_) => (1, "FAILED", failures),
             Judgement::Incomplete => (2, "INCOMPLETE", gaps),
-            // An application that filters or aggregates is correct, so the exit code cannot change.
-            Judgement::Passed => match describe_doubt(player, evidence.as_ref()) {
-                Some(doubt) => (0, "UNVERIFIED", vec![doubt]),
+            Judgement::Passed => match evidence.as_ref().and_then(describe_missing_writes) {
+                Some(doubt) => (2, "UNVERIFIED", vec![doubt]),
                 None => (0, "PASSED", checks),
             },
         };
@@ -142,13 +141,13 @@ fn describe_damage(class: Class, evidence: &Evidence, guarantee: Guarantee) -> O
 }
 
 /// Returns a clause about records that the application may have dropped.
-fn describe_doubt(player: &Player<'_>, evidence: Option<&Evidence>) -> Option<String> {
-    let declared = player.scenario.application().and_then(|application| application.produces.as_deref());
-    let DoubtfulInput { records, output } = evidence?.doubtful_input(declared)?;
-    Some(format!(
-        "the application may have dropped the {} that it received while a partition of {output} had no leader",
-        count(records, "record")
-    ))
+fn describe_missing_writes(evidence: &Evidence) -> Option<String> {
+    (evidence.missing_writes > 0).then(|| {
+        format!(
+            "the application may have dropped {}; if it filters or aggregates, pass --allow-fewer-writes",
+            count(evidence.missing_writes, "record")
+        )
+    })
 }
 
 fn describe_counts(evidence: &Evidence) -> String {
@@ -160,7 +159,7 @@ fn describe_counts(evidence: &Evidence) -> String {
     )
 }
 
-/// Counts the commits that the application has sent only when it closed its consumers.
+/// Counts the commits and the records that the application has sent only when it closed its clients.
 fn after_shutdown(
     player: &Player<'_>,
     steps: &Steps,
@@ -171,9 +170,16 @@ fn after_shutdown(
         |lag: &Lag| matches!(lag.kind, LagKind::Uncommitted { .. } | LagKind::Ambiguous { .. });
     let is_waiting_for_commit =
         !evidence.lags.all.is_empty() && evidence.lags.all.iter().all(lacks_only_commit);
-    if is_waiting_for_commit && steps.played.ending == Ending::Passed {
-        let Evidence { lags, consumption, .. } = Evidence::collect(player, steps, targets)?;
-        (evidence.lags, evidence.consumption) = (lags, consumption);
+    if steps.played.ending != Ending::Passed {
+        return Ok(evidence);
+    }
+    let may_have_first_write = !evidence.has_produced && evidence.records_read() > 0;
+    if is_waiting_for_commit || evidence.missing_writes > 0 || may_have_first_write {
+        let last = Evidence::collect(player, steps, targets)?;
+        (evidence.production, evidence.missing_writes) = (last.production, last.missing_writes);
+        if is_waiting_for_commit {
+            (evidence.lags, evidence.consumption) = (last.lags, last.consumption);
+        }
     }
     Ok(evidence)
 }

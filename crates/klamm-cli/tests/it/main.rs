@@ -5,6 +5,7 @@ mod allowed_hosts;
 mod client_commands;
 mod compose;
 mod control;
+mod descendants;
 mod doctor;
 mod doctor_authorization;
 mod exit_codes;

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
+mod descendants;
 mod proc;
 mod supervisor;
 mod system;

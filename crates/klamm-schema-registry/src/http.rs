@@ -8,6 +8,9 @@ use crate::encoding;
 use crate::error::{Code, Error};
 use crate::store::Change;
 
+/// The default of both `schema.search.default.limit` and `schema.search.max.limit`.
+const SCHEMA_SEARCH_LIMIT: usize = 1_000;
+
 /// The maximum size of a request's body, in bytes. A larger one is rejected with status 413.
 pub const MAX_REQUEST_BYTES: usize = 4 << 20;
 
@@ -137,6 +140,16 @@ impl Query {
 
     /// Returns the items that `offset` and `limit` select. A limit below 1 selects all.
     pub(crate) fn page<T>(&self, items: impl IntoIterator<Item = T>) -> Result<Vec<T>, Error> {
+        self.page_up_to(usize::MAX, items)
+    }
+
+    /// Like [`Self::page`], for the lists to which Confluent's `schema.search.default.limit` and
+    /// `schema.search.max.limit` apply.
+    pub(crate) fn limited_page<T>(&self, items: impl IntoIterator<Item = T>) -> Result<Vec<T>, Error> {
+        self.page_up_to(SCHEMA_SEARCH_LIMIT, items)
+    }
+
+    fn page_up_to<T>(&self, max: usize, items: impl IntoIterator<Item = T>) -> Result<Vec<T>, Error> {
         let count = |name| match self.get(name).map(|value| (value, value.parse::<i64>())) {
             None | Some(("", _)) => Ok(None),
             Some((_, Ok(number))) => Ok(usize::try_from(number).ok()),
@@ -146,7 +159,7 @@ impl Query {
         };
         let (offset, limit) =
             (count("offset")?.unwrap_or(0), count("limit")?.filter(|limit| *limit > 0).unwrap_or(usize::MAX));
-        Ok(items.into_iter().skip(offset).take(limit).collect())
+        Ok(items.into_iter().skip(offset).take(limit.min(max)).collect())
     }
 }
 

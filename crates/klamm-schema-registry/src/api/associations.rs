@@ -133,7 +133,7 @@ impl Call<'_, '_> {
                 object["frozen"] = json!(false);
                 object
             });
-        self.query.page(listed).map(Reply::json)
+        self.query.limited_page(listed).map(Reply::json)
     }
 
     /// Returns the associations that have the types and the lifecycle in the query.

@@ -20,7 +20,8 @@ impl Call<'_, '_> {
         };
         let listed =
             self.with_prefix().filter(|it| (deleted || !it.deleted) && (!latest_only || is_latest(it)));
-        let described = self.query.page(listed)?.into_iter().map(|version| self.describe(version, &[]));
+        let described =
+            self.query.limited_page(listed)?.into_iter().map(|version| self.describe(version, &[]));
         described.collect::<Result<_, _>>().map(Reply::Json)
     }
 

@@ -50,7 +50,9 @@ impl Call<'_, '_> {
     pub(super) fn referenced_by(&self, name: &str, version: &str) -> Result<Reply, Error> {
         let version = self.store().version(&self.subject(name), parse_version(version)?, true)?;
         let referrers = self.store().referrers(version).filter(|referrer| !referrer.deleted);
-        self.query.page(referrers.map(|referrer| referrer.id).collect::<SortedSet<_>>()).map(Reply::json)
+        self.query
+            .limited_page(referrers.map(|referrer| referrer.id).collect::<SortedSet<_>>())
+            .map(Reply::json)
     }
 
     pub(super) fn latest_with_metadata(&self, name: &str) -> Result<Reply, Error> {

@@ -320,6 +320,24 @@ proptest! {
 }
 
 #[test]
+fn schemas_and_referrers_are_limited_to_1000_per_page() {
+    let mut harness = Harness::default();
+    harness.register("base", &record("base", &json!([])));
+    for index in 0..1_001 {
+        harness.register(&format!("s{index}"), &referring(&format!("R{index}"), &["base"]));
+    }
+    for (path, count) in [
+        ("/schemas", 1_000),
+        ("/schemas?limit=5000", 1_000),
+        ("/schemas?offset=1000", 2),
+        ("/subjects/base/versions/1/referencedby", 1_000),
+        ("/subjects", 1_002),
+    ] {
+        assert_eq!(harness.call(&format!("GET {path}")).as_array().unwrap().len(), count, "{path}");
+    }
+}
+
+#[test]
 fn edge_cases_match_confluents_registry() {
     let mut harness = Harness::default();
     let registered = harness

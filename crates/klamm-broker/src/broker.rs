@@ -17,7 +17,7 @@ use klamm_coordinator::transaction::{TransactionCoordinator, TransactionTimer};
 use klamm_coordinator::{CoordinatorEvent, CoordinatorTimer};
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{Disk, LogConfig, LogError};
-use klamm_metadata::{Admission, METADATA_TOPIC, METADATA_TOPIC_ID};
+use klamm_metadata::{Admission, ListenerLimits, METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_wire::{Response, StrBytes};
 
 use crate::components::BrokerComponents;
@@ -420,14 +420,30 @@ impl Broker {
 
     /// Applies the connection quotas to a new connection from `address`, and returns whether and
     /// when it is accepted.
-    pub fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
+    pub fn admit(
+        &mut self,
+        now: Timestamp,
+        address: &StrBytes,
+        listener: Option<&ListenerLimits>,
+    ) -> Admission {
         let BrokerServices { config, controller_link, quotas, .. } = &mut self.components.services;
         quotas.connections.admit(
             &controller_link.metadata.image().client_quotas,
             config.layers(),
             address,
+            listener,
             now,
         )
+    }
+
+    /// Returns the broker's static and dynamic configuration.
+    pub const fn layered_config(&self) -> &klamm_common::config::BrokerConfig {
+        self.components.services.config.layers()
+    }
+
+    /// Returns `max.connections`, without parsing it.
+    pub const fn max_connections(&self) -> usize {
+        self.components.services.config.hot.max_connections
     }
 
     /// Records the time spent on a client's request against its quota, and returns the throttle

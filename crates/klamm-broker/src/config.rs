@@ -43,6 +43,8 @@ pub struct BrokerSettings {
     pub is_combined: bool,
     /// Whether the broker starts with [its expiry held](crate::Broker::hold_expiry).
     pub holds_expiry: bool,
+    /// Whether the keys that klamm 0.6.0 ignored have no effect, as in its recordings.
+    pub ignores_keys_of_0_6: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -86,6 +88,8 @@ pub(crate) struct HotConfig {
     pub(crate) heartbeat_interval: Duration,
     /// `broker.session.timeout.ms`
     pub(crate) session_timeout_ms: u32,
+    /// `max.connections`
+    pub(crate) max_connections: usize,
     /// `fetch.max.bytes`
     pub(crate) fetch_max_bytes: i32,
     /// `auto.create.topics.enable`
@@ -138,6 +142,7 @@ impl HotConfig {
             ),
             heartbeat_interval: millis(layers.get(broker::BROKER_HEARTBEAT_INTERVAL_MS).into()),
             session_timeout_ms: layers.get(broker::BROKER_SESSION_TIMEOUT_MS).unsigned_abs(),
+            max_connections: layers.get(broker::MAX_CONNECTIONS).unsigned_abs() as usize,
             fetch_max_bytes: layers.get(broker::FETCH_MAX_BYTES),
             auto_create_topics: layers.get(broker::AUTO_CREATE_TOPICS_ENABLE),
             num_partitions: layers.get(broker::NUM_PARTITIONS),
@@ -208,6 +213,19 @@ impl BrokerConfig {
 
     pub(crate) fn get<T: ConfigType>(&self, key: Key<T>) -> T {
         self.layers.get(key)
+    }
+
+    /// Returns the value of a read-only key that klamm 0.6.0 ignored, if it is set and applies.
+    pub(crate) fn get_if_set<T: ConfigType>(&self, key: Key<T>) -> Option<T> {
+        let applies = self.settings.config.contains_key(key.name()) && !self.settings.ignores_keys_of_0_6;
+        applies.then(|| self.get(key))
+    }
+
+    /// Like [`BrokerConfig::get_if_set`], for a time. It is at least 1 ms. More than `i32::MAX`
+    /// milliseconds count as never.
+    pub(crate) fn time_if_set<T: ConfigType + Into<i64>>(&self, key: Key<T>) -> Option<Duration> {
+        let value: i64 = self.get_if_set(key)?.into();
+        (value <= i64::from(i32::MAX)).then(|| millis(value.max(1)))
     }
 
     /// Returns the cordoned log directories, which receive no new replicas. The list is empty if

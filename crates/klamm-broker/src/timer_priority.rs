@@ -22,7 +22,7 @@ impl TimerPriority for control::Timer {
     fn priority(&self) -> u8 {
         match self {
             Self::Heartbeat => 0,
-            Self::ControlledShutdownTimeout => 1,
+            Self::ControlledShutdownTimeout | Self::RegistrationTimeout | Self::StartupTimeout => 1,
             Self::MetadataRetry => 2,
             Self::Assignments => 18,
             Self::DirectoryFailure(_) => 19,
@@ -47,8 +47,8 @@ impl TimerPriority for log_maintenance::Timer {
     fn priority(&self) -> u8 {
         match self {
             Self::CheckpointHighWatermarks => 5,
-            Self::CheckpointLogs => 6,
-            Self::Retention | Self::InitialRetention => 7,
+            Self::CheckpointLogs | Self::CheckpointLogStarts => 6,
+            Self::Retention | Self::InitialRetention | Self::ExpireProducers => 7,
             Self::Clean => 8,
             Self::RemoveDeletedSegments => 9,
             Self::Flush => 11,

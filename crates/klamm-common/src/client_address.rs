@@ -6,13 +6,15 @@ use klamm_wire::StrBytes;
 
 use crate::address::host_port;
 
-/// The address that a client connects from.
+/// The address that a client connects from, and the listener that it connects to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClientAddress {
     /// The host as Kafka prints it, without the leading slash.
     pub host: StrBytes,
     /// The port, if known.
     pub port: Option<u16>,
+    /// The name of the listener, if known.
+    pub listener: Option<StrBytes>,
 }
 
 /// Formats `HOST:PORT`, or only the host if the port is unknown.
@@ -27,7 +29,7 @@ impl Display for ClientAddress {
 
 impl From<StrBytes> for ClientAddress {
     fn from(host: StrBytes) -> Self {
-        Self { host, port: None }
+        Self { host, port: None, listener: None }
     }
 }
 

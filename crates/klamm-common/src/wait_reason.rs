@@ -10,6 +10,8 @@ use crate::ids::TopicPartition;
 pub enum WaitReason {
     /// The connection is muted, because the client exceeds the quota with this key.
     Quota(&'static str),
+    /// The node or its listener has reached `max.connections`, and has not accepted the connection.
+    ConnectionLimit,
     /// A share group has reached its limit of in-flight records.
     ShareLocks { group: StrBytes, partition: TopicPartition },
     /// The response has an error code. The world derives this reason from the response.
@@ -49,6 +51,7 @@ impl WaitReason {
             Self::ShareState => "share_state",
             Self::ShareSessions => "share_sessions",
             Self::Controller(_) => "controller",
+            Self::ConnectionLimit => "connection_limit",
             Self::Unknown => "unknown",
         }
     }

@@ -21,6 +21,8 @@ pub struct Container {
     pub listeners: Vec<ContainerListener>,
     /// The port of the controller listener, if there is one without TLS or SASL.
     pub controller_port: Option<u16>,
+    /// Whether that listener binds another address than loopback.
+    pub exposes_controller: bool,
     /// The first directory of `log.dirs` or `log.dir`.
     pub log_dir: Option<String>,
 }
@@ -91,6 +93,7 @@ pub(crate) fn read(file: &Path, brokers: u16, options: &Options) -> Result<Clust
     });
     let container = Container {
         listeners: endpoints.iter().map(listener).collect(),
+        exposes_controller: controller.as_ref().is_some_and(|endpoint| !endpoint.is_loopback()),
         controller_port: controller.map(|endpoint| endpoint.port),
         log_dir,
     };

@@ -17,7 +17,8 @@ use klamm_log::disk::FlushOutcome;
 use klamm_log::{AppendError, Disk, LogError};
 use klamm_metadata::tokens::TokenKey;
 use klamm_metadata::{
-    Admission, Authorizer, AuthorizerSettings, ConnectionQuotas, MetadataImage, MetadataRecord,
+    Admission, Authorizer, AuthorizerSettings, ConnectionQuotas, ListenerLimits, MetadataImage,
+    MetadataRecord,
 };
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
@@ -145,9 +146,19 @@ impl Controller {
     }
 
     /// Applies the connection quotas to a new connection from `address`.
-    pub fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
+    pub fn admit(
+        &mut self,
+        now: Timestamp,
+        address: &StrBytes,
+        listener: Option<&ListenerLimits>,
+    ) -> Admission {
         let ClusterState { image, config, .. } = &self.state;
-        self.connection_quotas.admit(&image.client_quotas, config, address, now)
+        self.connection_quotas.admit(&image.client_quotas, config, address, listener, now)
+    }
+
+    /// Returns the controller's static and dynamic configuration.
+    pub const fn layered_config(&self) -> &klamm_common::config::BrokerConfig {
+        &self.state.config
     }
 
     /// Sets the advertised address of a controller.

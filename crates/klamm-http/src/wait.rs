@@ -57,3 +57,9 @@ pub(crate) fn cancelled_error() -> ApiError {
 pub(crate) fn timeout_error(message: String) -> ApiError {
     ApiError::conflict("TIMEOUT", message)
 }
+
+/// Adds to the error of a read how to get the records below the high watermark instead.
+pub(crate) fn with_alternative(mut error: ApiError, alternative: &str) -> ApiError {
+    error.message = format!("{}\nTo read only the replicated records, {alternative}.", error.message);
+    error
+}

@@ -55,7 +55,7 @@ pub use leader_epoch_cache::{EpochEndOffset, EpochEntry, LeaderEpochCache};
 pub use log::{FetchData, FetchIsolation, Log, LogAppendInfo, LogLimits, LogOffsets};
 pub use lookup::{BatchLocation, OffsetIndexEntry, OffsetLookup};
 pub use manager::{
-    CLEAN_SHUTDOWN, LoadedLog, LogManager, LogManagerSettings, META_PROPERTIES, MetaProperties,
+    CLEAN_SHUTDOWN, Checkpoints, LoadedLog, LogManager, LogManagerSettings, META_PROPERTIES, MetaProperties,
 };
 pub use names::{offset_of, topic_partition_of};
 pub use origin::{AppendOptions, AppendOrigin};

@@ -407,6 +407,16 @@ impl LogManager {
         disk: &mut dyn Disk,
         logs: &mut dyn Iterator<Item = &Log>,
     ) -> Result<(), LogError> {
+        self.checkpoint(disk, logs, Checkpoints::Both)
+    }
+
+    /// Like [`LogManager::checkpoint_logs`], but writes only the given files.
+    pub fn checkpoint(
+        &mut self,
+        disk: &mut dyn Disk,
+        logs: &mut dyn Iterator<Item = &Log>,
+        files: Checkpoints,
+    ) -> Result<(), LogError> {
         let mut recovery_points = Offsets::new();
         let mut log_starts = Offsets::new();
         let mut hasher = FxHasher::default();
@@ -418,9 +428,13 @@ impl LogManager {
             }
             recovery_points.insert(key, log.recovery_point);
         }
-        checkpoint::write_offsets(disk, &self.path(checkpoint::RECOVERY_POINTS), &recovery_points)?;
-        checkpoint::write_offsets(disk, &self.path(checkpoint::LOG_START_OFFSETS), &log_starts)?;
-        self.checkpointed = Some(hasher.finish());
+        if files != Checkpoints::LogStartOffsets {
+            checkpoint::write_offsets(disk, &self.path(checkpoint::RECOVERY_POINTS), &recovery_points)?;
+        }
+        if files != Checkpoints::RecoveryPoints {
+            checkpoint::write_offsets(disk, &self.path(checkpoint::LOG_START_OFFSETS), &log_starts)?;
+        }
+        self.checkpointed = (files == Checkpoints::Both).then(|| hasher.finish());
         Ok(())
     }
 
@@ -495,6 +509,17 @@ fn parse_broker_epoch(bytes: &[u8]) -> Option<i64> {
     let number = rest.trim_start().strip_prefix(':')?.trim_start();
     let end = number.find(|c: char| c != '-' && !c.is_ascii_digit()).unwrap_or(number.len());
     number[..end].parse().ok().filter(|epoch| *epoch >= 0)
+}
+
+/// A selection of a log directory's checkpoint files.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Checkpoints {
+    /// `recovery-point-offset-checkpoint`.
+    RecoveryPoints,
+    /// `log-start-offset-checkpoint`.
+    LogStartOffsets,
+    /// Both files.
+    Both,
 }
 
 /// Hashes the checkpointed state of a log.

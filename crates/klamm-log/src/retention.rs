@@ -134,12 +134,17 @@ impl Log {
         Ok(())
     }
 
+    /// Removes the state of the producers that were inactive for `producer.id.expiration.ms`.
+    pub fn expire_producers(&mut self, now_ms: i64) {
+        self.producers.expire(now_ms, self.limits.producer_id_expiration_ms);
+    }
+
     /// Runs periodic maintenance: [removes the files](Self::remove_deleted_segments) of deleted
     /// segments, expires producers inactive for `producer.id.expiration.ms` (Kafka checks every ten
     /// minutes), and flushes if `flush.ms` has elapsed.
     pub fn on_time(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
         self.remove_deleted_segments(disk, now_ms)?;
-        self.producers.expire(now_ms, self.limits.producer_id_expiration_ms);
+        self.expire_producers(now_ms);
         if now_ms.saturating_sub(self.last_flush_ms) >= self.config.flush_ms {
             self.flush(disk, now_ms)?;
         }

@@ -23,7 +23,7 @@ pub mod topic_name;
 
 pub use acl::{Acl, AclOperation, AclPermission, PatternType, ResourceType};
 pub use authorizer::{Authorizer, AuthorizerSettings};
-pub use connection_quotas::{Admission, ConnectionQuotas};
+pub use connection_quotas::{Admission, ConnectionQuotas, ListenerLimits};
 pub use delta::{MetadataDelta, TopicDelta};
 pub use features::{GROUP_VERSION, SUPPORTED_FEATURES, SupportedFeature, supported_features};
 pub use image::quotas;

@@ -304,7 +304,10 @@ impl Builder {
     }
 
     /// Sets the first controller's port. The other controllers use the following ports. By default,
-    /// each controller binds any free port.
+    /// each controller binds any free port, as it does with 0.
+    ///
+    /// The controllers accept clients without TLS or SASL. If the first listener is secured, their
+    /// ports are closed unless you call this.
     pub fn controller_port(self, port: u16) -> Self {
         self.with_flag("controller-port", port)
     }

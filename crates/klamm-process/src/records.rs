@@ -1,5 +1,7 @@
 //! Produces and reads records without a client.
 
+use std::time::Duration;
+
 use klamm_test_support::{ProducerRecord, RecordMetadata};
 use tinyjson::JsonValue;
 
@@ -11,6 +13,7 @@ use crate::inspect::{no_partition, partition_path};
 use crate::json::{Json as _, object};
 use crate::spawn_blocking::spawn_blocking;
 use crate::status::StoredRecord;
+use crate::wait::DEFAULT_TIMEOUT;
 
 /// The number of records to fetch per request.
 const PAGE_SIZE: usize = 1_000;
@@ -33,20 +36,44 @@ impl Cluster {
         spawn_blocking(move || produce(&api, &topic, &record)).await
     }
 
-    /// Reads one partition now, where [`Cluster::wait_for_records`] waits for a whole topic.
+    /// Reads one partition, where [`Cluster::wait_for_records`] waits for a whole topic.
     ///
     /// Returns what a `read_committed` consumer would read: no transaction markers, no aborted
     /// records, and nothing at or above the last stable offset.
     ///
-    /// A new leader's high watermark can be below records that were acknowledged before its
-    /// election. This blocks for up to three seconds until it has caught up. If it cannot, for
-    /// example because the clock is paused, klamm prints a warning.
+    /// A record that was acknowledged before the call can be above the high watermark, if it was
+    /// written with `acks=1` or its leader has just changed. This blocks until it is replicated.
     ///
     /// # Errors
     ///
-    /// See [`Cluster::records`].
+    /// Returns [`Error::Timeout`], with what blocks the replication, after 30 seconds. See also
+    /// [`Cluster::records`], which never waits.
     pub fn committed_records(&self, topic: &str, partition: i32) -> Result<Vec<StoredRecord>, Error> {
-        self.read_pages(topic, partition, "&read_committed=true")
+        self.committed_records_for(DEFAULT_TIMEOUT, topic, partition)
+    }
+
+    /// Like [`Cluster::committed_records`], with a custom timeout.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::committed_records`].
+    pub fn committed_records_for(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        partition: i32,
+    ) -> Result<Vec<StoredRecord>, Error> {
+        let name = format!("committed_records({topic:?}, {partition})");
+        let records = self.read_pages(topic, partition, |path| {
+            self.handle().api.wait_blocking(name.clone(), &format!("{path}&read_committed=true"), timeout)
+        });
+        records.map_err(|error| match error {
+            Error::Timeout { after, state } => {
+                let state = format!("{state}\nTo read the leader's log without waiting, call records().");
+                Error::Timeout { after, state }
+            }
+            other => other,
+        })
     }
 
     /// Reads the whole log of a partition's leader, for a test that checks transaction markers,
@@ -57,16 +84,20 @@ impl Cluster {
     /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Refused`] if it
     /// has no leader.
     pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<StoredRecord>, Error> {
-        self.read_pages(topic, partition, "")
+        self.read_pages(topic, partition, |path| self.handle().api.get(path))
     }
 
-    fn read_pages(&self, topic: &str, partition: i32, filter: &str) -> Result<Vec<StoredRecord>, Error> {
+    fn read_pages(
+        &self,
+        topic: &str,
+        partition: i32,
+        get: impl Fn(&str) -> Result<JsonValue, Error>,
+    ) -> Result<Vec<StoredRecord>, Error> {
         self.handle().reporter.track_current_test();
         let (path, mut all) = (partition_path(topic, partition), Vec::<StoredRecord>::new());
         loop {
             let from = all.last().map_or(0, |last| last.offset + 1);
-            let page =
-                self.handle().api.get(&format!("{path}/records?from={from}&limit={PAGE_SIZE}{filter}"));
+            let page = get(&format!("{path}/records?from={from}&limit={PAGE_SIZE}"));
             let page = page.map_err(|error| no_partition(error, topic, partition))?;
             let page = page.elements();
             all.extend(page.iter().map(StoredRecord::read));

@@ -81,7 +81,7 @@ impl Cluster {
     /// that does not exist yet.
     ///
     /// A record that was acknowledged with `acks=1` can still be above the high watermark. This
-    /// waits for such records for up to three seconds, and then succeeds with a warning.
+    /// waits until such records are replicated, and the group has committed them too.
     ///
     /// # Errors
     ///

@@ -358,8 +358,9 @@ impl Backend for AttachedBackend {
         endpoints(&self.server, true).is_some()
     }
 
-    fn use_admin_access(&mut self, client: u32) -> bool {
-        let is_needed = self.server.protocol() != "PLAINTEXT" || self.has_authorizer();
+    fn use_admin_access(&mut self, client: u32, has_connection_limit: bool) -> bool {
+        let is_needed =
+            has_connection_limit || self.server.protocol() != "PLAINTEXT" || self.has_authorizer();
         if is_needed {
             self.admin_clients.insert(client, self.sockets.client_id(client));
         }

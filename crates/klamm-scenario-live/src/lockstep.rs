@@ -469,8 +469,8 @@ impl Backend for LockstepBackend {
         !self.sasl_addresses.is_empty()
     }
 
-    fn use_admin_access(&mut self, client: u32) -> bool {
-        let is_needed = self.has_authorizer();
+    fn use_admin_access(&mut self, client: u32, has_connection_limit: bool) -> bool {
+        let is_needed = has_connection_limit || self.has_authorizer();
         if is_needed {
             self.admin.clients.insert(client);
         }

@@ -138,9 +138,9 @@ pub trait Backend: Transport {
         };
         self.with_world(is_set).unwrap_or(false)
     }
-    /// Exempts a client of administrative steps from authentication and authorization. Returns
-    /// `false` if it connects like any other client.
-    fn use_admin_access(&mut self, _client: u32) -> bool {
+    /// Exempts a client of administrative steps from authentication, authorization and
+    /// `max.connections`. Returns `false` if it connects like any other client.
+    fn use_admin_access(&mut self, _client: u32, _has_connection_limit: bool) -> bool {
         false
     }
     /// Returns the credentials for clients that have none, if the cluster requires authentication.

@@ -6,7 +6,6 @@ mod clock;
 mod explore;
 pub(crate) mod fail_over;
 mod faults;
-pub(crate) mod high_watermark;
 pub(crate) mod maintenance;
 mod new_address;
 mod nodes;
@@ -82,8 +81,6 @@ struct Core {
     /// Stops the background tasks.
     stop: watch::Sender<bool>,
     on_disk: bool,
-    /// The warning of the latest read, so that a polling test gets it only once.
-    stale_read_warning: Mutex<Option<String>>,
     /// The lock that keeps other clusters out of the data directory.
     data_dir_lock: Mutex<Option<File>>,
     /// Reservations that hold the nodes' ports until the server is dropped.
@@ -126,8 +123,12 @@ impl Server {
         self.core.certificates.as_ref()
     }
 
-    /// Returns the controllers' endpoints as a `bootstrap.controllers` value.
+    /// Returns the controllers' endpoints as a `bootstrap.controllers` value. It is empty if their
+    /// listener is closed.
     pub fn bootstrap_controllers(&self) -> String {
+        if !self.core.controller_listeners.is_enabled {
+            return String::new();
+        }
         self.inspect(|world| world.settings().bootstrap_controllers())
     }
 

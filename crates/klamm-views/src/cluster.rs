@@ -13,7 +13,8 @@ use crate::{Group, Node, Topic, groups, nodes, topics};
 pub struct Cluster {
     /// The brokers as a `bootstrap.servers` value.
     bootstrap_servers: String,
-    /// The controllers as a `bootstrap.controllers` value. Empty for a proxy.
+    /// The controllers as a `bootstrap.controllers` value. Empty for a proxy, or if their listener is
+    /// closed.
     bootstrap_controllers: String,
     /// The URL of the Schema Registry, or null if there is none.
     schema_registry: Option<String>,
@@ -62,6 +63,12 @@ impl Cluster {
     pub fn with_schema_registry(self, url: Option<&str>) -> Self {
         Self { schema_registry: url.map(str::to_owned), ..self }
     }
+
+    /// Replaces the controllers' addresses. The world does not know whether their listener is open.
+    #[must_use]
+    pub fn with_bootstrap_controllers(self, bootstrap_controllers: String) -> Self {
+        Self { bootstrap_controllers, ..self }
+    }
 }
 
 /// The state of the whole cluster at one point in time.
@@ -92,5 +99,11 @@ impl Snapshot {
     #[must_use]
     pub fn with_schema_registry(self, url: Option<&str>) -> Self {
         Self { cluster: self.cluster.with_schema_registry(url), ..self }
+    }
+
+    /// See [`Cluster::with_bootstrap_controllers`].
+    #[must_use]
+    pub fn with_bootstrap_controllers(self, addresses: String) -> Self {
+        Self { cluster: self.cluster.with_bootstrap_controllers(addresses), ..self }
     }
 }

@@ -65,8 +65,8 @@ pub enum Fact {
     Rejected { client_id: String, api: String, error: String, requests: usize },
     /// A request has had no response for longer than its client expects.
     NoResponse { client_id: String, api: String, broker: i32 },
-    /// A broker delays the response to that request. The reason is `replication`, `log_start`,
-    /// `verification`, `share_state` or `controller`.
+    /// A broker delays the response to that request. The reason is `connection_limit`,
+    /// `replication`, `log_start`, `verification`, `share_state` or `controller`.
     Waits { client_id: String, reason: String },
     /// A broker delays a fetch for which it has records, because they are below `fetch.min.bytes`.
     BelowMinBytes { client_id: String, min_bytes: i32 },

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use klamm_common::{ClientAddress, ConnectionId, NodeId, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::ApiKey;
+use klamm_wire::{ApiKey, StrBytes};
 
 use crate::input::ClientRequest;
 use crate::requests::Timing;
@@ -20,6 +20,13 @@ pub(crate) struct Connection {
     pub(crate) broker: NodeId,
     /// The client's address.
     pub(crate) source: ClientAddress,
+    /// The listener whose limits apply, or `None` if the connection does not count towards
+    /// `max.connections`.
+    pub(crate) listener: Option<StrBytes>,
+    /// Whether the broker has yet to accept the connection, because of `max.connections`.
+    pub(crate) is_waiting: bool,
+    /// The time at which the connection was accepted, or its latest request started.
+    pub(crate) last_used: Timestamp,
     /// The request that the broker is handling.
     pub(crate) in_flight: Option<InFlight>,
     /// The next request does not start before this time, because the client was throttled
@@ -49,6 +56,7 @@ impl Connection {
     pub(crate) fn start_request(&mut self, request: &ClientRequest, now: Timestamp) -> u64 {
         let ordinal = self.next_ordinal;
         self.next_ordinal += 1;
+        self.last_used = now;
         self.in_flight = Some(InFlight {
             ordinal,
             correlation_id: request.correlation_id,
@@ -70,13 +78,25 @@ impl Connection {
 pub(crate) struct Connections {
     by_id: SortedMap<ConnectionId, Connection>,
     by_broker: SortedMap<NodeId, SortedSet<ConnectionId>>,
+    /// The connections that [are waiting](Connection::is_waiting), oldest first.
+    waiting: Vec<ConnectionId>,
 }
 
 impl Connections {
-    pub(crate) fn open(&mut self, id: ConnectionId, broker: NodeId, source: ClientAddress) {
+    pub(crate) fn open(
+        &mut self,
+        id: ConnectionId,
+        broker: NodeId,
+        source: ClientAddress,
+        listener: Option<StrBytes>,
+        now: Timestamp,
+    ) {
         let connection = Connection {
             broker,
             source,
+            listener,
+            is_waiting: false,
+            last_used: now,
             in_flight: None,
             muted_until: Timestamp::ZERO,
             queue: VecDeque::new(),
@@ -99,6 +119,7 @@ impl Connections {
 
     pub(crate) fn close(&mut self, id: ConnectionId) -> Option<Connection> {
         let connection = self.by_id.remove(&id)?;
+        self.waiting.retain(|waiting| *waiting != id);
         if let Some(of_broker) = self.by_broker.get_mut(&connection.broker) {
             of_broker.remove(&id);
         }
@@ -111,12 +132,32 @@ impl Connections {
         for id in &ids {
             self.by_id.remove(id);
         }
+        self.waiting.retain(|waiting| !ids.contains(waiting));
         ids
     }
 
     /// Iterates over all connections and their brokers, ordered by connection id.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (ConnectionId, NodeId)> {
         self.by_id.iter().map(|(id, connection)| (*id, connection.broker))
+    }
+
+    /// Iterates over the connections to a broker, ordered by connection id.
+    pub(crate) fn to(&self, broker: NodeId) -> impl Iterator<Item = (ConnectionId, &Connection)> {
+        let ids = self.by_broker.get(&broker).into_iter().flatten();
+        ids.filter_map(|id| Some((*id, self.by_id.get(id)?)))
+    }
+
+    /// Returns the connections that their nodes have yet to accept, oldest first.
+    pub(crate) fn waiting(&self) -> &[ConnectionId] {
+        &self.waiting
+    }
+
+    /// Makes a connection wait for its node to accept it, or ends that wait.
+    pub(crate) fn set_waiting(&mut self, id: ConnectionId, is_waiting: bool) {
+        let Some(connection) = self.by_id.get_mut(&id) else { return };
+        connection.is_waiting = is_waiting;
+        self.waiting.retain(|waiting| *waiting != id);
+        self.waiting.extend(is_waiting.then_some(id));
     }
 
     /// Returns the number of open connections to a broker.

@@ -12,7 +12,7 @@ use klamm_common::{
 use klamm_controller::Controller;
 use klamm_log::Disk;
 use klamm_log::disk::FlushOutcome;
-use klamm_metadata::Admission;
+use klamm_metadata::{Admission, ListenerLimits};
 use klamm_wire::{Response, StrBytes};
 
 use crate::clocks::Clocks;
@@ -155,11 +155,27 @@ impl Node {
         }
     }
 
-    /// Applies connection quotas to a new connection from `address`: whether and when it is served.
-    pub(crate) fn admit(&mut self, now: Timestamp, address: &StrBytes) -> Admission {
+    /// Returns the node's static and dynamic configuration.
+    #[cfg_attr(not(test), expect(clippy::unnecessary_wraps, reason = "a probe has none"))]
+    pub(crate) fn layered_config(&self) -> Option<&klamm_common::config::BrokerConfig> {
         match self {
-            Self::Broker(node) => node.admit(now, address),
-            Self::Controller(node) => node.admit(now, address),
+            Self::Broker(node) => Some(node.layered_config()),
+            Self::Controller(node) => Some(node.layered_config()),
+            #[cfg(test)]
+            Self::Probe(_) => None,
+        }
+    }
+
+    /// Applies connection quotas to a new connection from `address`: whether and when it is served.
+    pub(crate) fn admit(
+        &mut self,
+        now: Timestamp,
+        address: &StrBytes,
+        listener: Option<&ListenerLimits>,
+    ) -> Admission {
+        match self {
+            Self::Broker(node) => node.admit(now, address, listener),
+            Self::Controller(node) => node.admit(now, address, listener),
             #[cfg(test)]
             Self::Probe(_) => Admission::Accepted(std::time::Duration::ZERO),
         }

@@ -54,6 +54,9 @@ pub struct WorldSettings {
     pub deferred_flush: bool,
     /// The number of steps allowed at one instant before the world stops and reports a livelock.
     pub step_budget: u64,
+    /// Whether the broker keys that klamm 0.6.0 ignored, such as `max.connections`, have no effect.
+    /// It is set for the recordings of that release and earlier ones.
+    pub ignores_keys_of_0_6: bool,
 }
 
 impl Default for WorldSettings {
@@ -76,6 +79,7 @@ impl Default for WorldSettings {
             client_history: 1 << 16,
             deferred_flush: false,
             step_budget: 1_000_000,
+            ignores_keys_of_0_6: false,
         }
     }
 }

@@ -561,6 +561,7 @@ mod capture;
 #[cfg(feature = "invariants")]
 mod checker_view;
 mod combined;
+mod connection_limits;
 mod connections;
 mod fault;
 mod fork;

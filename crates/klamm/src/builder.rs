@@ -304,9 +304,13 @@ impl Builder {
     }
 
     /// Sets the first controller's port. The other controllers use the following ports. By default,
-    /// each controller binds any free port.
+    /// each controller binds any free port, as it does with 0.
+    ///
+    /// The controllers accept clients without TLS or SASL. If the first listener is secured, their
+    /// ports are closed unless you call this.
     pub const fn controller_port(mut self, port: u16) -> Self {
         self.settings.controller_port = port;
+        self.settings.requests_controller_listener = true;
         self
     }
 

@@ -1,15 +1,17 @@
 //! Produces and reads records without a client.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_server::{FailedChange, RecordBatch, StartError};
+use klamm_server::{FailedChange, RecordBatch, StartError, WaitError, block_on};
 use klamm_test_support::{ProducerRecord, RecordMetadata};
 use klamm_wire::{BatchBuilder, partition_for_key};
 use klamm_world::{FaultPhrase, LogRecord, World};
 
 use crate::cluster::{Cluster, DEFAULT_TIMEOUT};
 use crate::error::Error;
+use crate::waits::wait_error;
 
 /// # Records
 impl Cluster {
@@ -78,25 +80,48 @@ impl Cluster {
         Ok(i32::try_from(partition).unwrap_or_default())
     }
 
-    /// Reads one partition now, where [`Cluster::wait_for_records`] waits for a whole topic.
+    /// Reads one partition, where [`Cluster::wait_for_records`] waits for a whole topic.
     ///
     /// Returns what a `read_committed` consumer would read: no transaction markers, no aborted
     /// records, and nothing at or above the last stable offset.
     ///
-    /// A new leader's high watermark can be below records that were acknowledged before its
-    /// election. This blocks for up to three seconds until it has caught up. If it cannot, for
-    /// example because the clock is paused, klamm prints a warning.
+    /// A record that was acknowledged before the call can be above the high watermark, if it was
+    /// written with `acks=1` or its leader has just changed. This blocks until it is replicated.
     ///
     /// # Errors
     ///
-    /// See [`Cluster::records`].
+    /// Returns [`Error::Timeout`], with what blocks the replication, after 30 seconds. See also
+    /// [`Cluster::records`], which never waits.
     pub fn committed_records(&self, topic: &str, partition: i32) -> Result<Vec<LogRecord>, Error> {
-        if let Some(warning) = self.server().wait_for_high_watermarks(topic, &[partition]) {
-            eprintln!("klamm: warning: {warning}");
+        self.committed_records_for(DEFAULT_TIMEOUT, topic, partition)
+    }
+
+    /// Like [`Cluster::committed_records`], with a custom timeout.
+    ///
+    /// # Errors
+    ///
+    /// See [`Cluster::committed_records`].
+    pub fn committed_records_for(
+        &self,
+        timeout: Duration,
+        topic: &str,
+        partition: i32,
+    ) -> Result<Vec<LogRecord>, Error> {
+        let read = |_: &World| {
+            self.read_leader(topic, partition, |world, leader| {
+                world.committed_records(leader, topic, partition, i64::MIN, usize::MAX)
+            })
+        };
+        let name = format!("committed_records({topic:?}, {partition})");
+        let _pending = self.handle().monitor().add_pending_call(name);
+        match block_on(self.server().read_replicated(topic, &[partition], timeout, read)) {
+            Ok(records) => records,
+            Err(WaitError::Timeout(state)) => {
+                let state = format!("{state}\nTo read the leader's log without waiting, call records().");
+                Err(Error::Timeout { after: timeout, state })
+            }
+            Err(error) => Err(wait_error(error, timeout)),
         }
-        self.read_leader(topic, partition, |world, leader| {
-            world.committed_records(leader, topic, partition, i64::MIN, usize::MAX)
-        })
     }
 
     /// Reads the whole log of a partition's leader, for a test that checks transaction markers,

@@ -92,7 +92,7 @@ impl Cluster {
     /// that does not exist yet.
     ///
     /// A record that was acknowledged with `acks=1` can still be above the high watermark. This
-    /// waits for such records for up to three seconds, and then succeeds with a warning.
+    /// waits until such records are replicated, and the group has committed them too.
     ///
     /// # Errors
     ///
@@ -107,13 +107,8 @@ impl Cluster {
     ///
     /// See [`Cluster::wait_until_consuming`].
     pub async fn wait_until_caught_up_for(&self, timeout: Duration, group: &str) -> Result<(), Error> {
-        let wait = self.server().wait_until_caught_up_with_warning(group, timeout);
-        if let Some(warning) =
-            self.run_wait(format!("wait_until_caught_up({group:?})"), timeout, wait).await?
-        {
-            eprintln!("klamm: warning: {warning}");
-        }
-        Ok(())
+        let wait = self.server().wait_until_caught_up(group, timeout);
+        self.run_wait(format!("wait_until_caught_up({group:?})"), timeout, wait).await
     }
 
     /// Waits until `condition` returns `true`. It is evaluated immediately, after every change to
@@ -279,7 +274,7 @@ impl blocking::Cluster {
     }
 }
 
-fn wait_error(error: WaitError, timeout: Duration) -> Error {
+pub(crate) fn wait_error(error: WaitError, timeout: Duration) -> Error {
     match error {
         WaitError::Timeout(state) => Error::Timeout { after: timeout, state },
         WaitError::UnsupportedGroup(message) => FaultError::Senseless(message).into(),

@@ -67,8 +67,11 @@ export function useSearch(topic: string, params: Params, isLive: boolean): Searc
   });
   const isTailing = useRef(false);
   isTailing.current = isLive && cursors.length === 0;
-  const search = (position: { cursor?: string; since?: string }, signal?: AbortSignal) =>
-    request<SearchResult>("POST", `${topicPath(topic)}/search`, { ...conditions(params), ...position }, signal);
+  const search = (position: { cursor?: string; since?: string }, signal?: AbortSignal) => {
+    // The console must keep showing the readable records while replication is blocked.
+    const body = { ...conditions(params), ...position, wait: false };
+    return request<SearchResult>("POST", `${topicPath(topic)}/search`, body, signal);
+  };
 
   useEffect(() => {
     const controller = new AbortController();
@@ -129,7 +132,7 @@ export function useWholeRecord(topic: string, found: FoundRecord): { record?: Fo
   useEffect(() => {
     if (!truncated) return;
     const controller = new AbortController();
-    const position = { partition, from_offset: offset, to_offset: offset };
+    const position = { partition, from_offset: offset, to_offset: offset, wait: false };
     request<SearchResult>("POST", `${topicPath(topic)}/search`, position, controller.signal).then(
       ({ records: [record], unavailable }) =>
         setLoaded(record ? { record } : { error: unavailable[0]?.message ?? "it is no longer in the log" }),

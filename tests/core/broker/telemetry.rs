@@ -141,7 +141,7 @@ fn subscriptions_match_on_source_address_and_port() {
         (3, "10.0.0.7", None, false),
         (4, "10.0.1.7", Some(5_100), false),
     ] {
-        c.connect_from(1, ClientAddress { host: host.into(), port });
+        c.connect_from(1, ClientAddress { host: host.into(), port, listener: None });
         let subscription = get(&mut c, Uuid::from_u128(id));
         assert_eq!(subscription.requested_metrics.len(), usize::from(subscribed), "{host} {port:?}");
     }

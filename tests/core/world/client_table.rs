@@ -479,7 +479,7 @@ impl<'a> Run<'a> {
                 "{}",
                 context(reader)
             );
-            assert!(left.uncommitted > 0 && left.unreplicated == 0, "{}", context(reader));
+            assert!(left.uncommitted > 0 && left.unreplicated.is_none(), "{}", context(reader));
             if left.unfetched == 0 && left.ambiguity.is_some() {
                 self.counts.undecided += 1;
                 continue;

@@ -35,6 +35,10 @@ pub(crate) enum Timer {
     Assignments,
     /// The deadline for reporting a failed log directory to the controller.
     DirectoryFailure(Dir),
+    /// The deadline for registering with the controller.
+    RegistrationTimeout,
+    /// The deadline for being unfenced for the first time.
+    StartupTimeout,
 }
 
 /// The kind of an in-flight request to a controller.

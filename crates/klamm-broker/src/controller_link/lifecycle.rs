@@ -203,6 +203,26 @@ impl BrokerLifecycleManager {
         ControllerEvent::MayStop
     }
 
+    /// Called when `initial.broker.registration.timeout.ms` expires.
+    pub(super) fn on_registration_timeout(&self, ctx: &mut Ctx<'_>) -> ControllerEvent {
+        if self.epoch >= 0 {
+            return ControllerEvent::None;
+        }
+        let cause = "it has not registered within initial.broker.registration.timeout.ms".to_owned();
+        ctx.trace(TraceKind::NodeHalted { cause });
+        ControllerEvent::MayStop
+    }
+
+    /// Called when `server.max.startup.time.ms` expires.
+    pub(super) fn on_startup_timeout(&self, ctx: &mut Ctx<'_>) -> ControllerEvent {
+        if !self.was_never_unfenced() {
+            return ControllerEvent::None;
+        }
+        let cause = "it was not unfenced within server.max.startup.time.ms".to_owned();
+        ctx.trace(TraceKind::NodeHalted { cause });
+        ControllerEvent::MayStop
+    }
+
     /// Returns the IDs of the cordoned log directories, once this broker knows its configuration,
     /// that is, once its metadata contains its own registration (`BrokerState.RECOVERY`).
     fn cordoned_dirs_to_report(&self, deps: &LifecycleDeps<'_>) -> Option<Vec<Uuid>> {
@@ -381,13 +401,15 @@ impl BrokerLifecycleManager {
     }
 
     /// Requests that the controller move leadership away. A broker that was never unfenced may stop
-    /// immediately.
+    /// immediately, and so may one with `controlled.shutdown.enable=false`.
     pub(super) fn start_controlled_shutdown(
         &mut self,
         deps: &mut LifecycleDeps<'_>,
         ctx: &mut Ctx<'_>,
     ) -> ControllerEvent {
+        let is_enabled = deps.config.get_if_set(broker::CONTROLLED_SHUTDOWN_ENABLE).unwrap_or(true);
         match self.state {
+            LifecycleState::Running if !is_enabled => ControllerEvent::MayStop,
             LifecycleState::Running => {
                 self.state = LifecycleState::PendingControlledShutdown;
                 deps.channel

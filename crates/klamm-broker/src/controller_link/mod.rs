@@ -18,6 +18,7 @@ mod producer_ids;
 use std::time::Duration;
 
 use bytes::Bytes;
+use klamm_common::config::broker;
 use klamm_common::{ClientIdentity, ConnectionId, Ctx, NodeId, ReplyTo, SendError, TraceKind};
 use klamm_metadata::{MetadataDelta, SnapshotId};
 use klamm_sorted::SortedMap;
@@ -80,6 +81,12 @@ impl ControllerLink {
 
     /// Starts fetching metadata and registers the broker.
     pub(crate) fn start(&mut self, config: &BrokerConfig, dirs: &LogDirs, ctx: &mut Ctx<'_>) {
+        if let Some(timeout) = config.time_if_set(broker::INITIAL_BROKER_REGISTRATION_TIMEOUT_MS) {
+            self.channel.timers.set(Timer::RegistrationTimeout, ctx.now + timeout);
+        }
+        if let Some(timeout) = config.time_if_set(broker::SERVER_MAX_STARTUP_TIME_MS) {
+            self.channel.timers.set(Timer::StartupTimeout, ctx.now + timeout);
+        }
         self.fetch_metadata(config, dirs, ctx);
         self.with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.send_request(deps, ctx));
     }
@@ -150,6 +157,8 @@ impl ControllerLink {
                 self.with_lifecycle(config, dirs, |lifecycle, deps| lifecycle.send_request(deps, ctx))
             }
             Timer::ControlledShutdownTimeout => return ControllerEvent::MayStop,
+            Timer::RegistrationTimeout => return self.lifecycle.on_registration_timeout(ctx),
+            Timer::StartupTimeout => return self.lifecycle.on_startup_timeout(ctx),
             Timer::MetadataRetry => {
                 self.metadata.end_backoff();
                 self.fetch_metadata(config, dirs, ctx);

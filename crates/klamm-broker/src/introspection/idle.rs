@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use klamm_common::config::broker;
 use klamm_common::idle::{
     IdleClock, IdleHeartbeat, IdlePeers, IdleTraffic, ParkedFetch, RepeatedFetch, next_occurrence,
 };
@@ -152,7 +153,12 @@ impl Broker {
                 period: cleaner_backoff(&services.config),
                 next_work: from(next_cleaning_ms(replicas, &self.log_maintenance, clock.wall.millis())),
             },
+            log_maintenance::Timer::ExpireProducers => PeriodicTask {
+                period: services.config.time_if_set(broker::PRODUCER_ID_EXPIRATION_CHECK_INTERVAL_MS)?,
+                next_work: from(replicas.iter().filter_map(|(_, it)| it.log.next_on_time_ms()).min()),
+            },
             log_maintenance::Timer::RemoveDeletedSegments
+            | log_maintenance::Timer::CheckpointLogStarts
             | log_maintenance::Timer::Flush
             | log_maintenance::Timer::InitialRetention => return None,
         })

@@ -121,14 +121,18 @@ pub struct RecordHeader {
     pub value: Option<Bytes>,
 }
 
-/// Returns whether a batch below the last stable offset is neither a marker nor aborted.
-fn is_committed_data(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
-    let is_aborted = batch.is_transactional()
+/// Returns whether a batch belongs to an aborted transaction, or is its marker.
+fn is_aborted(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
+    batch.is_transactional()
         && aborted.iter().any(|transaction| {
             transaction.producer_id == batch.producer_id
-                && (transaction.first_offset..transaction.last_offset).contains(&batch.base_offset)
-        });
-    !batch.is_control() && !is_aborted
+                && (transaction.first_offset..=transaction.last_offset).contains(&batch.base_offset)
+        })
+}
+
+/// Returns whether a batch below the last stable offset is neither a marker nor aborted.
+fn is_committed_data(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
+    !batch.is_control() && !is_aborted(batch, aborted)
 }
 
 impl Broker {
@@ -223,6 +227,29 @@ impl Broker {
             });
         }
         Some(count)
+    }
+
+    /// Returns the offset after the last record that may have been acknowledged although it is not
+    /// replicated, or `None` if this broker does not lead the partition. That is a record without
+    /// `acks=all`, or any record of an earlier leader epoch (KIP-207).
+    pub fn acknowledged_end(&self, partition: &TopicPartition) -> Option<i64> {
+        let state = self.components.replica_manager.replicas.by_name(partition)?.leader_state.as_ref()?;
+        Some(state.acknowledged_end.max(state.epoch_start_offset))
+    }
+
+    /// Returns the headers of the batches that start before `offsets.end` and end after
+    /// `offsets.start`, except for aborted transactions and their markers.
+    pub fn unaborted_batches(
+        &self,
+        partition: &TopicPartition,
+        offsets: Range<i64>,
+    ) -> Option<Vec<BatchHeader>> {
+        let log = self.log_by_name(&partition.topic, partition.partition)?;
+        let disk = &*self.components.services.storage.disk;
+        let aborted = log.aborted_transactions(disk, offsets.start, offsets.end).ok()?;
+        let mut batches = log.headers(disk, offsets.start).ok()?;
+        batches.retain(|batch| batch.base_offset < offsets.end && !is_aborted(batch, &aborted));
+        Some(batches)
     }
 
     /// Returns about `max_bytes` of a partition's batches, starting with the one that contains

@@ -7,7 +7,7 @@ use klamm_common::config::broker;
 use klamm_common::trace::cause::DeletionCause;
 use klamm_common::{Ctx, TraceKind};
 use klamm_log::disk::{FlushId, FlushOutcome};
-use klamm_log::{DeletedSegments, LogError};
+use klamm_log::{Checkpoints, DeletedSegments, LogError};
 use klamm_sorted::SortedMap;
 
 use super::{LogMaintenance, Timer};
@@ -35,6 +35,20 @@ impl LogMaintenance {
             .set(Timer::CheckpointHighWatermarks, ctx.now + config.hot.high_watermark_checkpoint_interval);
         self.schedule_cleaning(config, ctx);
         self.schedule_flush(config, ctx);
+        self.schedule_log_start_checkpoint(config, ctx);
+        self.schedule_producer_expiry(config, ctx);
+    }
+
+    pub(super) fn schedule_log_start_checkpoint(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
+        if let Some(interval) = config.time_if_set(broker::LOG_FLUSH_START_OFFSET_CHECKPOINT_INTERVAL_MS) {
+            self.timers.set(Timer::CheckpointLogStarts, ctx.now + interval);
+        }
+    }
+
+    pub(super) fn schedule_producer_expiry(&mut self, config: &BrokerConfig, ctx: &Ctx<'_>) {
+        if let Some(interval) = config.time_if_set(broker::PRODUCER_ID_EXPIRATION_CHECK_INTERVAL_MS) {
+            self.timers.set(Timer::ExpireProducers, ctx.now + interval);
+        }
     }
 
     /// Writes `replication-offset-checkpoint` if any high watermark has changed.
@@ -53,23 +67,18 @@ impl LogMaintenance {
         );
     }
 
-    /// Checkpoints the recovery points and log start offsets.
+    /// Checkpoints the recovery points, and the log start offsets unless they have their own timer.
     pub(super) fn checkpoint_logs(
         &mut self,
         replica_manager: &mut ReplicaManager,
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
     ) {
-        for_each_online_dir(replica_manager, services, ctx, |replicas, services, dir| {
-            let metadata = (dir == Dir::METADATA).then(|| services.controller_link.metadata.log());
-            let logs = replicas.iter().filter(|(_, p)| p.dir == dir).map(|(_, partition)| &partition.log);
-            let logs = logs.chain(logs_in(&services.storage.unclaimed, dir));
-            match services.storage.dirs.manager_mut(dir) {
-                Some(manager) => manager
-                    .checkpoint_logs(&mut *services.storage.disk, &mut metadata.into_iter().chain(logs)),
-                None => Ok(()),
-            }
-        });
+        let files = match self.timers.deadline(&Timer::CheckpointLogStarts) {
+            Some(_) => Checkpoints::RecoveryPoints,
+            None => Checkpoints::Both,
+        };
+        write_checkpoints(replica_manager, services, ctx, files);
         for_each_online_dir(replica_manager, services, ctx, |replicas, services, dir| {
             replicas.checkpoint_cleaner(&mut services.storage, dir)
         });
@@ -283,4 +292,24 @@ fn write_high_watermarks(
         Some(manager) => manager.checkpoint_high_watermarks(&mut *services.storage.disk, &offsets),
         None => Ok(()),
     }
+}
+
+/// Writes checkpoint files in each online log directory.
+pub(super) fn write_checkpoints(
+    replica_manager: &mut ReplicaManager,
+    services: &mut BrokerServices,
+    ctx: &mut Ctx<'_>,
+    files: Checkpoints,
+) {
+    for_each_online_dir(replica_manager, services, ctx, |replicas, services, dir| {
+        let metadata = (dir == Dir::METADATA).then(|| services.controller_link.metadata.log());
+        let logs = replicas.iter().filter(|(_, p)| p.dir == dir).map(|(_, partition)| &partition.log);
+        let logs = logs.chain(logs_in(&services.storage.unclaimed, dir));
+        match services.storage.dirs.manager_mut(dir) {
+            Some(manager) => {
+                manager.checkpoint(&mut *services.storage.disk, &mut metadata.into_iter().chain(logs), files)
+            }
+            None => Ok(()),
+        }
+    });
 }

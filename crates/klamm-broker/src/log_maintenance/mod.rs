@@ -8,6 +8,7 @@ pub(crate) mod cleaner;
 mod log_tasks;
 
 use klamm_common::{Ctx, TimerTable, TopicPartition};
+use klamm_log::Checkpoints;
 use klamm_sorted::SortedSet;
 
 use crate::replication::ReplicaManager;
@@ -19,7 +20,7 @@ use crate::services::BrokerServices;
 pub(crate) enum Timer {
     /// Checkpoint the high watermarks.
     CheckpointHighWatermarks,
-    /// Checkpoint the recovery points and log start offsets.
+    /// Checkpoint the recovery points, and the log start offsets unless they have their own timer.
     CheckpointLogs,
     /// Delete segments that are past retention.
     Retention,
@@ -31,6 +32,10 @@ pub(crate) enum Timer {
     Flush,
     /// Like `Retention`, once after the start (`LogManager.initialTaskDelayMs`).
     InitialRetention,
+    /// Checkpoint the log start offsets, if their interval is set.
+    CheckpointLogStarts,
+    /// Remove the state of expired producers, if that interval is set.
+    ExpireProducers,
 }
 
 /// The state of the periodic log tasks.
@@ -57,6 +62,16 @@ impl LogMaintenance {
                 self.checkpoint_high_watermarks(replica_manager, services, ctx)
             }
             Timer::CheckpointLogs => self.checkpoint_logs(replica_manager, services, ctx),
+            Timer::CheckpointLogStarts => {
+                log_tasks::write_checkpoints(replica_manager, services, ctx, Checkpoints::LogStartOffsets);
+                self.schedule_log_start_checkpoint(&services.config, ctx);
+            }
+            Timer::ExpireProducers => {
+                for partition in replica_manager.replicas.iter_mut() {
+                    partition.log.expire_producers(ctx.wall.millis());
+                }
+                self.schedule_producer_expiry(&services.config, ctx);
+            }
             Timer::Retention => {
                 self.apply_retention(replica_manager, services, ctx);
                 self.timers.set(Timer::Retention, ctx.now + services.config.hot.retention_check_interval);

@@ -137,9 +137,12 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(super) port: Option<u16>,
     /// Port of the first controller; further controllers use consecutive ports. With 0, each uses a
-    /// free port
-    #[arg(long, value_name = "PORT", default_value_t = 0)]
-    pub(super) controller_port: u16,
+    /// free port [default: 0]
+    ///
+    /// The controllers accept clients without TLS or SASL. If the first listener is secured, their
+    /// ports are closed by default.
+    #[arg(long, value_name = "PORT")]
+    pub(super) controller_port: Option<u16>,
     /// Address to listen on [default: 127.0.0.1]
     #[arg(long)]
     pub(super) host: Option<String>,
@@ -375,7 +378,8 @@ impl Arguments {
             broker_ids: self.broker_ids,
             start_offsets: self.start_offset.into_iter().collect(),
             port: default_port,
-            controller_port: self.controller_port,
+            controller_port: self.controller_port.unwrap_or(0),
+            requests_controller_listener: self.controller_port.is_some(),
             listeners: self.listener,
             users: self.user,
             topics,

@@ -89,11 +89,13 @@ impl Banner<'_> {
         let count = server.brokers().len();
         let brokers = if count == 1 { "1 broker".to_owned() } else { format!("{count} brokers") };
         let mut text = format!(
-            "klamm: started {brokers} in {:.1} ms\n\n  bootstrap.servers = {bootstrap}\n  \
-             bootstrap.controllers = {}\n",
+            "klamm: started {brokers} in {:.1} ms\n\n  bootstrap.servers = {bootstrap}\n",
             started.elapsed().as_secs_f64() * 1_000.0,
-            server.bootstrap_controllers()
         );
+        match server.bootstrap_controllers() {
+            controllers if controllers.is_empty() => {}
+            controllers => writeln!(text, "  bootstrap.controllers = {controllers}")?,
+        }
         if let Some(registry) = server.schema_registry() {
             writeln!(text, "  schema.registry.url = {}", registry.url())?;
             if registry.requires_authentication() {

@@ -41,6 +41,7 @@ pub(super) fn apply(
     // Further nodes use consecutive ports, which usually include the controller's.
     if (settings.brokers, settings.controllers, settings.controller_port) == (1, 1, 0) {
         settings.controller_port = container.controller_port.unwrap_or(0);
+        settings.requests_controller_listener |= container.exposes_controller;
     }
     Ok(notes)
 }

@@ -60,7 +60,7 @@ impl Arguments {
             return true;
         }
         self.port.is_some_and(|port| port != 0)
-            || self.controller_port != 0
+            || self.controller_port.is_some_and(|port| port != 0)
             || self.schema_registry.schema_registry.is_some_and(|port| port != 0)
             || self.listener.iter().any(|listener| listener.port != 0)
             || self.config.iter().any(|pair| pair.contains("listeners"))

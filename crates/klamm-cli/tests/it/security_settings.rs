@@ -172,7 +172,7 @@ fn secured_controller_listener_is_not_opened_as_plaintext() {
     let properties = "listeners=PLAINTEXT://:9092,C://:9093\ncontroller.listener.names=C\n\
         listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:SASL_SSL\n";
     let served = KlammProcess::start(&["--topic=t:1:3", "--properties", &files.write("server", properties)]);
-    TcpStream::connect(served.line["bootstrap_controllers"].as_str().unwrap()).unwrap_err();
+    assert_eq!(served.line["bootstrap_controllers"], "");
     assert!(
         served.line["warnings"].to_string().contains("controller listener C uses SASL_SSL"),
         "{}",
@@ -181,6 +181,27 @@ fn secured_controller_listener_is_not_opened_as_plaintext() {
     klamm_ok(&["produce", "t", "--bootstrap", served.bootstrap()], "x\n");
     let error = start_error(properties, &["--port", "0", "--controller-port", "29093"]);
     assert!(error.contains("remove the controller port option, or map C to PLAINTEXT"), "{error}");
+}
+
+#[test]
+fn secured_cluster_opens_a_plaintext_controller_listener_only_on_request() {
+    let files = ConfigFiles::new();
+    let names = files.write("names", "controller.listener.names=C\n");
+    let listener =
+        files.write("listener", "listeners=PLAINTEXT://:9092,C://:9093\ncontroller.listener.names=C\n");
+    for (options, is_open) in [
+        (&[][..], false),
+        (&["--properties", &names], false),
+        (&["--properties", &listener], true),
+        (&["--controller-port", "0"], true),
+    ] {
+        let served = KlammProcess::start(&[&["--brokers=1", "--user=bob:b"], options].concat());
+        let address = served.line["bootstrap_controllers"].as_str().unwrap();
+        assert_eq!(!address.is_empty(), is_open, "{options:?}");
+        assert!(!is_open || TcpStream::connect(address).is_ok(), "{options:?}");
+        // A signal lets it delete its temporary directory.
+        served.signal("TERM");
+    }
 }
 
 #[test]

@@ -67,8 +67,11 @@ config_keys! {
         /// The maximum lifetime of a SASL session, in milliseconds. The client must re-authenticate
         /// within this time, or the connection is closed. 0 means no limit.
         CONNECTIONS_MAX_REAUTH_MS: i64 = "connections.max.reauth.ms", default "0", Valid::Any, Medium, ReadOnly;
-        /// The names of the controller listeners among `listeners`. They are not meant for clients,
-        /// and klamm does not open them.
+        /// Whether a broker hands over its leaderships before it stops. Otherwise the controller
+        /// elects new leaders when the broker's session has expired.
+        CONTROLLED_SHUTDOWN_ENABLE: bool = "controlled.shutdown.enable", default "true", Valid::Any, Medium, ReadOnly;
+        /// The names of the controller listeners among `listeners`. klamm does not use their
+        /// ports, except in a container. See `--controller-port`.
         CONTROLLER_LISTENER_NAMES: Option<Vec<String>> = "controller.listener.names", default null, Valid::NonEmptyListOf(&[]), High, ReadOnly;
         /// The maximum time that a follower other than the preferred successor waits before
         /// starting an election after the leader resigns, in milliseconds.
@@ -119,6 +122,9 @@ config_keys! {
         /// `follower.replication.throttled.replicas` as a follower, in bytes per second. Unlimited
         /// if unset.
         FOLLOWER_REPLICATION_THROTTLED_RATE: Option<i64> = "follower.replication.throttled.rate", default null, Valid::AtLeast(0), Medium, ClusterWide, internal true;
+        /// The time after which a broker exits if it has not registered with the controller, in
+        /// milliseconds. Unlike in Kafka, a broker waits indefinitely unless the key is set.
+        INITIAL_BROKER_REGISTRATION_TIMEOUT_MS: i32 = "initial.broker.registration.timeout.ms", default "60000", Valid::Any, Medium, ReadOnly;
         /// The name of the listener used between brokers. If there is another listener, that one is
         /// used for clients.
         INTER_BROKER_LISTENER_NAME: Option<String> = "inter.broker.listener.name", default null, Valid::Any, Medium, ReadOnly;
@@ -184,6 +190,9 @@ config_keys! {
         /// The interval at which the broker checks for logs that need to be flushed, in
         /// milliseconds.
         LOG_FLUSH_SCHEDULER_INTERVAL_MS: i64 = "log.flush.scheduler.interval.ms", default "9223372036854775807", Valid::Any, High, ReadOnly;
+        /// The interval at which the log start offsets are checkpointed, in milliseconds. Unless the
+        /// key is set, they are checkpointed with the recovery points.
+        LOG_FLUSH_START_OFFSET_CHECKPOINT_INTERVAL_MS: i32 = "log.flush.start.offset.checkpoint.interval.ms", default "60000", Valid::AtLeast(0), High, ReadOnly;
         /// The default for the topic configuration `index.interval.bytes`.
         LOG_INDEX_INTERVAL_BYTES: i32 = "log.index.interval.bytes", default "4096", Valid::AtLeast(0), Medium, ClusterWide;
         /// The default for the topic configuration `segment.index.bytes`.
@@ -229,6 +238,9 @@ config_keys! {
         LOG_SEGMENT_DELETE_DELAY_MS: i64 = "log.segment.delete.delay.ms", default "60000", Valid::AtLeast(0), High, ClusterWide;
         /// The maximum number of connections that a node accepts per second.
         MAX_CONNECTION_CREATION_RATE: i32 = "max.connection.creation.rate", default "2147483647", Valid::AtLeast(0), Medium, ClusterWide;
+        /// The maximum number of client connections to a node, or with `listener.name.NAME.` to one
+        /// listener. Further connections wait. Connections between nodes are not counted.
+        MAX_CONNECTIONS: i32 = "max.connections", default "2147483647", Valid::AtLeast(0), Medium, ClusterWide;
         /// The default for the topic configuration of the same name.
         MAX_DECOMPRESSED_MESSAGE_BYTES: i32 = "max.decompressed.message.bytes", default "2147483639", Valid::Between(1, 2_147_483_639), Medium, ClusterWide;
         /// The maximum number of incremental fetch sessions that the broker caches.
@@ -260,6 +272,9 @@ config_keys! {
         NUM_PARTITIONS: i32 = "num.partitions", default "1", Valid::AtLeast(1), Medium, ReadOnly;
         /// The roles of the process: `broker`, `controller`, or both.
         PROCESS_ROLES: Vec<String> = "process.roles", default "broker", Valid::NonEmptyListOf(&["broker", "controller"]), High, Managed;
+        /// The interval at which a broker removes the state of expired producers, in milliseconds.
+        /// Each retention check removes it too.
+        PRODUCER_ID_EXPIRATION_CHECK_INTERVAL_MS: i32 = "producer.id.expiration.check.interval.ms", default "600000", Valid::AtLeast(1), Low, ReadOnly, internal true;
         /// The time after its last batch at which an idempotent producer's state expires, in
         /// milliseconds.
         PRODUCER_ID_EXPIRATION_MS: i32 = "producer.id.expiration.ms", default "86400000", Valid::AtLeast(1), Low, ClusterWide;
@@ -327,6 +342,9 @@ config_keys! {
         SASL_OAUTHBEARER_SUB_CLAIM_NAME: String = "sasl.oauthbearer.sub.claim.name", default "sub", Valid::Any, Low, ReadOnly;
         /// The maximum size of a request before SASL authentication completes, in bytes.
         SASL_SERVER_MAX_RECEIVE_SIZE: i32 = "sasl.server.max.receive.size", default "524288", Valid::Any, Medium, ReadOnly;
+        /// The time after which a broker exits if the controller has not unfenced it, in
+        /// milliseconds.
+        SERVER_MAX_STARTUP_TIME_MS: i64 = "server.max.startup.time.ms", default "9223372036854775807", Valid::AtLeast(0), Medium, ReadOnly, internal true;
         /// The maximum size of a request, in bytes.
         SOCKET_REQUEST_MAX_BYTES: i32 = "socket.request.max.bytes", default "104857600", Valid::AtLeast(1), High, ReadOnly;
         /// The maximum size of a client's metrics push, in bytes.

@@ -63,7 +63,7 @@ pub use group_resource::{
     GROUP_KEYS, describe_group, group_key, validate_group_configs, validate_group_defaults,
 };
 pub use jaas::{LoginModule, client_jaas_config, plain_jaas_config, plain_users};
-pub use names::{is_foreign, is_tls_property, is_unused, listener_key};
+pub use names::{is_foreign, is_tls_property, is_unused, listener_key, unused_keys_warning};
 pub use oauthbearer::{JwtValidatorConfig, OAUTHBEARER, SignedJwtConfig, UnsecuredJwtConfig};
 pub use older::{OLDER_MINIMUMS, REMOVED_TOPIC_KEYS, topic_key_of};
 pub use principal_rules::PrincipalRules;

@@ -15,9 +15,11 @@ const LISTENER_MECHANISM_KEYS: &[&str] = &[
     "sasl.server.callback.handler.class",
 ];
 
-/// The per-listener SASL keys that klamm implements.
-const LISTENER_SASL_KEYS: &[&str] = &[
+/// The per-listener keys that klamm implements, apart from those for TLS.
+const LISTENER_KEYS: &[&str] = &[
     "connections.max.reauth.ms",
+    "max.connection.creation.rate",
+    "max.connections",
     "oauthbearer.connections.max.reauth.ms",
     "oauthbearer.sasl.jaas.config",
     "oauthbearer.sasl.server.callback.handler.class",
@@ -77,13 +79,19 @@ pub fn listener_key(name: &str) -> Option<&'static ConfigKey> {
 }
 
 /// Returns whether a server property is accepted and reported but has no effect: an unused key, a
-/// per-listener setting other than SASL or TLS, or a plugin property.
+/// per-listener setting that klamm does not implement, or a plugin property.
 pub fn is_unused(name: &str) -> bool {
     let per_listener_key = || listener_key(name).and_then(|_| strip_listener_prefix(name));
     find(UNUSED_KEYS, name).is_some()
         || is_plugin_property(name)
         || per_listener_key()
-            .is_some_and(|key| !LISTENER_SASL_KEYS.contains(&key) && find(TLS_KEYS, key).is_none())
+            .is_some_and(|key| !LISTENER_KEYS.contains(&key) && find(TLS_KEYS, key).is_none())
+}
+
+/// Returns the warning about those of the `names` that have no effect, if there are any.
+pub fn unused_keys_warning<'a>(names: impl IntoIterator<Item = &'a String>) -> Option<String> {
+    let unused = Vec::from_iter(names.into_iter().map(String::as_str).filter(|name| is_unused(name)));
+    (!unused.is_empty()).then(|| format!("ignored by klamm: {}", unused.join(", ")))
 }
 
 /// Returns whether a server property is a TLS setting, either global or per listener.

@@ -11,8 +11,11 @@ const NOTED_KEYS: &[&str] = &[
     "controller.listener.names",
     "cordoned.log.dirs",
     "group.streams.rack.aware.assignment.tags",
+    "initial.broker.registration.timeout.ms",
     "inter.broker.listener.name",
     "log.cleaner.io.buffer.size",
+    "log.flush.start.offset.checkpoint.interval.ms",
+    "max.connections",
     "preallocate",
     "replica.selector.class",
     "sasl.oauthbearer.allow.unverified.audience",
@@ -80,8 +83,8 @@ fn reference() -> String {
     }
     page.push_str(
         "\n## Broker keys without effect\n\n\
-         klamm accepts and reports all other broker keys of Kafka, but ignores their values. `klamm serve` lists the \
-         ones that you set. A key that is not on this page is rejected, and the error suggests the closest known key.\n\n",
+         klamm accepts and reports all other broker keys of Kafka, but ignores their values. `klamm serve` and scenarios \
+         warn about the ones that you set. A key that is not on this page is rejected, and the error suggests the closest known key.\n\n",
     );
     let names = Vec::from_iter(UNUSED_KEYS.iter().map(|key| format!("`{}`", key.name)));
     page.push_str(&names.join(",\n"));

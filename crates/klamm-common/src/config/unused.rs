@@ -1,5 +1,5 @@
-//! The Kafka broker keys that have no effect in klamm: threads, sockets, some security settings,
-//! tiered storage and plugins.
+//! The Kafka broker keys that have no effect in klamm: threads, buffers, reporters, the connections
+//! between nodes, the limits per address, tiered storage and plugins.
 //!
 //! They are accepted and reported, so that a configuration written for Kafka works unchanged.
 
@@ -33,7 +33,6 @@ unused_keys! {
         "background.threads": Int = "10", AtLeast(1), High, ClusterWide;
         "client.quota.callback.class": Class = null, Any, Low, ReadOnly;
         "config.providers": List = "", ListOf(&[]), Low, ClusterWide;
-        "controlled.shutdown.enable": Boolean = "true", Any, Medium, ReadOnly;
         "controller.performance.always.log.threshold.ms": Long = "2000", AtLeast(0), Medium, ReadOnly, internal;
         "controller.performance.sample.period.ms": Long = "60000", AtLeast(100), Medium, ReadOnly, internal;
         "controller.quorum.append.linger.ms": Int = "25", AtLeast(0), Medium, ReadOnly;
@@ -59,18 +58,15 @@ unused_keys! {
         "group.streams.max.warmup.replicas": Int = "20", AtLeast(0), Medium, ReadOnly, internal;
         "group.streams.num.warmup.replicas": Int = "2", AtLeast(0), Medium, ReadOnly, internal;
         "group.streams.topology.description.plugin.class": Class = null, Any, Medium, ReadOnly;
-        "initial.broker.registration.timeout.ms": Int = "60000", Any, Medium, ReadOnly;
         "internal.metadata.delete.delay.millis": Long = "60000", Any, Low, ReadOnly, internal;
         "internal.metadata.log.segment.bytes": Int = null, Any, Low, ReadOnly, internal;
         "internal.metadata.max.batch.size.in.bytes": Int = "8388608", Any, Low, ReadOnly, internal;
         "kafka.metrics.polling.interval.secs": Int = "10", AtLeast(1), Low, ReadOnly;
         "kafka.metrics.reporters": List = "", ListOf(&[]), Low, ReadOnly;
-        "log.flush.start.offset.checkpoint.interval.ms": Int = "60000", AtLeast(0), High, ReadOnly;
         "log.local.retention.bytes": Long = "-2", AtLeast(-2), Medium, ClusterWide;
         "log.local.retention.ms": Long = "-2", AtLeast(-2), Medium, ClusterWide;
         "log.remote.copy.lag.bytes": Long = "-1", AtLeast(-1), Medium, ClusterWide;
         "log.remote.copy.lag.ms": Long = "0", AtLeast(-1), Medium, ClusterWide;
-        "max.connections": Int = "2147483647", AtLeast(0), Medium, ClusterWide;
         "max.connections.per.ip": Int = "2147483647", AtLeast(0), Medium, ClusterWide;
         "max.connections.per.ip.overrides": String = "", Any, Medium, ClusterWide;
         "metadata.log.dir": String = null, Any, High, ReadOnly;
@@ -86,7 +82,6 @@ unused_keys! {
         "num.replica.fetchers": Int = "1", AtLeast(1), High, ClusterWide;
         "offsets.load.buffer.size": Int = "5242880", AtLeast(1), High, ReadOnly;
         "principal.builder.class": Class = "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder", Any, Medium, PerBroker;
-        "producer.id.expiration.check.interval.ms": Int = "600000", AtLeast(1), Low, ReadOnly, internal;
         "producer.purgatory.purge.interval.requests": Int = "1000", Any, Medium, ReadOnly;
         "queued.max.request.bytes": Long = "-1", Any, Medium, ReadOnly;
         "queued.max.requests": Int = "500", AtLeast(1), High, ReadOnly;
@@ -161,7 +156,6 @@ unused_keys! {
         "sasl.server.callback.handler.class": Class = null, Any, Medium, ReadOnly;
         "security.inter.broker.protocol": String = "PLAINTEXT", OneOf(&["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]), Medium, ReadOnly;
         "security.providers": String = null, Any, Low, ReadOnly;
-        "server.max.startup.time.ms": Long = "9223372036854775807", AtLeast(0), Medium, ReadOnly, internal;
         "share.coordinator.append.linger.ms": Int = "-1", AtLeast(-1), Medium, ReadOnly;
         "share.coordinator.cached.buffer.max.bytes": Int = "1048588", AtLeast(524_288), Medium, ClusterWide;
         "share.coordinator.threads": Int = "1", AtLeast(1), Medium, ReadOnly;

@@ -20,7 +20,8 @@ fn cluster(hosted: &HostedCluster) -> Result<Cluster, ApiError> {
     let server = hosted.server();
     Ok(server
         .inspect(|world| Cluster::new(world, &addresses(&server)))
-        .with_schema_registry(server.schema_registry_url()))
+        .with_schema_registry(server.schema_registry_url())
+        .with_bootstrap_controllers(server.bootstrap_controllers()))
 }
 
 fn restore(hosted: &HostedCluster, request: &ApiRequest) -> Result<SessionResult, ApiError> {
@@ -47,7 +48,9 @@ pub(super) fn routes() -> Vec<Route> {
             |hosted, _| {
                 let server = hosted.server();
                 let snapshot = server.inspect(|world| Snapshot::new(world, &addresses(&server)));
-                Ok(snapshot.with_schema_registry(server.schema_registry_url()))
+                Ok(snapshot
+                    .with_schema_registry(server.schema_registry_url())
+                    .with_bootstrap_controllers(server.bootstrap_controllers()))
             },
         ),
         get(

@@ -14,6 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::topics::selected_partitions;
+use super::waits;
 use crate::broker_client::{BrokerClient, check_error, unexpected_response};
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
@@ -21,6 +22,7 @@ use crate::leader_log::LeaderLog;
 use crate::page::{MAX_LIMIT, Page, PageQuery};
 use crate::request::ApiRequest;
 use crate::route::{ResponseFormat, Route, json, post, query};
+use crate::wait;
 
 const LIST_OFFSETS: (ApiKey, i16) = (ApiKey::ListOffsets, 5);
 const OFFSET_COMMIT: (ApiKey, i16) = (ApiKey::OffsetCommit, 7);
@@ -174,6 +176,15 @@ enum Position {
     Timestamp(i64),
 }
 
+impl Position {
+    const fn may_be_after(self, high_watermark: i64) -> bool {
+        match self {
+            Self::Offset(offset) => offset > high_watermark,
+            Self::Timestamp(_) => true,
+        }
+    }
+}
+
 impl OffsetReset {
     fn position(&self) -> Result<Position, ApiError> {
         match (self.to, self.offset, self.timestamp) {
@@ -235,8 +246,15 @@ fn reset(
     for (topic, partitions) in reset.partitions(hosted, &group)? {
         let (name, mut commits) = (TopicName(topic.clone().into()), Vec::new());
         let partitions = Vec::from_iter(partitions);
-        server.wait_for_high_watermarks(&topic, &partitions);
-        for (partition, log) in server.inspect(|world| LeaderLog::serving(world, &topic, partitions)) {
+        let serving = |world: &World| LeaderLog::serving(world, &topic, partitions.iter().copied());
+        let mut logs = server.inspect(serving);
+        if logs.iter().any(|(_, log)| log.as_ref().is_ok_and(|log| position.may_be_after(log.offsets.end))) {
+            logs = waits::run(
+                request,
+                server.read_replicated(&topic, &partitions, wait::timeout(None)?, serving),
+            )?;
+        }
+        for (partition, log) in logs {
             let log = log?;
             let offset = match position {
                 Position::Offset(offset) => offset.min(log.offsets.end).max(log.offsets.start),

@@ -144,7 +144,8 @@ impl Overview {
         let traffic = world.nodes().into_iter().filter_map(|node| BrokerTraffic::new(world, &node));
         Self {
             cluster: Cluster::new(world, &addresses(server))
-                .with_schema_registry(server.schema_registry_url()),
+                .with_schema_registry(server.schema_registry_url())
+                .with_bootstrap_controllers(server.bootstrap_controllers()),
             instance: id.clone(),
             keeps_recording,
             security_protocol: server.protocol(),

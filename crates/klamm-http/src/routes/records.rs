@@ -2,12 +2,15 @@
 
 use klamm_common::NodeId;
 use klamm_views::FullRecord;
+use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::topics::partition;
+use super::waits;
 use crate::error::ApiError;
 use crate::route::{ResponseFormat, Route, json, query};
+use crate::{grammar, wait};
 
 /// The default maximum number of records to return.
 const DEFAULT_LIMIT: usize = 1_000;
@@ -24,8 +27,11 @@ struct RecordsQuery {
     limit: Option<usize>,
     /// Whether to return only what a `read_committed` consumer would: no transaction markers, no
     /// aborted records, and nothing at or above the last stable offset. Without `broker`, this
-    /// waits briefly for the high watermark of a new leader.
+    /// first waits until the acknowledged records are replicated.
     read_committed: Option<bool>,
+    /// The maximum real time for that wait. The default is `30s`.
+    #[schemars(regex(pattern = grammar::TIME))]
+    timeout: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -38,17 +44,22 @@ pub(super) fn routes() -> Vec<Route> {
             partition(hosted, request)?;
             let (topic, index) = (request.path_param(0), request.int_path_param(1, "the partition index")?);
             let (from, limit) = (filter.from.unwrap_or(i64::MIN), filter.limit.unwrap_or(DEFAULT_LIMIT));
-            if filter.read_committed == Some(true) && filter.broker.is_none() {
-                hosted.server().wait_for_high_watermarks(topic, &[index]);
-            }
-            let records = hosted.server().inspect(|world| {
+            let (timeout, server) = (wait::timeout(filter.timeout.as_deref())?, hosted.server());
+            let read = |world: &World| {
                 let leader = || world.partition(topic, index)?.leader;
                 let broker = filter.broker.map(NodeId).or_else(leader)?;
                 match filter.read_committed {
                     Some(true) => world.committed_records(broker, topic, index, from, limit),
                     _ => world.records(broker, topic, index, from, limit),
                 }
-            });
+            };
+            let records = if filter.read_committed == Some(true) && filter.broker.is_none() {
+                waits::run(request, server.read_replicated(topic, &[index], timeout, read)).map_err(
+                    |error| wait::with_alternative(error, "select the leader's replica with ?broker=ID"),
+                )?
+            } else {
+                server.inspect(read)
+            };
             let Some(records) = records else {
                 let message = match filter.broker {
                     Some(broker) => format!("broker {broker} is down or has no replica of {topic}-{index}"),

@@ -1,9 +1,11 @@
 //! The endpoint that searches the records of a topic.
 
+use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::topics::selected_partitions;
+use super::waits;
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;
 use crate::leader_log::LeaderLog;
@@ -12,6 +14,7 @@ use crate::request::ApiRequest;
 use crate::route::{Route, post};
 use crate::schemas::RecordDecoder;
 use crate::search::{Cursor, Filter, Order, Search, SearchResult, TopicReader};
+use crate::{grammar, wait};
 
 /// The conditions of a search. A record must meet all of them.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -46,6 +49,12 @@ struct SearchRequest {
     cursor: Option<String>,
     /// The `end` of an earlier search, to search only the records that were added after it.
     since: Option<String>,
+    /// Whether to wait until the acknowledged records are replicated, so that the search includes
+    /// them. Defaults to true.
+    wait: Option<bool>,
+    /// The maximum real time for that wait. The default is `30s`.
+    #[schemars(regex(pattern = grammar::TIME))]
+    timeout: Option<String>,
 }
 
 fn search(
@@ -68,8 +77,14 @@ fn search(
         since: parse("since", &body.since)?.unwrap_or_default(),
     };
     let partitions = Vec::from_iter(partitions);
-    server.wait_for_high_watermarks(topic, &partitions);
-    let logs = server.inspect(|world| LeaderLog::serving(world, topic, partitions));
+    let timeout = wait::timeout(body.timeout.as_deref())?;
+    let serving = |world: &World| LeaderLog::serving(world, topic, partitions.iter().copied());
+    let logs = if body.wait == Some(false) {
+        server.inspect(serving)
+    } else {
+        waits::run(request, server.read_replicated(topic, &partitions, timeout, serving))
+            .map_err(|error| wait::with_alternative(error, "set \"wait\" to false"))?
+    };
     Ok(search.run(&mut TopicReader::new(&server, topic, request), logs))
 }
 

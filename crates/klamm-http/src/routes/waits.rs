@@ -91,7 +91,10 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Blocks until a wait ends. Whenever the wait wakes, it is abandoned if the client has
 /// disconnected, so that this needs no timer.
-fn run<T>(request: &ApiRequest, wait: impl Future<Output = Result<T, WaitError>>) -> Result<T, ApiError> {
+pub(super) fn run<T>(
+    request: &ApiRequest,
+    wait: impl Future<Output = Result<T, WaitError>>,
+) -> Result<T, ApiError> {
     let mut wait = pin!(wait);
     block_on(poll_fn(|context| {
         if request.is_cancelled() {

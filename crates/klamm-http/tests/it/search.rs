@@ -137,6 +137,20 @@ fn unavailable_partition_is_reported() {
 }
 
 #[test]
+fn search_waits_for_acknowledged_records() {
+    let (control, _server) = open();
+    let at = control.address();
+    steps(at, "producer p acks=1\nproduce p a\nsettle\nhold-fetches 1 2 3\nadvance 1s\nproduce p b");
+    let (status, error) = request_json(at, "POST /v1/topics/t/search", r#"{"timeout": "50ms"}"#);
+    assert_eq!((status, &error["error"]), (409, &json!("TIMEOUT")));
+    let message = error["message"].as_str().unwrap();
+    assert!(message.contains("t-0 has 1 unreplicated record") && message.contains("\"wait\""), "{message}");
+    assert_eq!(all(at, "value", json!({ "wait": false })), ["a"]);
+    steps(at, "release-fetches");
+    assert_eq!(all(at, "value", json!({})), ["b", "a"]);
+}
+
+#[test]
 fn invalid_requests_are_rejected() {
     let (control, _server) = open();
     for (path, body, status, message) in [

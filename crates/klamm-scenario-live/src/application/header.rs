@@ -48,6 +48,9 @@ pub fn apply_header(
     settings.kafka_version = Some(cluster.release.to_string());
     settings.legacy_behaviors.extend_from_slice(&cluster.legacy_switches);
     settings.config.extend(cluster.configs.clone());
+    if let Some(warning) = klamm_common::config::unused_keys_warning(cluster.configs.keys()) {
+        tracing::warn!("{warning}");
+    }
     if !cluster.racks.is_empty() {
         settings.racks = racks(cluster);
     }

@@ -38,7 +38,8 @@ impl Planner<'_> {
     /// Validates dynamic broker configuration. Kafka accepts unknown keys, for plugins, but here
     /// they would have no effect.
     pub(super) fn dynamic_configs(&mut self, line: &Line) {
-        self.validate_configs(line, "a broker", config::broker_key, || {
+        let find = |name: &str| config::broker_key(name).or_else(|| config::listener_key(name));
+        self.validate_configs(line, "a broker", find, || {
             let keys = config::broker_keys().into_iter().filter(|key| key.scope != Scope::Managed);
             keys.map(|key| key.name).collect()
         });

@@ -1,6 +1,7 @@
 //! Sends the requests of admin steps, and checks their results.
 
 use klamm_common::NodeId;
+use klamm_common::config::unused_keys_warning;
 use klamm_sorted::DynSort as _;
 use klamm_wire::{ApiKey, Request};
 
@@ -28,6 +29,15 @@ impl<T: Backend> Runner<T> {
         // Let the change propagate to all reachable nodes before the next step.
         self.run_for(self.backend.propagation_delay());
         None
+    }
+
+    /// Warns about the broker keys that have no effect, unless the cluster is Apache Kafka.
+    pub(super) fn warn_of_unused_keys<'a>(&mut self, names: impl IntoIterator<Item = &'a String>) {
+        if let Some(warning) = unused_keys_warning(names)
+            && self.backend.with_world(|_| ()).is_some()
+        {
+            self.client_results.push(format!("warning: {warning}").into());
+        }
     }
 
     /// Sends an admin request to the first available broker.

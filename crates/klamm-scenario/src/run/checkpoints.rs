@@ -110,6 +110,7 @@ impl Runner<SimulatedBackend> {
         Some(Self {
             supplied: std::sync::Arc::clone(&self.supplied),
             fetched_topics: self.fetched_topics.clone(),
+            earlier_records: self.earlier_records.clone(),
             backend: self.backend.clone_onto(self.backend.fork()?),
             started_at: self.started_at,
             trace_before: self.trace_before,

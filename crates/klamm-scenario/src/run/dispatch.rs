@@ -12,7 +12,7 @@ use super::step_error::StepError;
 use super::{Runner, SKIP_IDLE_THRESHOLD, observe, result_lines};
 use crate::backend::Backend;
 use crate::report::Failure;
-use crate::step::{Step, Wait};
+use crate::step::{AdminOp, Resource, Step, Wait};
 
 impl<T: Backend> Runner<T> {
     pub(super) fn step(&mut self, step: &Step) -> Vec<Failure> {
@@ -245,6 +245,9 @@ impl<T: Backend> Runner<T> {
                 let outcome = self.admin(op);
                 if let Some(failure) = self.complete_admin_step(outcome, error) {
                     return vec![failure];
+                }
+                if let AdminOp::AlterConfig { resource: Resource::Broker(_), configs } = op {
+                    self.warn_of_unused_keys(configs.iter().map(|(name, _)| name));
                 }
             }
             Step::RemoveVoter { controller, error } => {

@@ -7,6 +7,7 @@ mod blocked;
 mod check;
 mod checkpoints;
 mod clock_jump;
+mod connection_limit;
 mod consumer;
 mod coordinators;
 mod current_step;
@@ -52,6 +53,7 @@ pub(crate) mod users;
 mod voters;
 mod wait;
 
+use std::cell::RefCell;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -299,6 +301,8 @@ struct Runner<T> {
     supplied: Arc<SuppliedRecords>,
     /// The topics that an application must fetch, if it catches up without commits.
     fetched_topics: Option<Vec<String>>,
+    /// The records that were acknowledged before the current expectation.
+    earlier_records: RefCell<klamm_world::wait::AcknowledgedRecords>,
 }
 
 impl Report {
@@ -367,12 +371,14 @@ impl<T: Backend> Runner<T> {
             changes: ChangeReader::default(),
             supplied: Arc::default(),
             fetched_topics: None,
+            earlier_records: RefCell::default(),
         }
     }
 
     /// Starts the cluster and creates the users, ACLs and topics declared before the first step.
     fn set_up(&mut self, run: &Run) -> Result<(), String> {
         self.backend.boot()?;
+        self.warn_of_unused_keys(run.cluster.configs.keys());
         for (op, spec) in &run.users {
             if let Some(failure) = self.admin(op).failure() {
                 return Err(format!("{spec}: {failure}"));

@@ -2,7 +2,7 @@
 
 use klamm_common::trace::phrases::count;
 use klamm_world::World;
-use klamm_world::wait::{self, LogEnds, NotYet, RecordCounter};
+use klamm_world::wait::{self, LeaderLog, LogEnds, NotYet, RecordCounter};
 
 use klamm_world::clients::{Host, Identity, Reader};
 
@@ -14,7 +14,8 @@ use crate::report::Failure;
 impl<T: Backend> Runner<T> {
     pub(super) fn check_records(&self, topic: &str, at_least: usize) -> Vec<Failure> {
         let failure = self.backend.with_world(|world| {
-            let reason = wait::check_records(world, topic, at_least, &mut RecordCounter::default()).err()?;
+            let (mut earlier, mut counter) = (self.earlier_records.borrow_mut(), RecordCounter::default());
+            let reason = wait::check_records(world, topic, at_least, &mut earlier, &mut counter).err()?;
             let expected = format!("at least {}", count(at_least, "committed record"));
             Some(Failure::new(format!("topic {topic}"), expected, describe(world, reason)))
         });
@@ -31,10 +32,11 @@ impl<T: Backend> Runner<T> {
                 &[],
                 &group.to_owned().into(),
                 &LogEnds::default(),
+                &mut self.earlier_records.borrow_mut(),
                 &mut RecordCounter::default(),
             ) {
-                Ok(_) if expected => None,
-                Ok(_) => Some("it has committed every record".to_owned()),
+                Ok(()) if expected => None,
+                Ok(()) => Some("it has committed every record".to_owned()),
                 Err(NotYet::Blocked(_)) if !expected => None,
                 Err(reason) => Some(describe(world, reason)),
             }
@@ -51,6 +53,11 @@ impl<T: Backend> Runner<T> {
     /// end.
     fn unfetched(&self, world: &World, group: &str, topics: &[String]) -> Option<String> {
         for partition in topics.iter().filter_map(|topic| wait::partitions_of(world, topic)).flatten() {
+            if let Ok(log) = LeaderLog::of(world, &partition)
+                && let Err(blocker) = self.earlier_records.borrow_mut().check(world, &log)
+            {
+                return Some(describe(world, blocker.into()));
+            }
             let mut readers = vec![Reader::Group(group.to_owned().into())];
             for reach in world.readers_of(&partition).connections {
                 let Identity { client_id, host } = reach.identity;

@@ -11,6 +11,7 @@ use klamm_world::FaultSpec;
 use klamm_world::sasl::{Authenticator, Credentials, Progress, VersionedRequest, renew_after};
 
 use super::ADMIN_CLIENT;
+use super::connection_limit::has_connection_limit;
 use crate::backend::{Backend, RequestOutcome, SendConditions, Ticket, Transport};
 
 /// The first ticket for requests of authenticating clients. They need their own tickets because a
@@ -225,7 +226,8 @@ impl<T: Backend> SaslBackend<T> {
         request: Request,
     ) -> Ticket {
         let is_admin = client == ADMIN_CLIENT || self.admin_clients.contains(&client);
-        if is_admin && self.inner_backend.use_admin_access(client) {
+        let is_limited = is_admin && has_connection_limit(&self.inner_backend, &request);
+        if is_admin && self.inner_backend.use_admin_access(client, is_limited) {
             return self.inner_backend.send(client, broker, key, version, request);
         }
         if !self.users.contains_key(&client) {

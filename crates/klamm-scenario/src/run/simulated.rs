@@ -336,8 +336,8 @@ impl Backend for SimulatedBackend {
         true
     }
 
-    fn use_admin_access(&mut self, client: u32) -> bool {
-        let is_needed = self.has_authorizer();
+    fn use_admin_access(&mut self, client: u32, has_connection_limit: bool) -> bool {
+        let is_needed = has_connection_limit || self.has_authorizer();
         if is_needed {
             self.admin_clients.insert(client);
         }

@@ -120,6 +120,7 @@ impl<T: Backend> Runner<T> {
 
     pub(super) fn expect(&mut self, when: When, all: &[crate::expect::Expectation]) -> Vec<Failure> {
         self.skipped += self.count_unobservable(all);
+        self.earlier_records.take();
         let leeway = self.backend.tolerance();
         match when {
             When::Now if leeway.is_zero() => self.check_with_details(all),

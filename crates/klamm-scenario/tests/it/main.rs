@@ -1,6 +1,7 @@
 //! Tests through the crate's public API: source text in, reports and diagnostics out.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
+mod broker_keys;
 mod cost;
 mod course;
 mod diagnostics;

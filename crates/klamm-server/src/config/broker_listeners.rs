@@ -42,6 +42,7 @@ pub(crate) fn apply(
     let file = BrokerListeners { properties, given, key, all, advertised };
     let Some(first) = file.position_of_first(&others).map(|at| others.remove(at)) else { return Ok(None) };
     file.set_first(settings, first, notes);
+    settings.requests_controller_listener |= file.has_controller_listener(&settings.host);
     let from_options = settings.listeners.len();
     for listener in others {
         if !settings.listeners[..from_options].iter().any(|given| listener.has_name(&given.name)) {
@@ -67,6 +68,17 @@ impl BrokerListeners<'_> {
             )
         };
         (0..listeners.len()).min_by_key(|at| rank(&listeners[*at]))
+    }
+
+    /// Returns whether the properties open a controller listener that `host` would not expose more
+    /// widely.
+    fn has_controller_listener(&self, host: &str) -> bool {
+        let of_brokers = broker_listeners(&self.all, self.properties);
+        let is_loopback = |host: &str| !host.is_empty() && classify_host(host) == HostKind::Loopback;
+        self.all.iter().any(|entry| {
+            let is_controller = !of_brokers.iter().any(|broker| broker.has_name(entry.name));
+            is_controller && (is_loopback(host) || !is_loopback(entry.host))
+        })
     }
 
     fn advertised(&self, listener: ListenerEntry<'_>) -> Option<&ListenerEntry<'_>> {

@@ -6,7 +6,8 @@ use crate::config::sasl_config::{is_secured, protocol};
 use crate::config::settings::{ServerSettings, StartError};
 use crate::net::bind::{HostKind, classify_host};
 
-/// Returns `false` if the properties secure the controller listener. The cluster works without it,
+/// Returns `false` if the properties secure the controller listener, or if the first listener is
+/// secured and the user has not asked for the controller listener. The cluster works without it,
 /// because nodes do not connect to each other through their listeners.
 ///
 /// # Errors
@@ -18,16 +19,17 @@ pub(crate) fn should_open(
 ) -> Result<bool, StartError> {
     let names = properties.get("controller.listener.names").map_or("", String::as_str);
     let Some(name) = names.split(',').map(str::trim).find(|name| is_secured(properties, name)) else {
-        if is_secured(properties, &settings.listener_name)
-            && classify_host(&settings.host) != HostKind::Loopback
-        {
+        if !is_secured(properties, &settings.listener_name) {
+            return Ok(true);
+        }
+        if settings.requests_controller_listener && classify_host(&settings.host) != HostKind::Loopback {
             tracing::warn!(
-                "the controllers accept unauthenticated clients on {}; to keep their listener closed, set \
-                 controller.listener.names=CONTROLLER and map it to SSL in listener.security.protocol.map",
+                "the controllers accept unauthenticated clients on {}; to keep their listener closed, remove \
+                 the controller port option, or the controller listener from the listeners property",
                 settings.host
             );
         }
-        return Ok(true);
+        return Ok(settings.requests_controller_listener);
     };
     let reason = format!(
         "controller listener {name} uses {}, which klamm supports only on brokers",

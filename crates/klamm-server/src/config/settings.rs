@@ -50,6 +50,9 @@ pub struct ServerSettings {
     /// The first controller's port. Further controllers use consecutive ports. With 0, each uses a
     /// free port.
     pub controller_port: u16,
+    /// Whether the user has asked for the controllers' plaintext listener. Otherwise it stays closed
+    /// if the first listener is secured.
+    pub requests_controller_listener: bool,
     /// Explicit controller ports, in order. Controllers beyond the end of the list use
     /// `controller_port`.
     pub controller_ports: Vec<u16>,
@@ -146,6 +149,7 @@ impl Default for ServerSettings {
             port: 0,
             ports: Vec::new(),
             controller_port: 0,
+            requests_controller_listener: false,
             controller_ports: Vec::new(),
             listener_name: PLAINTEXT.to_owned(),
             users: Vec::new(),

@@ -200,7 +200,12 @@ async fn handshake(
     if let Err(error) = SockRef::from(&socket).set_keepalive(true) {
         tracing::debug!(%error, "cannot set SO_KEEPALIVE");
     }
-    let source = ClientAddress { host: StrBytes::from(peer.ip().to_string()), port: Some(peer.port()) };
+    let source = ClientAddress {
+        host: StrBytes::from(peer.ip().to_string()),
+        port: Some(peer.port()),
+        // The controllers' listener has no name.
+        listener: Some(config.listener.clone()).filter(|name| !name.is_empty()),
+    };
     if !config.has_tls {
         return Some(AcceptedConnection { stream: Stream::Plain(socket), source, certificate: None });
     }

@@ -120,7 +120,6 @@ impl Server {
             open.schema_registry.map(|bound| bound.start(driver, &alive, &stop)).transpose()?;
         let requires_sasl = security.first.config.sasl_listener.is_some();
         let core = Core {
-            stale_read_warning: Mutex::default(),
             driver: driver.clone(),
             endpoints: Endpoints::new(open.endpoints),
             first_listener: security.first.config,

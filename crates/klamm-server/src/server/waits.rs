@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_world::LogRecord;
+use klamm_world::{LogRecord, World};
 use tokio::sync::watch;
 
 use super::Server;
@@ -57,24 +57,29 @@ impl Server {
     }
 
     /// Waits until a group's committed offsets have passed every record that a `read_committed`
-    /// consumer would read from the group's partitions. For up to three seconds, it also waits for
-    /// records above the high watermark, and then logs a warning.
+    /// consumer would read from the group's partitions, including the records that were
+    /// acknowledged before the call and are not replicated yet.
     ///
     /// # Errors
     ///
     /// See [`Server::wait_until_consuming`].
     pub async fn wait_until_caught_up(&self, group: &str, timeout: Duration) -> Result<(), WaitError> {
-        self.wait_until_caught_up_with_warning(group, timeout).await.map(drop)
+        wait::until_caught_up(&self.core.driver, group, timeout).await
     }
 
-    /// Like [`Server::wait_until_caught_up`], and also returns the warning.
-    #[doc(hidden)]
-    pub async fn wait_until_caught_up_with_warning(
+    /// Calls `read` once the high watermarks of the `partitions` have passed the records that were
+    /// acknowledged before the call. Inside the closure of [`Server::inspect`], it does not wait.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error after `timeout`, or if the cluster stops meanwhile.
+    pub async fn read_replicated<T>(
         &self,
-        group: &str,
+        topic: &str,
+        partitions: &[i32],
         timeout: Duration,
-    ) -> Result<Option<String>, WaitError> {
-        let warning = wait::until_caught_up(&self.core.driver, group, timeout).await?;
-        Ok(warning.inspect(|warning| tracing::warn!("{warning}")))
+        read: impl Fn(&World) -> T,
+    ) -> Result<T, WaitError> {
+        wait::read_replicated(&self.core.driver, topic, partitions, timeout, read).await
     }
 }

@@ -1,70 +1,45 @@
-//! The wait until a group has caught up, which also waits briefly for unreplicated records.
+//! The wait until a group has caught up.
 
 use std::time::{Duration, Instant};
 
 use klamm_wire::StrBytes;
-use klamm_world::wait::{Blocker, LogEnds, NotYet, RecordCounter, check_caught_up, describe_blockers};
+use klamm_world::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 
 use super::{Expected, WaitError, run};
 use crate::driver::{Driver, State};
-use crate::server::high_watermark::MAX_REPLICATION_WAIT;
 
-/// The state of one wait.
-struct Wait {
-    group: StrBytes,
-    counter: RecordCounter,
-}
+/// How long the wait continues for records that were acknowledged after it started. By default, a
+/// follower may need `replica.fetch.backoff.ms` (1 s) and `replica.fetch.wait.max.ms` (0.5 s) before
+/// it fetches from a new leader.
+const MAX_WAIT_FOR_LATER_RECORDS: Duration = Duration::from_secs(3);
 
-impl Wait {
-    /// Returns the unreplicated records before `ends`, if the group has committed all others.
-    fn check(&mut self, state: &State, ends: &LogEnds) -> Result<Vec<Blocker>, NotYet> {
-        let topics = Vec::from_iter(state.world.client_table().assigned_topics(&self.group).cloned());
-        check_caught_up(&state.world, &topics, &self.group, ends, &mut self.counter)
-    }
-
-    /// Returns a warning about the records that the group may have yet to get.
-    fn warning(&self, state: &State, unreplicated: &[Blocker]) -> Option<String> {
-        (!unreplicated.is_empty()).then(|| {
-            let records = describe_blockers(&state.world, unreplicated);
-            format!(
-                "group {} has caught up, but it cannot have read the unreplicated records:\n{records}",
-                self.group
-            )
-        })
-    }
-}
-
-/// Waits until a group has caught up. Returns a warning if records are still unreplicated.
-pub(crate) async fn until_caught_up(
-    driver: &Driver,
-    group: &str,
-    limit: Duration,
-) -> Result<Option<String>, WaitError> {
-    let started = Instant::now();
-    let expected =
-        Expected { text: format!("group {group} to catch up"), group: Some(group.to_owned().into()) };
-    let mut wait = Wait { group: group.to_owned().into(), counter: RecordCounter::default() };
-    let first_ends = run(driver, &expected, (started, limit), |state| {
-        let unreplicated = wait.check(state, &LogEnds::default())?;
-        Ok((!unreplicated.is_empty()).then(|| LogEnds::of(&state.world)))
+/// Waits until a group has caught up with the records that were acknowledged before the call.
+pub(crate) async fn until_caught_up(driver: &Driver, group: &str, limit: Duration) -> Result<(), WaitError> {
+    let (started, group) = (Instant::now(), StrBytes::from(group.to_owned()));
+    let expected = Expected { text: format!("group {group} to catch up"), group: Some(group.clone()) };
+    let mut counter = RecordCounter::default();
+    let mut check = |state: &State, ends: &LogEnds, acknowledged: &mut AcknowledgedRecords| {
+        let topics = Vec::from_iter(state.world.client_table().assigned_topics(&group).cloned());
+        check_caught_up(&state.world, &topics, &group, ends, acknowledged, &mut counter)
+    };
+    let (unlimited, mut earlier) = (LogEnds::default(), AcknowledgedRecords::default());
+    let pending_ends = run(driver, &expected, (started, limit), |state| {
+        check(state, &unlimited, &mut earlier)?;
+        let has_later_records = check(state, &unlimited, &mut AcknowledgedRecords::default()).is_err();
+        Ok(has_later_records.then(|| LogEnds::of(&state.world)))
     });
-    let Some(ends) = first_ends.await? else { return Ok(None) };
+    let Some(ends) = pending_ends.await? else { return Ok(()) };
 
-    let replication_limit = limit.min(started.elapsed() + MAX_REPLICATION_WAIT);
-    let replicated = run(driver, &expected, (started, replication_limit), |state| {
-        let unreplicated = wait.check(state, &LogEnds::default())?;
-        if unreplicated.is_empty() { Ok(()) } else { Err(NotYet::Blocked(unreplicated)) }
+    // The application may have written to a topic that it also consumes.
+    let short_limit = limit.min(started.elapsed() + MAX_WAIT_FOR_LATER_RECORDS);
+    let quiet = run(driver, &expected, (started, short_limit), |state| {
+        check(state, &unlimited, &mut AcknowledgedRecords::default())
     });
-    match replicated.await {
-        Err(WaitError::Timeout(_)) => {}
-        result => return result.map(|()| None),
+    match quiet.await {
+        // A steady producer always has unreplicated records.
+        Err(WaitError::Timeout(_)) => {
+            run(driver, &expected, (started, limit), |state| check(state, &ends, &mut earlier)).await
+        }
+        result => result,
     }
-
-    // A steady producer always has unreplicated records, so only the earlier ones are required.
-    run(driver, &expected, (started, limit), |state| {
-        let earlier = wait.check(state, &ends)?;
-        let unreplicated = wait.check(state, &LogEnds::default()).unwrap_or(earlier);
-        Ok(wait.warning(state, &unreplicated))
-    })
-    .await
 }

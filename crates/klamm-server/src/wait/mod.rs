@@ -9,10 +9,14 @@ mod summary;
 
 use std::time::{Duration, Instant};
 
+use klamm_common::TopicPartition;
 use klamm_common::trace::phrases;
 use klamm_wire::StrBytes;
-use klamm_world::LogRecord;
-use klamm_world::wait::{Blocker, NotYet, RecordCounter, check_records, describe_blockers, describe_stall};
+use klamm_world::wait::{
+    AcknowledgedRecords, Blocker, LeaderLog, NotYet, RecordCounter, check_records, describe_blockers,
+    describe_stall,
+};
+use klamm_world::{LogRecord, World};
 use tokio::time::{sleep, timeout};
 
 pub(crate) use self::caught_up::until_caught_up;
@@ -48,12 +52,43 @@ pub(crate) async fn for_records(
     limit: Duration,
 ) -> Result<Vec<LogRecord>, WaitError> {
     let expected = format!("topic {topic} to have {}", phrases::count(count, "committed record"));
-    let mut counter = RecordCounter::default();
+    let (mut acknowledged, mut counter) = (AcknowledgedRecords::default(), RecordCounter::default());
     let expected = Expected { text: expected, group: None };
     run(driver, &expected, (Instant::now(), limit), |state| {
-        check_records(&state.world, topic, count, &mut counter)
+        check_records(&state.world, topic, count, &mut acknowledged, &mut counter)
     })
     .await
+}
+
+/// Calls `read` once the high watermarks have passed the records that were acknowledged before.
+pub(crate) async fn read_replicated<T>(
+    driver: &Driver,
+    topic: &str,
+    partitions: &[i32],
+    limit: Duration,
+    read: impl Fn(&World) -> T,
+) -> Result<T, WaitError> {
+    let text = format!("the acknowledged records of topic {topic} to be replicated");
+    let expected = Expected { text, group: None };
+    let mut acknowledged = AcknowledgedRecords::default();
+    let mut check = |world: &World| {
+        let mut blockers = Vec::new();
+        for index in partitions {
+            // The caller reports a partition without a leader.
+            if let Ok(log) = LeaderLog::of(world, &TopicPartition::new(topic.to_owned(), *index)) {
+                blockers.extend(acknowledged.check(world, &log).err());
+            }
+        }
+        if blockers.is_empty() { Ok(read(world)) } else { Err(blockers) }
+    };
+    let started = Instant::now();
+    // Nothing changes while the caller has locked the cluster, or after the cluster has stopped.
+    if driver.is_locked_by_this_thread() || driver.read(|state| state.dead().is_some()) {
+        return driver.read(|state| {
+            check(&state.world).map_err(|blockers| timeout_error(state, &expected, Duration::ZERO, &blockers))
+        });
+    }
+    run(driver, &expected, (started, limit), |state| check(&state.world).map_err(NotYet::Blocked)).await
 }
 
 pub(crate) async fn until_consuming(

@@ -13,8 +13,12 @@ use crate::clients::{Connection, Setback, Wait};
 impl Explainer<'_> {
     /// Returns the reason for which a broker holds a connection's current request.
     fn current_wait<'b>(&self, id: ConnectionId, connection: &'b Connection) -> Option<&'b Wait> {
+        if self.world.connections.waiting().contains(&id) {
+            return connection.wait.as_ref();
+        }
         let request = self.world.connections.in_flight(id)?;
-        connection.wait.as_ref().filter(|wait| wait.since >= request.timing.arrived)
+        let wait = connection.wait.as_ref().filter(|wait| wait.reason != WaitReason::ConnectionLimit);
+        wait.filter(|wait| wait.since >= request.timing.arrived)
     }
 
     /// Explains what a broker waits for before it responds.
@@ -67,6 +71,9 @@ impl Explainer<'_> {
                 format!("a response to its {api:?} request from the active controller"),
                 self.draft(|draft| draft.explain_controller_route(broker, *api, None)),
             ),
+            WaitReason::ConnectionLimit => {
+                ("another client to close a connection (max.connections)".to_owned(), Vec::new())
+            }
             WaitReason::ShareState => ("a response from the share coordinator".to_owned(), Vec::new()),
             // The client expects these waits, so they make no response late.
             WaitReason::Records { .. } | WaitReason::Rebalance { .. } | WaitReason::ShareSessions => {

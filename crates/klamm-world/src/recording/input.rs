@@ -116,6 +116,9 @@ impl Encoder {
                 }
                 if let Some(port) = host.port {
                     self.varint(port.into());
+                    if let Some(listener) = &host.listener {
+                        self.bytes(listener.as_bytes());
+                    }
                 }
             }
             Input::Disconnect { connection } => {
@@ -299,6 +302,9 @@ impl Decoder {
                 let sasl = if self.entry.is_empty() { None } else { Some(self.text()?) };
                 if !self.entry.is_empty() {
                     host.port = Some(self.port()?);
+                }
+                if !self.entry.is_empty() {
+                    host.listener = Some(self.text()?);
                 }
                 Input::Connect { connection, broker, host, login: sasl.filter(|name| !name.is_empty()) }
             }

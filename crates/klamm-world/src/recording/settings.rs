@@ -27,6 +27,7 @@ impl Encoder {
             client_history,
             deferred_flush,
             step_budget,
+            ignores_keys_of_0_6,
         } = settings;
         self.varint(*seed);
         self.optional(cluster_id.as_deref());
@@ -58,32 +59,24 @@ impl Encoder {
         self.varint(*client_history as u64);
         self.varint((*deferred_flush).into());
         self.varint(*step_budget);
-        let has_flags = *own_certificates || !combined.controllers.is_empty();
-        // Entries written by earlier releases end here.
-        if !controller_addresses.is_empty() || !listeners.is_empty() || has_flags {
-            self.varint(controller_addresses.len() as u64);
-            for (controller, address) in controller_addresses {
-                self.node(*controller);
-                self.address(address);
-            }
+        // Entries written by earlier releases end here, or after one of the following fields.
+        self.varint(controller_addresses.len() as u64);
+        for (controller, address) in controller_addresses {
+            self.node(*controller);
+            self.address(address);
         }
-        if !listeners.is_empty() || has_flags {
-            self.varint(listeners.len() as u64);
-            for (broker, advertised) in listeners {
-                self.node(*broker);
-                self.bytes(advertised.as_bytes());
-            }
+        self.varint(listeners.len() as u64);
+        for (broker, advertised) in listeners {
+            self.node(*broker);
+            self.bytes(advertised.as_bytes());
         }
-        if has_flags {
-            self.varint((*own_certificates).into());
+        self.varint((*own_certificates).into());
+        self.varint(combined.controllers.len() as u64);
+        for (broker, controller) in &combined.controllers {
+            self.node(*broker);
+            self.node(*controller);
         }
-        if !combined.controllers.is_empty() {
-            self.varint(combined.controllers.len() as u64);
-            for (broker, controller) in &combined.controllers {
-                self.node(*broker);
-                self.node(*controller);
-            }
-        }
+        self.varint((*ignores_keys_of_0_6).into());
     }
 }
 
@@ -122,6 +115,7 @@ impl Decoder {
                 .or_else(|_| invalid("client history capacity is out of range"))?,
             deferred_flush: self.varint()? != 0,
             step_budget: self.varint()?,
+            ignores_keys_of_0_6: true,
         };
         if !self.entry.is_empty() {
             let address = |decoder: &mut Self| Ok((decoder.node()?, decoder.address()?));
@@ -135,6 +129,9 @@ impl Decoder {
         if !self.entry.is_empty() {
             let roles = |decoder: &mut Self| Ok((decoder.node()?, decoder.node()?));
             settings.combined.controllers = self.list(roles)?.into_iter().collect();
+        }
+        if !self.entry.is_empty() {
+            settings.ignores_keys_of_0_6 = self.varint()? != 0;
         }
         Ok(settings)
     }

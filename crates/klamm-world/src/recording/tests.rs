@@ -43,6 +43,7 @@ fn settings() -> WorldSettings {
         client_history: 18,
         deferred_flush: true,
         step_budget: 99,
+        ignores_keys_of_0_6: false,
     }
 }
 
@@ -296,7 +297,7 @@ fn inputs() -> Vec<(Timestamp, Input)> {
 }
 
 fn connect(sasl_listener: Option<&'static str>, port: Option<u16>) -> Input {
-    let host = ClientAddress { host: "::1".into(), port };
+    let host = ClientAddress { host: "::1".into(), port, listener: port.map(|_| "OUTSIDE".into()) };
     Input::Connect {
         connection: ConnectionId(8),
         broker: NodeId(1),
@@ -446,6 +447,7 @@ fn recording_from_first_release_is_readable() {
         listeners: [].into(),
         own_certificates: false,
         combined: crate::CombinedNodes::default(),
+        ignores_keys_of_0_6: true,
         ..settings()
     };
     assert_eq!((reader.settings(), reader.origin()), (&settings, None));

@@ -56,7 +56,7 @@ pub enum Blocker {
         committed: i64,
         log_end: i64,
     },
-    /// Records above the high watermark.
+    /// Records above the high watermark, the last of which is acknowledged.
     Unreplicated {
         partition: TopicPartition,
         records: usize,
@@ -167,7 +167,7 @@ impl Blocker {
                 )
             }
             Self::Unreplicated { partition, records } => {
-                format!("{partition} has {} above its high watermark", count(*records, "record"))
+                format!("{partition} has {} above its high watermark", count(*records, "unreplicated record"))
             }
             Self::Committing { partition, transactional_id } => {
                 format!(

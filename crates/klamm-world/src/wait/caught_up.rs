@@ -4,6 +4,7 @@ use klamm_common::TopicPartition;
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
+use super::acknowledged::AcknowledgedRecords;
 use super::blocker::Blocker;
 use super::progress::{LogEnds, PartitionProgress, RecordsLeft, group_progress};
 use super::visible_log::{RecordCounter, partitions_of};
@@ -11,34 +12,32 @@ use super::{NotYet, consumer_group};
 use crate::clients::Reader;
 use crate::{GroupDetails, World};
 
-/// Checks a group's offsets against the records before `ends`. `assigned_topics` count once its
-/// members have left.
-///
-/// If the group has caught up, returns the records that it cannot fetch yet, because they are above
-/// the high watermark.
+/// Checks a group's offsets against the records before `ends`, which must include the
+/// `acknowledged` ones. `assigned_topics` count once its members have left.
 pub fn check_caught_up(
     world: &World,
     assigned_topics: &[StrBytes],
     id: &StrBytes,
     ends: &LogEnds,
+    acknowledged: &mut AcknowledgedRecords,
     counter: &mut RecordCounter,
-) -> Result<Vec<Blocker>, NotYet> {
+) -> Result<(), NotYet> {
     let group = consumer_group(world, id)?;
     let partitions = partitions_to_consume(world, assigned_topics, &group);
     let progress = group_progress(world, &Reader::Group(id.clone()), partitions, ends, counter);
-    let (mut blockers, mut unreplicated) = (Vec::new(), Vec::new());
+    let mut blockers = Vec::new();
     if progress.partitions.is_empty() {
         blockers.push(Blocker::NoPartitions { subscribed: group.subscribed_topics });
     }
-    for PartitionProgress { partition, committed, records } in progress.partitions {
-        match records.and_then(|left| check_partition(world, committed, left)) {
-            Ok(0) => {}
-            Ok(records) => unreplicated.push(Blocker::Unreplicated { partition, records }),
-            Err(blocker) => blockers.push(blocker),
-        }
+    for PartitionProgress { committed, records, .. } in progress.partitions {
+        let checked = records.and_then(|left| {
+            let replicated = acknowledged.check(world, &left.log);
+            check_partition(world, committed, left).and(replicated)
+        });
+        blockers.extend(checked.err());
     }
     if blockers.is_empty() {
-        return Ok(unreplicated);
+        return Ok(());
     }
     if group.view.members.is_empty() {
         blockers.insert(0, Blocker::NoMembers(id.clone()));
@@ -75,8 +74,8 @@ fn partitions_to_consume(
     partitions
 }
 
-/// Returns the number of unreplicated records, if the group has committed all others.
-fn check_partition(world: &World, committed: Option<i64>, left: RecordsLeft) -> Result<usize, Blocker> {
+/// Checks that a group has committed the records that it can read in a partition.
+fn check_partition(world: &World, committed: Option<i64>, left: RecordsLeft) -> Result<(), Blocker> {
     let (partition, log_end) = (left.log.partition, left.log.status.log_end);
     if let Some(committed) = committed.filter(|committed| *committed > log_end) {
         return Err(Blocker::CommittedPastEnd { partition, committed, log_end });
@@ -90,5 +89,5 @@ fn check_partition(world: &World, committed: Option<i64>, left: RecordsLeft) -> 
     {
         return Err(Blocker::Committing { partition, transactional_id });
     }
-    Ok(left.unreplicated)
+    Ok(())
 }

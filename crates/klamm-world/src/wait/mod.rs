@@ -1,5 +1,6 @@
 //! The conditions for which tests and scenarios wait: a topic's records, and a group's progress.
 
+mod acknowledged;
 mod blocker;
 mod caught_up;
 mod progress;
@@ -9,11 +10,12 @@ mod visible_log;
 use klamm_common::state::GroupType;
 use klamm_wire::StrBytes;
 
+pub use self::acknowledged::AcknowledgedRecords;
 pub use self::blocker::{Blocker, describe_blockers, describe_stall};
 pub use self::caught_up::check_caught_up;
 pub use self::progress::{Ambiguity, GroupProgress, LogEnds, PartitionProgress, RecordsLeft, group_progress};
 pub use self::records::check_records;
-pub use self::visible_log::{LeaderLog, RecordCounter, is_high_watermark_stale, partitions_of};
+pub use self::visible_log::{LeaderLog, RecordCounter, partitions_of};
 use crate::{GroupDetails, GroupLookup, World};
 
 /// The reason that a wait cannot succeed in the current state.

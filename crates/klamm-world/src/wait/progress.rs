@@ -4,8 +4,9 @@
 
 use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
-use klamm_wire::{BatchIter, StrBytes};
+use klamm_wire::StrBytes;
 
+use super::acknowledged;
 use super::blocker::Blocker;
 use super::visible_log::{LeaderLog, RecordCounter, partitions_of};
 use crate::clients::Reader;
@@ -35,8 +36,8 @@ pub struct RecordsLeft {
     /// more.
     pub unfetched: usize,
     pub uncommitted: usize,
-    /// The records above the high watermark, which no consumer can fetch yet.
-    pub unreplicated: usize,
+    /// The acknowledged records above the high watermark, which no consumer can fetch yet.
+    pub unreplicated: Option<Blocker>,
     pub ambiguity: Option<Ambiguity>,
 }
 
@@ -76,33 +77,7 @@ impl LogEnds {
     pub fn records_from(&self, world: &World, log: &LeaderLog, offset: i64) -> Result<usize, Blocker> {
         Ok(committed_from(world, log, offset)?.saturating_sub(committed_from(world, log, self.end(log))?))
     }
-
-    /// Returns the number of records between the high watermark and the end, without markers.
-    fn unreplicated(&self, world: &World, log: &LeaderLog) -> Result<usize, Blocker> {
-        let (start, end) = (log.status.high_watermark, log.status.log_end.min(self.end(log)));
-        let mut records = 0;
-        let mut next = start;
-        // A read ends at the end of its segment.
-        while next < end {
-            let partition = (&*log.partition.topic, log.partition.partition);
-            let slices = world.batches(log.leader, partition, next, READ_SIZE).and_then(Result::ok);
-            let first = next;
-            for batch in slices.into_iter().flatten().flat_map(BatchIter::new).map_while(Result::ok) {
-                next = batch.header.next_offset();
-                if batch.header.base_offset < end && !batch.header.is_control() {
-                    records += usize::try_from(batch.header.records_count).unwrap_or(0);
-                }
-            }
-            if next <= first {
-                return Err(Blocker::Unreadable(log.partition.clone()));
-            }
-        }
-        Ok(records)
-    }
 }
-
-/// The number of bytes of unreplicated batches that are read at a time.
-const READ_SIZE: usize = 16 << 20;
 
 fn committed_from(world: &World, log: &LeaderLog, offset: i64) -> Result<usize, Blocker> {
     let count = world.count_committed_records(log.leader, &log.partition, offset);
@@ -145,10 +120,10 @@ fn records_left(
     ends: &LogEnds,
     counter: &mut RecordCounter,
 ) -> Result<RecordsLeft, Blocker> {
-    let log = LeaderLog::complete(world, partition)?;
+    let log = LeaderLog::of(world, partition)?;
     let after_end = committed_from(world, &log, ends.end(&log))?;
     let uncommitted = counter.count(world, &log, committed.unwrap_or(i64::MIN))?.saturating_sub(after_end);
-    let unreplicated = ends.unreplicated(world, &log)?;
+    let unreplicated = acknowledged::check_before(world, &log, ends.end(&log)).err();
     let mut left = RecordsLeft { log, unfetched: uncommitted, uncommitted, unreplicated, ambiguity: None };
     if uncommitted == 0 {
         return Ok(left);

@@ -1,22 +1,25 @@
 //! The condition that a topic has a number of committed records.
 
 use super::NotYet;
+use super::acknowledged::AcknowledgedRecords;
 use super::blocker::Blocker;
 use super::visible_log::{LeaderLog, RecordCounter, partitions_of};
 use crate::{LogRecord, World};
 
-/// Returns the records of all partitions, once every partition can be read and there are `expected`
-/// records or more.
+/// Returns the records of all partitions, once they include the `acknowledged` ones and there are
+/// `expected` records or more.
 pub fn check_records(
     world: &World,
     topic: &str,
     expected: usize,
+    acknowledged: &mut AcknowledgedRecords,
     counter: &mut RecordCounter,
 ) -> Result<Vec<LogRecord>, NotYet> {
     let partitions = partitions_of(world, topic).ok_or_else(|| Blocker::NoTopic(topic.to_owned()))?;
     let (mut logs, mut blockers, mut total) = (Vec::new(), Vec::new(), 0);
     for partition in &partitions {
-        let counted = LeaderLog::complete(world, partition).and_then(|log| {
+        let counted = LeaderLog::of(world, partition).and_then(|log| {
+            acknowledged.check(world, &log)?;
             total += counter.count(world, &log, i64::MIN)?;
             Ok(log)
         });

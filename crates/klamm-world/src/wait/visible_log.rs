@@ -5,7 +5,7 @@ use klamm_sorted::SortedMap;
 use klamm_wire::Uuid;
 
 use super::blocker::Blocker;
-use crate::{ReplicaStatus, ReplicaView, World};
+use crate::{ReplicaStatus, World};
 
 /// A partition's log on its leader.
 pub struct LeaderLog {
@@ -21,12 +21,6 @@ pub fn partitions_of(world: &World, topic: &str) -> Option<Vec<TopicPartition>> 
     Some(topic.iter().map(|(index, _)| TopicPartition::new(topic.name.clone(), index)).collect())
 }
 
-/// Returns whether a new leader's high watermark may hide records that were acknowledged before its
-/// election (KIP-207).
-pub fn is_high_watermark_stale(leader: &ReplicaView) -> bool {
-    leader.leading.as_ref().is_none_or(|leading| leader.high_watermark < leading.epoch_start)
-}
-
 impl LeaderLog {
     /// Returns the log of a leader that is running and has applied its election.
     pub fn of(world: &World, partition: &TopicPartition) -> Result<Self, Blocker> {
@@ -39,19 +33,6 @@ impl LeaderLog {
             (status.leader_epoch == registration.leader_epoch).then_some(log)
         };
         find().ok_or_else(|| Blocker::NoLeader(partition.clone()))
-    }
-
-    /// Like [`LeaderLog::of`], if the leader also exposes every record that has been committed.
-    pub fn complete(world: &World, partition: &TopicPartition) -> Result<Self, Blocker> {
-        let log = Self::of(world, partition)?;
-        if log.status.high_watermark < log.status.log_end
-            && world
-                .replica_view(log.leader, partition)
-                .is_some_and(|leader| is_high_watermark_stale(&leader))
-        {
-            return Err(Blocker::StaleHighWatermark(partition.clone()));
-        }
-        Ok(log)
     }
 }
 

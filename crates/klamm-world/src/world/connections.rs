@@ -15,7 +15,9 @@
 use std::time::Duration;
 
 use klamm_broker::SaslState;
-use klamm_common::{ClientAddress, ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, TraceKind};
+use klamm_common::{
+    ClientAddress, ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, TraceKind, WaitReason,
+};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
 use klamm_sim_client::{self as client, ClientEvent};
@@ -50,13 +52,20 @@ impl World {
         };
         self.slots[slot].requests.connections += 1;
         let host = source.host.clone();
-        self.connections.open(id, broker, source);
+        let listener = self.limited_listener(slot, &source, sasl_listener.as_ref());
+        let limits = listener.as_ref().and_then(|name| self.listener_limits(slot, name));
+        let must_wait = listener.as_ref().is_some_and(|name| !self.has_room(slot, name));
+        self.connections.open(id, broker, source, listener, self.now);
+        if must_wait {
+            self.connections.set_waiting(id, true);
+            self.client_table.on_wait(self.now, id, WaitReason::ConnectionLimit, Duration::ZERO);
+        }
         let now = self.slots[slot].clocks.monotonic(self.now);
         let Some(node) = &mut self.slots[slot].node else { return };
         if let (Node::Broker(node), Some(listener)) = (&mut *node, sasl_listener) {
             node.require_sasl(id, listener);
         }
-        let by = match node.admit(now, &host) {
+        let by = match node.admit(now, &host, limits.as_ref()) {
             Admission::Accepted(by) if by.is_zero() => return,
             Admission::Accepted(by) => by,
             Admission::Rejected(by) => {
@@ -218,7 +227,7 @@ impl World {
         let id = request.connection;
         let Some(connection) = self.connections.get(id) else { return };
         let broker = connection.broker;
-        if connection.in_flight.is_none() && connection.queue.is_empty() {
+        if connection.in_flight.is_none() && connection.queue.is_empty() && !connection.is_waiting {
             let muted_until = connection.muted_until;
             if muted_until <= self.now {
                 return self.start_request(request, out);

@@ -220,6 +220,7 @@ impl World {
             legacy: self.settings.eras,
             is_combined: self.settings.combined.controller_of(id).is_some(),
             holds_expiry: self.freeze().is_some(),
+            ignores_keys_of_0_6: self.settings.ignores_keys_of_0_6,
         })
     }
 

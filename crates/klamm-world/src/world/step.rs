@@ -65,6 +65,7 @@ impl World {
         }
         self.effects = effects;
         self.run_fast_path(out);
+        self.apply_connection_limits(slot, out);
         if !self.faults.aborting.is_empty() {
             self.release_aborted_transactions();
         }

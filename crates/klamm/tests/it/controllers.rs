@@ -126,3 +126,14 @@ fn added_controller_accepts_connections() {
     cluster.controller(103).unwrap().crash().unwrap();
     assert!(Client::try_connect(&addresses[1]).is_err(), "the port is closed");
 }
+
+#[test]
+fn secured_cluster_opens_the_controller_port_only_on_request() {
+    let builder = || Cluster::builder().brokers(1).user("alice", "secret");
+    let cluster = builder().start_blocking().unwrap();
+    assert_eq!(cluster.bootstrap_controllers(), "");
+    assert!(Client::try_connect(&cluster.controller(100).unwrap().address()).is_err());
+
+    let cluster = builder().controller_port(0).start_blocking().unwrap();
+    assert_eq!(create(&cluster.bootstrap_controllers(), "t").0, 0);
+}

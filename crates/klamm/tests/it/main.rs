@@ -6,6 +6,7 @@ mod client;
 mod clock;
 mod closures;
 mod cluster;
+mod connection_limits;
 mod consuming;
 mod controllers;
 mod data_dirs;

@@ -61,6 +61,9 @@ impl Partition {
         if self.log.log_end_offset() != log_end {
             self.changes.add(Changes::LOG_END);
         }
+        if !acks_all && let Some(state) = &mut self.leader_state {
+            state.acknowledged_end = state.acknowledged_end.max(info.last_offset + 1);
+        }
         // The leader may be the only ISR member.
         self.maybe_increment_high_watermark(env);
         Ok(info)

@@ -98,6 +98,9 @@ impl<'a> LeaderEnv<'a> {
 pub(crate) struct LeaderState {
     /// The log end offset at the start of this leader epoch.
     pub(crate) epoch_start_offset: i64,
+    /// The offset after the last record of this leader epoch whose producer did not wait for
+    /// replication, or 0. Only klamm's own reads use it.
+    pub(crate) acknowledged_end: i64,
     /// The followers.
     pub(crate) remotes: SmallVec<[Replica; 4]>,
     /// The state of any in-flight ISR change.
@@ -264,6 +267,7 @@ impl Partition {
         let log_end = self.log.log_end_offset();
         let mut state = self.leader_state.take().unwrap_or_else(|| LeaderState {
             epoch_start_offset: log_end,
+            acknowledged_end: 0,
             remotes: SmallVec::new(),
             isr_state: IsrState::Committed,
         });
@@ -284,6 +288,7 @@ impl Partition {
             }
             self.leader_epoch = registration.leader_epoch;
             state.epoch_start_offset = log_end;
+            state.acknowledged_end = 0;
         }
         self.leader_state = Some(state);
         self.partition_epoch = registration.partition_epoch;

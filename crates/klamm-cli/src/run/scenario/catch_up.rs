@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use klamm_explore_plan::application::{Application, Observation, Setback};
 use klamm_world::World;
 use klamm_world::clients::Host;
-use klamm_world::wait::{LogEnds, RecordCounter, check_caught_up};
+use klamm_world::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 
 use super::evidence::Evidence;
 use super::player::Player;
@@ -57,9 +57,10 @@ pub(super) fn run(
 fn has_committed_everything(player: &Player<'_>) -> bool {
     player.stage.server.inspect(|world| {
         world.groups().iter().all(|(id, status)| {
-            let check =
-                || check_caught_up(world, &[], id, &LogEnds::default(), &mut RecordCounter::default());
-            status.group.members.is_empty() || check().is_ok_and(|unreplicated| unreplicated.is_empty())
+            let (mut acknowledged, mut counter) = (AcknowledgedRecords::default(), RecordCounter::default());
+            status.group.members.is_empty()
+                || check_caught_up(world, &[], id, &LogEnds::default(), &mut acknowledged, &mut counter)
+                    .is_ok()
         })
     })
 }

@@ -37,7 +37,8 @@ pub(super) struct Lag {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum LagKind {
-    /// The partition has no readable leader, or the group no coordinator.
+    /// The partition has no readable leader or has acknowledged records above its high watermark, or
+    /// the group has no coordinator.
     Unreadable,
     Unfetched(usize),
     Uncommitted {
@@ -163,7 +164,9 @@ impl Requirements<'_> {
                     |kind, work| Lag { reader: reader.clone(), partition: partition.clone(), kind, work };
                 let checked = records.and_then(|left| Ok((self.lag(&reader, committed, &left)?, left)));
                 match checked {
-                    Err(_) => lags.all.push(lag(LagKind::Unreadable, 1)),
+                    Err(_) | Ok((None, RecordsLeft { unreplicated: Some(_), .. })) => {
+                        lags.all.push(lag(LagKind::Unreadable, 1));
+                    }
                     Ok((Some((kind, work)), _)) => lags.all.push(lag(kind, work)),
                     Ok((None, RecordsLeft { ambiguity: Some(ambiguity), log, .. }))
                         if !self.must_commit(&reader) =>

@@ -2,9 +2,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock, Mutex};
-use std::time::Duration;
 
-use super::api::{ApiKey, TestResult, blocking};
+use super::api::{TestResult, blocking};
 use super::builder;
 use super::subprocess::{Run, is_subprocess, run_again};
 
@@ -212,35 +211,4 @@ fn guards_take_turns_and_check_their_own_faults() {
     });
     let _guard = shared.for_test();
     assert!(catch_unwind(AssertUnwindSafe(|| drop(shared.for_test()))).is_err());
-}
-
-#[test]
-fn read_waits_for_a_stale_high_watermark_or_warns() -> TestResult {
-    if is_subprocess() {
-        let cluster =
-            builder().topic("t", 1, 3).config("broker.session.timeout.ms", "60000").start_blocking()?;
-        let replicas = cluster.partition("t", 0)?.replicas;
-        cluster.run("producer p acks=1\nproduce p a")?;
-        // The second record reaches the next leader, but is not committed before the election.
-        let paused = cluster.broker(replicas[2])?.pause()?;
-        cluster.run("produce p b")?;
-        cluster.wait_until(|world| world.partition("t", 0).unwrap().logs[&replicas[1]].log_end == 2)?;
-        cluster.fail_over("t", 0)?;
-        for _ in 0..2 {
-            assert!(cluster.committed_records("t", 0)?.len() < 2);
-        }
-        cluster.clock().pause();
-        assert!(cluster.committed_records("t", 0)?.len() < 2);
-        cluster.clock().resume();
-        let _delay = cluster.faults().on(ApiKey::Fetch).topic("t").delay(Duration::from_millis(100))?;
-        paused.heal();
-        assert_eq!(cluster.committed_records("t", 0)?.len(), 2);
-        return Ok(());
-    }
-    let run = run_again(&[], &["--nocapture"]);
-    assert!(run.passed, "{}", run.printed);
-    for expected in ["is paused and still in the ISR", "is stale, because the clock is paused"] {
-        assert_eq!(run.printed.matches(expected).count(), 1, "{expected}: {}", run.printed);
-    }
-    Ok(())
 }

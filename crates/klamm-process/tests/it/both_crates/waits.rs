@@ -93,12 +93,54 @@ fn group_is_not_caught_up_with_a_record_that_is_about_to_be_replicated() -> Resu
 }
 
 #[test]
-fn record_that_stays_unreplicated_delays_the_wait_for_at_most_three_seconds() -> Result<(), Error> {
+fn acknowledged_record_above_the_high_watermark_blocks_waits_and_reads() -> Result<(), Error> {
     let cluster = cluster_with_unreplicated_record("cut 1 2")?;
-    cluster.run("expect { group g caught-up=#true; }")?;
-    cluster.wait_until_caught_up_for(NOW, "g")?;
-    // The follower leaves the ISR only after 30 s, and the record would then be lag.
-    cluster.wait_until_caught_up_for(Duration::from_secs(120), "g")
+    let reason = "t-0 has 1 unreplicated record above its high watermark";
+    // The follower leaves the ISR only after 30 s.
+    assert_timeout(cluster.wait_until_caught_up_for(Duration::from_secs(4), "g"), reason);
+    assert_timeout(cluster.wait_for_records_for(NOW, "t", 1), reason);
+    assert_timeout(cluster.committed_records_for(NOW, "t", 0), reason);
+    assert_timeout(cluster.committed_records_for(NOW, "t", 0), "call records()");
+    cluster.run("expect { group g caught-up=#false; }")?;
+    assert_eq!(cluster.records("t", 0)?.len(), 2);
+    cluster.run("heal")?;
+    assert_eq!(cluster.committed_records("t", 0)?.len(), 2);
+    Ok(())
+}
+
+#[test]
+fn lost_record_blocks_nothing() -> Result<(), Error> {
+    let cluster = cluster_with_unreplicated_record("cut 1 2")?;
+    cluster.fail_over("t", 0)?;
+    assert_eq!(cluster.committed_records("t", 0)?.len(), 1);
+    cluster.wait_until_caught_up("g")
+}
+
+#[test]
+fn unacknowledged_record_blocks_nothing() -> Result<(), Error> {
+    let cluster = builder().start_blocking()?;
+    cluster.run(r#"create-topic t replicas="1,2"; producer p; produce p a; cut 1 2; send p b"#)?;
+    cluster.wait_until(|_| cluster.records("t", 0).is_ok_and(|records| records.len() == 2))?;
+    assert_eq!(cluster.committed_records_for(NOW, "t", 0)?.len(), 1);
+    assert_eq!(cluster.wait_for_records_for(NOW, "t", 1)?.len(), 1);
+    Ok(())
+}
+
+#[test]
+fn read_waits_for_the_high_watermark_of_a_new_leader() -> Result<(), Error> {
+    let cluster = builder().topic("t", 1, 3).config("broker.session.timeout.ms", "60000").start_blocking()?;
+    let replicas = cluster.partition("t", 0)?.replicas;
+    cluster.run("producer p acks=1\nproduce p a")?;
+    // The second record reaches the next leader, but is not committed before the election.
+    let paused = cluster.broker(replicas[2])?.pause()?;
+    cluster.run("produce p b")?;
+    cluster.wait_until(|world| world.partition("t", 0).unwrap().logs[&replicas[1]].log_end == 2)?;
+    cluster.fail_over("t", 0)?;
+    assert_timeout(cluster.committed_records_for(NOW, "t", 0), "may hide acknowledged records");
+    cluster.run(&format!("delay-link {} {} latency=100ms", replicas[1], replicas[2]))?;
+    paused.heal();
+    assert_eq!(cluster.committed_records("t", 0)?.len(), 2);
+    Ok(())
 }
 
 #[test]

@@ -221,6 +221,7 @@ impl World {
             is_combined: self.settings.combined.controller_of(id).is_some(),
             holds_expiry: self.freeze().is_some(),
             load_times: self.settings.load_times.clone(),
+            ignores_keys_of_0_6: self.settings.ignores_keys_of_0_6,
         })
     }
 

@@ -140,3 +140,14 @@ fn properties_give_combined_nodes_and_start_only_without_their_plugin() {
     let combined = cluster.inspect(|world| world.settings().combined.brokers());
     assert_eq!(Vec::from_iter(combined.iter().map(|broker| broker.0)), [1, 2]);
 }
+
+#[test]
+fn secured_cluster_opens_the_controller_port_only_on_request() {
+    let builder = || Cluster::builder().brokers(1).user("alice", "secret");
+    let cluster = builder().start_blocking().unwrap();
+    assert_eq!(cluster.bootstrap_controllers(), "");
+    assert!(Client::try_connect(&cluster.controller(100).unwrap().address()).is_err());
+
+    let cluster = builder().controller_port(0).start_blocking().unwrap();
+    assert_eq!(create(&cluster.bootstrap_controllers(), "t").0, 0);
+}

@@ -24,6 +24,7 @@ pub struct Consumption {
     pub committed: usize,
     /// The first record that it has not committed, or else the last one.
     pub pending: Option<PendingRecord>,
+    /// The records without the aborted ones, which a `read_committed` consumer discards.
     records: Vec<EntryId>,
 }
 
@@ -48,7 +49,8 @@ pub struct Production {
 }
 
 impl Consumption {
-    /// Returns the number of different records that any of these readers has received.
+    /// Returns the number of different records that any of these readers has received, and that
+    /// were not aborted.
     pub fn count_distinct(all: &[Self]) -> usize {
         SortedSet::from_iter(all.iter().flat_map(|read| &read.records)).len()
     }
@@ -80,7 +82,7 @@ impl Consumption {
             received: read.delivered.len(),
             committed: read.delivered.len() - uncommitted.len(),
             pending,
-            records: read.delivered.keys().copied().collect(),
+            records: read.delivered.keys().copied().filter(|id| !model.logs[*id].aborted).collect(),
         }
     }
 }

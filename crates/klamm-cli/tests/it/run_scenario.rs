@@ -144,6 +144,9 @@ fn fewer_writes_than_reads_are_unverified_unless_they_are_allowed() {
     let inserted = "topic out\nproduce p a to=t-0\ninsert-tombstone t-0 key=a\ninsert-poison-pill t-0\n\
                     send p gone tombstone=#true to=t-0\nproduce p b to=t-0";
     run(inserted, &[], filter).assert(0, "read 5 records, committed 0, wrote 2");
+    let aborted = "topic out\nproducer q transactional-id=T\ntransaction q init\ntransaction q begin\n\
+                   produce q skip to=t-0\ntransaction q abort\nproduce p a to=t-0";
+    run(aborted, &[], filter).assert(0, "read 1 record, committed 0, wrote 1");
 }
 
 #[test]

@@ -34,7 +34,7 @@ pub(crate) struct Evidence {
     pub(crate) has_abandoned_record: bool,
     /// In addition, it gave up: the error was not retriable, or it wrote later records.
     pub(crate) has_dropped_record: bool,
-    /// A fault killed a service, whose next process may have written its records with other contents.
+    /// A fault killed a service, which may have written its records again with other contents.
     pub(crate) was_killed: bool,
     /// The test's failure message names the broker's error for every unwritten record.
     pub(crate) names_broker_error: bool,

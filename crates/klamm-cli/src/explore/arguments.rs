@@ -184,7 +184,7 @@ pub(crate) struct Arguments {
     /// expire), or a name such as rebalance.
     #[arg(long, value_name = "LIST")]
     faults: Option<ActionSet>,
-    /// Fail runs that break this guarantee, even if the test passes: at-least-once, exactly-once or none
+    /// Fail runs that break this guarantee: at-least-once, exactly-once or none
     ///
     /// With none, a producer may drop a record whose send has failed. The loss of an acknowledged
     /// record still fails.

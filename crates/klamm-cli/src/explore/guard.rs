@@ -1,7 +1,7 @@
 //! A process that kills the tests and deletes the temporary directory if klamm is killed.
 //!
-//! klamm writes `+ID` to its stdin for each id of a process tree that it starts, and `-ID` when that has
-//! ended. The operating system closes the pipe however klamm exits.
+//! klamm writes `+ID` to its stdin for each id of a process tree that it starts, and `-ID` when
+//! that has ended. The operating system closes the pipe however klamm exits.
 
 use std::io::{self, Write as _};
 use std::ops::Deref;

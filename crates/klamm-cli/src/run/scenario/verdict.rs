@@ -159,7 +159,7 @@ fn describe_counts(evidence: &Evidence) -> String {
     )
 }
 
-/// Counts the commits and the records that the application has sent only when it closed its clients.
+/// Counts the commits and the records that the application has sent only during its shutdown.
 fn after_shutdown(
     player: &Player<'_>,
     steps: &Steps,

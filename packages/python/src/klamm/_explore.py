@@ -43,7 +43,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
     "--klamm-baseline": {"metavar": "FILE", "help": "accept the failures that this file lists"},
     "--klamm-guarantee": {
         "metavar": "GUARANTEE",
-        "help": "fail runs that break this guarantee: at-least-once (default), exactly-once or none",
+        "help": "the guarantee to check: at-least-once (default), exactly-once or none",
     },
     "--klamm-budget": {"metavar": "DURATION", "help": "time limit of the exploration, such as 60s"},
     "--klamm-jobs": {

@@ -13,8 +13,8 @@ use crate::{Group, Node, Topic, groups, nodes, topics};
 pub struct Cluster {
     /// The brokers as a `bootstrap.servers` value.
     bootstrap_servers: String,
-    /// The controllers as a `bootstrap.controllers` value. Empty for a proxy, or if their listener is
-    /// closed.
+    /// The controllers as a `bootstrap.controllers` value. Empty for a proxy, or if their listener
+    /// is closed.
     bootstrap_controllers: String,
     /// The URL of the Schema Registry, or null if there is none.
     schema_registry: Option<String>,

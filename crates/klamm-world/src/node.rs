@@ -156,7 +156,6 @@ impl Node {
     }
 
     /// Returns the node's static and dynamic configuration.
-    #[cfg_attr(not(test), expect(clippy::unnecessary_wraps, reason = "a probe has none"))]
     pub(crate) fn layered_config(&self) -> Option<&klamm_common::config::BrokerConfig> {
         match self {
             Self::Broker(node) => Some(node.layered_config()),

@@ -720,7 +720,7 @@ func (l *GroupExpectation) Coordinator(value int) *GroupExpectation {
 	return l
 }
 
-// CaughtUp: whether the group has committed every record that it can read.
+// CaughtUp: whether the group has committed every acknowledged record.
 func (l *GroupExpectation) CaughtUp(value bool) *GroupExpectation {
 	l.line.Props["caught-up"] = value
 	return l

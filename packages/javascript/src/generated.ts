@@ -2289,7 +2289,7 @@ export interface ExpectedGroup {
   members?: number;
   /** The broker that coordinates the group. */
   coordinator?: number;
-  /** Whether the group has committed every record that it can read. */
+  /** Whether the group has committed every acknowledged record. */
   caughtUp?: boolean;
 }
 

@@ -116,7 +116,7 @@ pub(crate) fn matches_request(on: &RequestMatch, from: Option<NodeId>, to: NodeI
     let of_api = on.api.is_none_or(|api| api as i16 == header.api_key);
     let of_client = on.client_id.as_ref().is_none_or(|id| **id == *header.client_id);
     let from_there = match on.from {
-        None => true,
+        None | Some(RequestOrigin::Any) => true,
         Some(RequestOrigin::Clients) => from.is_none(),
         Some(RequestOrigin::Nodes) => from.is_some(),
         Some(RequestOrigin::Node(node)) => from == Some(node),

@@ -146,7 +146,7 @@ fn share_group_lag_omits_acknowledged_records() {
 }
 
 #[test]
-fn wait_for_a_group_warns_about_unreplicated_records() {
+fn wait_for_a_group_times_out_with_unreplicated_records() {
     let cluster = Cluster::start();
     cluster.steps(&[
         "create-topic v replicas=\"1,2\"",
@@ -158,7 +158,7 @@ fn wait_for_a_group_warns_about_unreplicated_records() {
     ]);
     let address = cluster.url().trim_start_matches("http://");
     let response = http::request(address, "GET /v1/groups/g/caught-up?timeout=50ms", "", b"").unwrap();
-    assert_eq!(response.status, 200);
-    let log = cluster.0.log();
-    assert!(log.contains("v-0 has 1 record above its high watermark"), "{log}");
+    assert_eq!(response.status, 409);
+    let error = response.json().to_string();
+    assert!(error.contains("v-0 has 1 record above its high watermark"), "{error}");
 }

@@ -190,8 +190,8 @@ config_keys! {
         /// The interval at which the broker checks for logs that need to be flushed, in
         /// milliseconds.
         LOG_FLUSH_SCHEDULER_INTERVAL_MS: i64 = "log.flush.scheduler.interval.ms", default "9223372036854775807", Valid::Any, High, ReadOnly;
-        /// The interval at which the log start offsets are checkpointed, in milliseconds. Unless the
-        /// key is set, they are checkpointed with the recovery points.
+        /// The interval at which the log start offsets are checkpointed, in milliseconds. Unless
+        /// the key is set, they are checkpointed with the recovery points.
         LOG_FLUSH_START_OFFSET_CHECKPOINT_INTERVAL_MS: i32 = "log.flush.start.offset.checkpoint.interval.ms", default "60000", Valid::AtLeast(0), High, ReadOnly;
         /// The default for the topic configuration `index.interval.bytes`.
         LOG_INDEX_INTERVAL_BYTES: i32 = "log.index.interval.bytes", default "4096", Valid::AtLeast(0), Medium, ClusterWide;

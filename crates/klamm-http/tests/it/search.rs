@@ -144,7 +144,7 @@ fn search_waits_for_acknowledged_records() {
     let (status, error) = request_json(at, "POST /v1/topics/t/search", r#"{"timeout": "50ms"}"#);
     assert_eq!((status, &error["error"]), (409, &json!("TIMEOUT")));
     let message = error["message"].as_str().unwrap();
-    assert!(message.contains("t-0 has 1 unreplicated record") && message.contains("\"wait\""), "{message}");
+    assert!(message.contains("t-0 has 1 record above") && message.contains("\"wait\""), "{message}");
     assert_eq!(all(at, "value", json!({ "wait": false })), ["a"]);
     steps(at, "release-fetches");
     assert_eq!(all(at, "value", json!({})), ["b", "a"]);

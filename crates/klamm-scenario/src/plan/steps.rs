@@ -298,7 +298,8 @@ impl Planner<'_> {
             let mut positions = Vec::from_iter(self.names.producers.get(&client)?.unchecked.iter());
             positions.dyn_sort_by_key(|(_, position)| **position);
             unchecked.extend(positions.into_iter().map(|(record, _)| record.clone()));
-            if let Some(expected) = line.get("error").or(line.get("offset")).filter(|_| unchecked.is_empty())
+            if let Some(expected) =
+                line.get("error").or_else(|| line.get("offset")).filter(|_| unchecked.is_empty())
             {
                 let message = format!("`{client}` has no record whose result is still to be checked");
                 let diagnostic = ScenarioError::new(message, expected.span, "never checked");

@@ -50,8 +50,8 @@ pub struct ServerSettings {
     /// The first controller's port. Further controllers use consecutive ports. With 0, each uses a
     /// free port.
     pub controller_port: u16,
-    /// Whether the user has asked for the controllers' plaintext listener. Otherwise it stays closed
-    /// if the first listener is secured.
+    /// Whether the user has asked for the controllers' plaintext listener. Otherwise it stays
+    /// closed if the first listener is secured.
     pub requests_controller_listener: bool,
     /// Explicit controller ports, in order. Controllers beyond the end of the list use
     /// `controller_port`.

@@ -9,8 +9,8 @@ use super::{Expected, WaitError, run};
 use crate::driver::{Driver, State};
 
 /// How long the wait continues for records that were acknowledged after it started. By default, a
-/// follower may need `replica.fetch.backoff.ms` (1 s) and `replica.fetch.wait.max.ms` (0.5 s) before
-/// it fetches from a new leader.
+/// follower may need `replica.fetch.backoff.ms` (1 s) and `replica.fetch.wait.max.ms` (0.5 s)
+/// before it fetches from a new leader.
 const MAX_WAIT_FOR_LATER_RECORDS: Duration = Duration::from_secs(3);
 
 /// Waits until a group has caught up with the records that were acknowledged before the call.

@@ -13,8 +13,7 @@ use klamm_common::TopicPartition;
 use klamm_common::trace::phrases;
 use klamm_wire::StrBytes;
 use klamm_world::wait::{
-    AcknowledgedRecords, Blocker, LeaderLog, NotYet, RecordCounter, check_records, describe_blockers,
-    describe_stall,
+    AcknowledgedRecords, Blocker, NotYet, RecordCounter, check_records, describe_blockers, describe_stall,
 };
 use klamm_world::{LogRecord, World};
 use tokio::time::{sleep, timeout};
@@ -74,10 +73,8 @@ pub(crate) async fn read_replicated<T>(
     let mut check = |world: &World| {
         let mut blockers = Vec::new();
         for index in partitions {
-            // The caller reports a partition without a leader.
-            if let Ok(log) = LeaderLog::of(world, &TopicPartition::new(topic.to_owned(), *index)) {
-                blockers.extend(acknowledged.check(world, &log).err());
-            }
+            let partition = TopicPartition::new(topic.to_owned(), *index);
+            blockers.extend(acknowledged.check_read(world, &partition).err());
         }
         if blockers.is_empty() { Ok(read(world)) } else { Err(blockers) }
     };

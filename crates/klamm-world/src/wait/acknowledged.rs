@@ -42,6 +42,21 @@ impl AcknowledgedRecords {
         self.0.insert(log.partition.clone(), end);
         check_replicated(world, log, end)
     }
+
+    /// Like [`AcknowledgedRecords::check`], for a read that itself reports a partition without a
+    /// running leader.
+    pub fn check_read(&mut self, world: &World, partition: &TopicPartition) -> Result<(), Blocker> {
+        if let Ok(log) = LeaderLog::of(world, partition) {
+            return self.check(world, &log);
+        }
+        // A leader that has not applied its election still has a follower's high watermark.
+        match world.last_known_partition(partition) {
+            Some(status) if status.high_watermark() < status.log_end() => {
+                Err(Blocker::StaleHighWatermark(partition.clone()))
+            }
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Like [`AcknowledgedRecords::check`], for the records before `offset` that are acknowledged now.

@@ -167,7 +167,7 @@ impl Blocker {
                 )
             }
             Self::Unreplicated { partition, records } => {
-                format!("{partition} has {} above its high watermark", count(*records, "unreplicated record"))
+                format!("{partition} has {} above its high watermark", count(*records, "record"))
             }
             Self::Committing { partition, transactional_id } => {
                 format!(

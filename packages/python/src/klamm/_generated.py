@@ -3392,7 +3392,7 @@ class Expected:
         generation: the group's generation
         members: the number of members
         coordinator: the broker that coordinates the group
-        caught_up: whether the group has committed every record that it can read
+        caught_up: whether the group has committed every acknowledged record
         """
         return Line.of(
             "group",

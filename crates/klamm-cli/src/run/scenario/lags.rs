@@ -37,8 +37,8 @@ pub(super) struct Lag {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum LagKind {
-    /// The partition has no readable leader or has acknowledged records above its high watermark, or
-    /// the group has no coordinator.
+    /// The partition has no readable leader or has acknowledged records above its high watermark,
+    /// or the group has no coordinator.
     Unreadable,
     Unfetched(usize),
     Uncommitted {

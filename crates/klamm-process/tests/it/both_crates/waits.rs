@@ -95,7 +95,7 @@ fn group_is_not_caught_up_with_a_record_that_is_about_to_be_replicated() -> Resu
 #[test]
 fn acknowledged_record_above_the_high_watermark_blocks_waits_and_reads() -> Result<(), Error> {
     let cluster = cluster_with_unreplicated_record("cut 1 2")?;
-    let reason = "t-0 has 1 unreplicated record above its high watermark";
+    let reason = "t-0 has 1 record above its high watermark";
     // The follower leaves the ISR only after 30 s.
     assert_timeout(cluster.wait_until_caught_up_for(Duration::from_secs(4), "g"), reason);
     assert_timeout(cluster.wait_for_records_for(NOW, "t", 1), reason);
@@ -140,6 +140,18 @@ fn read_waits_for_the_high_watermark_of_a_new_leader() -> Result<(), Error> {
     cluster.run(&format!("delay-link {} {} latency=100ms", replicas[1], replicas[2]))?;
     paused.heal();
     assert_eq!(cluster.committed_records("t", 0)?.len(), 2);
+    Ok(())
+}
+
+#[test]
+fn read_waits_for_a_leader_that_has_not_applied_its_election() -> Result<(), Error> {
+    let cluster = builder().start_blocking()?;
+    cluster.run(r#"create-topic t replicas="1,2,3"; producer p acks=1; pause 3; produce p a"#)?;
+    cluster.run("expect-eventually { replica 2 log-end=1; }; stale-metadata 2; crash 1; advance 12s")?;
+    cluster.run("expect-eventually { partition t-0 leader=2; }")?;
+    assert_timeout(cluster.committed_records_for(NOW, "t", 0), "may hide acknowledged records");
+    cluster.run("heal")?;
+    assert_eq!(cluster.committed_records("t", 0)?.len(), 1);
     Ok(())
 }
 

@@ -252,7 +252,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
             prop("generation", Kind::Int, "the group's generation"),
             prop("members", Kind::Count, "the number of members"),
             prop("coordinator", Kind::Node, "the broker that coordinates the group"),
-            prop("caught-up", Kind::Flag, "whether the group has committed every record that it can read"),
+            prop("caught-up", Kind::Flag, "whether the group has committed every acknowledged record"),
         ],
         doc: "Checks a group according to its coordinator.",
         example: "expect-eventually { group g state=Stable; }",

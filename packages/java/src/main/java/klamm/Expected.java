@@ -1231,7 +1231,7 @@ public final class Expected {
     }
 
     /**
-     * Whether the group has committed every record that it can read.
+     * Whether the group has committed every acknowledged record.
      *
      * @param value true or false
      * @return this line

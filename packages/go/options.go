@@ -218,4 +218,10 @@ func Accept(name string) Option {
 	return option("accept", name)
 }
 
+// ExpireByTimestamp counts the age of [Records] from their timestamps, as Kafka does, so that retention deletes old ones. By
+// default, their age counts from the first start.
+func ExpireByTimestamp() Option {
+	return Arg("--expire-by-timestamp")
+}
+
 // End of the generated methods.

@@ -175,12 +175,6 @@ impl Builder {
         self.with_path_flag(&format!("records={topic}"), file.into())
     }
 
-    /// Counts the age of [loaded records](Builder::records) from their timestamps, as Kafka does,
-    /// so that retention deletes old ones. By default, their age counts from the first start.
-    pub fn expire_by_timestamp(self) -> Self {
-        self.arg("--expire-by-timestamp")
-    }
-
     /// Shortens the clients' waits for pending fetches, heartbeats and members that were never
     /// closed, which can hide bugs that depend on them. `KLAMM_FAST` overrides this, and
     /// explorations ignore it.
@@ -225,6 +219,12 @@ impl Builder {
     /// script that klamm cannot run. The error of the start has the name to pass.
     pub fn accept(self, name: impl Into<String>) -> Self {
         self.with_flag("accept", name.into())
+    }
+
+    /// Counts the age of [`Builder::records`] from their timestamps, as Kafka does, so that
+    /// retention deletes old ones. By default, their age counts from the first start.
+    pub fn expire_by_timestamp(self) -> Self {
+        self.arg("--expire-by-timestamp")
     }
 
     // End of the generated methods.

@@ -128,6 +128,11 @@ export interface Settings {
    * script that klamm cannot run. The error of the start has the name to pass.
    */
   accept?: string[];
+  /**
+   * Counts the age of `records` from their timestamps, as Kafka does, so that retention deletes
+   * old ones. By default, their age counts from the first start.
+   */
+  expireByTimestamp?: boolean;
 }
 
 /** The conversion of each option to arguments, in the order of the arguments. */
@@ -165,5 +170,6 @@ export const CONVERSIONS: { [Name in keyof Required<Settings>]: (value: Required
   renameTopic: single("rename-topic"),
   renameGroup: single("rename-group"),
   accept: repeated("accept"),
+  expireByTimestamp: flag("expire-by-timestamp"),
   args: verbatim,
 };

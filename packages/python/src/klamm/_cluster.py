@@ -107,6 +107,7 @@ class Cluster(Recipes, Waits):
         rename_topic: str | None = None,
         rename_group: str | None = None,
         accept: Sequence[str] = (),
+        expire_by_timestamp: bool = False,
     ) -> None:
         """Configures the cluster.
 
@@ -172,6 +173,9 @@ class Cluster(Recipes, Waits):
         accept: Starts the cluster despite a difference from its configuration, such as a
             plugin or an init script that klamm cannot run. The error of the start has the name
             to pass.
+        expire_by_timestamp: Counts the age of `records` from their timestamps, as Kafka
+            does, so that retention deletes old ones. By default, their age counts from the first
+            start.
         """
         arguments = ServeArguments()
         arguments.repeated("legacy-behavior", era, parameter="era")
@@ -207,6 +211,7 @@ class Cluster(Recipes, Waits):
         arguments.single("rename-topic", rename_topic)
         arguments.single("rename-group", rename_group)
         arguments.repeated("accept", accept, parameter="accept")
+        arguments.flag("expire-by-timestamp", expire_by_timestamp)
         arguments.verbatim(args, parameter="args")
         self._configure(arguments, shared)
 

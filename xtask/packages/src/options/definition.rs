@@ -250,4 +250,10 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
         "Starts the cluster despite a difference from its configuration, such as a plugin or an init \
          script that klamm cannot run. The error of the start has the name to pass.",
     ),
+    option(
+        "expire-by-timestamp",
+        Value::Switch(""),
+        "Counts the age of <records> from their timestamps, as Kafka does, so that retention deletes \
+         old ones. By default, their age counts from the first start.",
+    ),
 ];

@@ -413,6 +413,16 @@ public final class KlammOptions {
     return add("accept", name);
   }
 
+  /**
+   * Counts the age of {@link #records} from their timestamps, as Kafka does, so that retention deletes old ones. By
+   * default, their age counts from the first start.
+   *
+   * @return these options
+   */
+  public KlammOptions expireByTimestamp() {
+    return args("--expire-by-timestamp");
+  }
+
   // End of the generated methods.
 
   List<String> arguments() {

@@ -35,7 +35,7 @@ var failures = map[string]struct {
 	}, "is in the output of the test"},
 	// tests/it/packages/reports.rs opens the report that this case writes.
 	"a lost order": {func(t *testing.T) {
-		cluster := start(t)
+		cluster := klamm.Start(t, klamm.Topic("orders", 1, 3), klamm.Config("delegation.token.secret.key", "Zq7marker4Xw"))
 		order(t, connect(t, cluster), "tea")
 		cluster.Expect(`log 1 "tea" "<b>cake</b>"`) // fails
 	}, "<b>cake</b>"},

@@ -5,7 +5,8 @@ import { test } from "node:test";
 import { start } from "./clients.js";
 
 test("the cake", async (t) => {
-  const { cluster, producer } = await start(t, { topics: ["orders:1:3"] });
+  const config = { "delegation.token.secret.key": "Zq7marker4Xw" };
+  const { cluster, producer } = await start(t, { topics: ["orders:1:3"], config });
   const send = await producer();
   await send("orders", "tea");
   await cluster.clock.advance("1ms");

@@ -1,5 +1,9 @@
 //! Checks the HTML report of a failing test in each language. Chromium must open it at the failure,
-//! with the test's message and the records that its client produced.
+//! with the test's message and the records that its client produced. It must not contain the
+//! secret in the cluster's configuration.
+
+#[path = "../../../crates/klamm-cli/tests/it/secrets/search.rs"]
+mod search;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,10 +13,13 @@ use klamm::blocking::Cluster;
 use klamm_common::NodeId;
 use klamm_tests::{TIMEOUT, browser, java, process, serve, toolchain, workspace};
 
+use self::search::Outputs;
 use super::{go, javascript, python};
 
 /// Most of this time is for Go and Maven builds.
 const DEADLINE: Duration = Duration::from_secs(420);
+/// The `delegation.token.secret.key` of the failing tests.
+const SECRET: &str = "Zq7marker4Xw";
 
 fn skip(language: &str, programs: &[&str]) -> bool {
     toolchain::skip(
@@ -30,6 +37,11 @@ pub(crate) fn write(name: &str, mut test: Command, directory: &Path) -> PathBuf 
     let left: Vec<_> = directory.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     let [page] = &left[..] else { panic!("{name} wrote {left:?}: {failed:?}") };
     assert!(!failed.status.success(), "{name}: {failed:?}");
+    let mut outputs = Outputs::default();
+    outputs.add_files(directory);
+    assert!(!outputs.find(&[b"KLAMMREC".to_vec()]).is_empty(), "{name} has no recording");
+    let leaks = outputs.find(&[SECRET.into()]);
+    assert!(leaks.is_empty(), "{}", leaks.join("\n"));
     page.clone()
 }
 
@@ -63,7 +75,8 @@ fn the_cake() {
     if std::env::var_os(FAILS).is_none() {
         return;
     }
-    let cluster = Cluster::builder().topic("orders", 1, 3).start_blocking().unwrap();
+    let builder = Cluster::builder().topic("orders", 1, 3).config("delegation.token.secret.key", SECRET);
+    let cluster = builder.start_blocking().unwrap();
     cluster.clock().pause();
     let mut kcat = Command::new("kcat");
     let home = tempfile::tempdir().unwrap();

@@ -73,6 +73,7 @@ fn no_secret_reaches_any_output() {
     let [dir, inputs] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let mut session = Session { dir, inputs, outputs: Outputs::default() };
     let mut secrets = serve(&mut session);
+    secrets.extend(proxy(&mut session));
     run(&mut session);
     explore(&mut session);
     explore_service(&mut session);
@@ -141,6 +142,29 @@ fn serve(session: &mut Session) -> Vec<Vec<u8>> {
 
     session.klamm(0, &["trace", "--json", "served.rec"]);
     session.klamm(0, &["view", "served.rec", "--output", "served.html"]);
+    client.secrets
+}
+
+/// Authenticates through a proxy, which has credentials of its own. Returns the derived secrets.
+fn proxy(session: &mut Session) -> Vec<Vec<u8>> {
+    let cluster = KlammProcess::start(&["--brokers=1", "--user", &format!("alice:{MARKER}user")]);
+    let upstream = cluster.bootstrap();
+    let properties = format!(
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n\
+         sasl.jaas.config={PLAIN_MODULE} required username=\"alice\" password=\"{MARKER}user\";\n"
+    );
+    let config = session.input("client.properties", &properties);
+    let arguments = ["proxy", "--json", "--http=0", "--upstream", upstream, "--command-config", &config];
+    let proxy = KlammProcess::spawn(session.command(), &arguments);
+    let mut client = Client::new(proxy.bootstrap());
+    client.authenticate_as_alice();
+    for path in ["cluster", "faults"] {
+        session
+            .outputs
+            .add("the proxy's API", proxy.http("localhost", &format!("GET /v1/{path}"), "").as_bytes());
+    }
+    let printed = format!("{}{}", proxy.line.clone(), proxy.log());
+    session.outputs.add("the proxy's output", printed.as_bytes());
     client.secrets
 }
 

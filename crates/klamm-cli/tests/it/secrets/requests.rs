@@ -61,6 +61,13 @@ impl Client {
         }
     }
 
+    /// Authenticates with PLAIN and with SCRAM.
+    pub(super) fn authenticate_as_alice(&mut self) {
+        for mechanism in [Mechanism::Plain, SHA_256] {
+            assert!(self.reconnect().authenticate(mechanism, "alice", &secret("user"), false));
+        }
+    }
+
     /// Sets a SCRAM credential, and the password-typed configuration of broker 1.
     pub(super) fn alter_credentials(&mut self) {
         let upsertion = ScramMechanism::Sha512.upsertion("carol", &secret("scram"), b"seed");

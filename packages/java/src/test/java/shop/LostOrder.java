@@ -10,7 +10,7 @@ import klamm.LogRecord;
 
 /** A test that must fail: {@code tests/it/packages/reports.rs} opens its report. */
 class LostOrder {
-  @KlammTest(topics = "orders:1:3")
+  @KlammTest(topics = "orders:1:3", config = "delegation.token.secret.key=Zq7marker4Xw")
   void theCake(Klamm klamm) {
     try (Shop shop = new Shop(klamm.bootstrapServers())) {
       shop.order("tea");

@@ -60,6 +60,7 @@ test("filters become a request for 50 records, with inclusive times in the local
     to_timestamp: 2999,
     limit: 50,
     truncate: 2048,
+    wait: false,
   });
 });
 
@@ -67,7 +68,7 @@ test("live tail adds new records to the front of the first page", async (context
   const search = start(context);
   await search.respond(result({ records: records(1, 2), scanned: 2 }));
   await search.tail(result({ records: records(2, 1), scanned: 5, end: "e2" }));
-  assert.deepEqual(search.requests[1].body, { limit: 50, truncate: 2048, since: "e1" });
+  assert.deepEqual(search.requests[1].body, { limit: 50, truncate: 2048, since: "e1", wait: false });
   assert.deepEqual(search.offsets(), [2, 1, 0]);
   assert.deepEqual([search.hook.current.page.scanned, search.hook.current.hasNext], [7, false]);
 });
@@ -171,7 +172,7 @@ test("a truncated record is loaded whole, or is reported as missing", async (con
   const found = { partition: 1, offset: 7, value: "a", truncated: true };
   const load = async (found, response) => {
     setGlobal(context, "fetch", async (_, { body }) => {
-      assert.deepEqual(JSON.parse(body), { partition: 1, from_offset: 7, to_offset: 7 });
+      assert.deepEqual(JSON.parse(body), { partition: 1, from_offset: 7, to_offset: 7, wait: false });
       return { ok: true, json: async () => result(response) };
     });
     const hook = renderHook(() => useWholeRecord("orders", found));

@@ -124,7 +124,10 @@ def test_reports_follow_the_environment(monkeypatch, tmp_path, capsys):
         with Cluster(brokers=1) as cluster:
             cluster.report("a/b", "\ud800" * 100_000)
         assert capsys.readouterr().err.count("a-b") == wanted
-    assert {file.name for file in (tmp_path / "reports").glob("[!.]*")} == {"a-b.html", "a-b-2.html"}
+    assert {file.name for file in (tmp_path / "reports").glob("[!.]*")} == {
+        "a-b.html",
+        "a-b-2.html",
+    }
     assert (tmp_path / "reports/.gitignore").read_text() == "*\n"
 
 

@@ -30,7 +30,8 @@ fn skipped_offsets_and_healed_outages_leave_the_partition_writable() {
     unresponsive.heal();
     client.receive();
 
-    let expired = cluster.expire_credentials().unwrap();
+    // It fires only when a client authenticates.
+    let expired = cluster.expire_credentials().unwrap().may_not_fire();
     assert!(client.is_closed());
     expired.heal();
 

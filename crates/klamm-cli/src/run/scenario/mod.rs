@@ -43,20 +43,20 @@ pub(super) const LONG_HELP: &str = "Play this scenario next to the command\n\n\
     FILE can be the id of an included scenario. Its header describes the cluster, and its steps start when the \
     application is ready. Each variant gets a new cluster and a new start of the command. Exits with 0 if the \
     application survives them, 1 if it does not, and 2 if that could not be decided.";
-pub(super) const OPTION_GROUPS: &[Group] = &[Group {
-    heading: "Scenario",
-    members: &[
-        "scenario_records",
-        "ready_group",
-        "ready",
-        "startup_timeout",
-        "catch_up_timeout",
-        "guarantee",
-        "no_commits",
-        "allow_fewer_writes",
-        "real_time",
-    ],
-}];
+pub(super) const OPTION_GROUPS: &[Group] = &[
+    Group {
+        heading: "Scenario",
+        members: &[
+            "scenario_records",
+            "ready_group",
+            "ready",
+            "startup_timeout",
+            "catch_up_timeout",
+            "real_time",
+        ],
+    },
+    Group { heading: "Verdict of a scenario", members: &["guarantee", "no_commits", "allow_fewer_writes"] },
+];
 
 const RECORDS_OPTION: &str = "--scenario-records";
 

@@ -15,6 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -79,6 +80,8 @@ class ProcessTest {
   void eachWarningIsLoggedOnce() throws IOException {
     List<String> log = new CopyOnWriteArrayList<>();
     Logger logger = Logger.getLogger("klamm");
+    // After a Spring Boot test, the logger inherits the level of logback-test.xml.
+    logger.setLevel(Level.WARNING);
     logger.setFilter(entry -> !log.add(entry.getMessage()));
     try (Klamm klamm = Klamm.start(options -> options.brokers(1).config("num.io.threads=3"))) {
       String[] address = klamm.bootstrapServers().split(":", -1);
@@ -90,6 +93,7 @@ class ProcessTest {
       assertTrue(log.get(1).contains("invalid request"), log.toString());
     } finally {
       logger.setFilter(null);
+      logger.setLevel(null);
     }
   }
 

@@ -242,7 +242,7 @@ fn documentation(keyword: &Keyword, out: &mut String) {
 fn write_builder_method(prop: &Prop, out: &mut String) {
     let mut add = |name: &str, parameter: &str, doc: &str, result: &str, call: &str| {
         let _ = writeln!(out, "\n    def {name}(self{parameter}) -> {result}:");
-        let _ = writeln!(out, "        \"\"\"{}\"\"\"\n        return self.{call}", prose(doc));
+        let _ = writeln!(out, "{}\n        return self.{call}", docstring(doc));
     };
     let method_name = name(prop.name);
     match prop.name {

@@ -3587,7 +3587,9 @@ class RequestWords(ABC, Generic[Chain, Handle]):
     def _inject(self, name: str, value: Scalar | None) -> Handle: ...
 
     def from_(self, value: Peer) -> Chain:
-        """Match requests from `clients`, `nodes`, `any` or one node id (default: `clients` for Fetch, otherwise `any`)."""
+        """Match requests from `clients`, `nodes`, `any` or one node id (default: `clients` for
+        Fetch, otherwise `any`).
+        """
         return self._filter("from", value)
 
     def to(self, value: int) -> Chain:

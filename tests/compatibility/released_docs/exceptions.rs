@@ -110,7 +110,8 @@ fn upgrade_steps<'a>(changelog: &'a str, release: &str) -> Vec<&'a str> {
     let (newer, _) = changelog.split_once(&format!("\n## {release}\n")).expect("the release has no section");
     let mut titles = Vec::new();
     for section in newer.split(UPGRADE_STEPS).skip(1) {
-        let section = section.split("\n#").next().unwrap_or_default();
+        // The steps can be grouped under further headings of a lower level.
+        let section = section.split("\n### ").next().unwrap_or_default();
         for entry in section.split("\n- **").skip(1) {
             if let Some((title, text)) = entry.split_once("**")
                 && !text.trim().is_empty()
@@ -153,6 +154,7 @@ fn missing_invalid_and_unneeded_exceptions_are_reported() {
 #[test]
 fn only_upgrade_steps_since_the_last_release_count() {
     let changelog = "## Unreleased\n\n### Upgrade steps\n\n- **One.** Do\n  this.\n- **Empty.**\n- **Two `b`.** Do that.\n\n\
+                     #### Group\n\n- **Three.** Do more.\n\n\
                      ### Added\n\n- **Feature.** New.\n\n## 0.6.0\n\n### Upgrade steps\n\n- **Old.** Done.\n";
-    assert_eq!(upgrade_steps(changelog, "0.6.0"), ["One", "Two `b`"]);
+    assert_eq!(upgrade_steps(changelog, "0.6.0"), ["One", "Two `b`", "Three"]);
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"klamm"
 )
@@ -80,6 +81,11 @@ func TestChangedInputInvalidatesCachedResult(t *testing.T) {
 			t.Fatal(err)
 		}
 		writeFile(t, filepath.Join(home, name), text)
+		// Go caches no result of a test that has opened a file less than two seconds after its change.
+		earlier := time.Now().Add(-time.Minute)
+		if err := os.Chtimes(filepath.Join(home, name), earlier, earlier); err != nil {
+			t.Fatal(err)
+		}
 	}
 	isCached := func() bool {
 		test := exec.Command("go", "test", "-vet=off", ".")

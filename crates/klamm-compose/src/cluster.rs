@@ -1,6 +1,6 @@
 //! Combines Kafka nodes into one cluster, whose brokers share their server properties.
 
-use klamm_common::Difference;
+use klamm_common::{Difference, config};
 use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::container::Container;
@@ -18,6 +18,16 @@ use crate::{Options, StringMap};
 /// The properties that [`Topology`] replaces.
 const TOPOLOGY_KEYS: [&str; 6] =
     [LISTENERS, ADVERTISED, "broker.id", "broker.rack", "node.id", "process.roles"];
+
+/// The properties that say where a node keeps its files, and how it reaches the other nodes.
+const PLACEMENT_KEYS: [&str; 6] = [
+    "controller.listener.names",
+    "controller.quorum.voters",
+    "inter.broker.listener.name",
+    "log.dir",
+    "log.dirs",
+    "metadata.log.dir",
+];
 
 /// The result of a translation. It has no `Debug`, because it contains passwords.
 #[derive(Default)]
@@ -131,7 +141,8 @@ impl Cluster {
             }
         }
         let listeners = listeners::resolve(&brokers, &options.container_access, &mut warnings)?;
-        let properties = shared_properties(&brokers, controllers, &mut warnings)?;
+        let mut differences = Vec::new();
+        let properties = shared_properties(&brokers, controllers, &mut warnings, &mut differences)?;
         let users = brokers[0].node.users.clone();
         if let Some(other) = brokers.iter().find(|broker| broker.node.users != users) {
             return Err(format!(
@@ -179,6 +190,7 @@ impl Cluster {
             topics,
             kafka_version,
             warnings,
+            differences,
             ..Self::default()
         })
     }
@@ -213,6 +225,7 @@ fn shared_properties(
     brokers: &[Broker<'_>],
     controllers: &[Broker<'_>],
     warnings: &mut Vec<String>,
+    differences: &mut Vec<Difference>,
 ) -> Result<StringMap, String> {
     let mut shared = StringMap::new();
     let mut all = brokers.iter().flat_map(|broker| &broker.node.properties);
@@ -234,6 +247,14 @@ fn shared_properties(
                     other.name
                 ));
             }
+            Some(other) if affects_clients(key) => differences.push(Difference {
+                name: key.clone(),
+                message: format!(
+                    "services {source} and {} differ in {key}, but klamm's brokers share the value of {source}; \
+                     make it equal, or set it for all with --config {key}=VALUE",
+                    other.name
+                ),
+            }),
             Some(_) => {
                 warnings.push(format!("{key} differs between brokers, so all use that of service {source}"))
             }
@@ -249,6 +270,13 @@ fn shared_properties(
         }
     }
     Ok(shared)
+}
+
+/// Returns whether clients could notice that a broker has another broker's value for a key.
+fn affects_clients(key: &str) -> bool {
+    let is_known = config::broker_key(key).or_else(|| config::listener_key(key)).is_some();
+    // The security keys that may differ select a store of which any broker's serves all.
+    is_known && !config::is_unused(key) && !PLACEMENT_KEYS.contains(&key) && !is_security_key(key)
 }
 
 /// Returns whether a key selects a store of which any broker's serves all: the keystore, because

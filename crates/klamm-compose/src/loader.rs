@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use klamm_common::Difference;
 use klamm_sorted::SortedMap;
 
 use crate::consulted::consult;
@@ -41,6 +42,8 @@ pub(crate) struct Project {
     given_path: PathBuf,
     files_read: usize,
     pub(crate) warnings: Vec<String>,
+    /// The included files that were skipped.
+    pub(crate) differences: Vec<Difference>,
 }
 
 impl Project {
@@ -179,8 +182,12 @@ impl Project {
             (paths(item.get("project_directory"))?.pop(), paths(item.get("env_file"))?);
         // It may be remote, or belong to a repository that the Kafka services do not need.
         if let Some(missing) = files.iter().find(|file| !file.is_file()) {
-            self.warnings
-                .push(format!("the included file {} does not exist, and is skipped", missing.display()));
+            let message = format!(
+                "the included file {} does not exist, so its services are missing; correct the path, or include \
+                 a local copy of a remote file",
+                missing.display()
+            );
+            self.differences.push(Difference { name: "include".to_owned(), message });
             return Ok(());
         }
         let Some(directory) = directory.as_deref().or_else(|| files.first().map(|file| parent(file))) else {

@@ -22,7 +22,7 @@ pub(crate) fn read(paths: &[PathBuf], options: &Options) -> Result<Cluster, Stri
     let roles: Vec<_> = active.map(|(name, service)| Role::new(name, service)).collect();
     let nodes = nodes(&roles);
     let (mut brokers, mut controllers, mut klamm_options) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut log_volume, mut differences) = (None, Vec::new());
+    let (mut log_volume, mut differences) = (None, project.differences.clone());
     for role in &nodes {
         let in_service = |reason| format!("service {}: {reason}", role.name);
         let node = role.node(options).map_err(in_service)?;
@@ -92,14 +92,9 @@ pub(crate) fn read(paths: &[PathBuf], options: &Options) -> Result<Cluster, Stri
         warnings.insert(0, format!("skipped services: {}", skipped.join(", ")));
     }
     let schema_registry = read_registry(registry, nodes[0], options, &mut warnings);
-    Ok(Cluster {
-        scripts,
-        klamm_options,
-        schema_registry,
-        log_volume,
-        differences,
-        ..Cluster::from_services(brokers, &controllers, warnings, options)?
-    })
+    let mut cluster = Cluster::from_services(brokers, &controllers, warnings, options)?;
+    cluster.differences.extend(differences);
+    Ok(Cluster { scripts, klamm_options, schema_registry, log_volume, ..cluster })
 }
 
 /// Returns the services that are Kafka nodes.
@@ -184,7 +179,8 @@ fn no_broker(project: &Project) -> String {
     } else {
         format!("no Kafka broker among {}", names.join(", "))
     };
-    let notes = project.warnings.iter().map(|warning| format!(" ({warning})"));
+    let missing_files = project.differences.iter().map(|difference| &difference.message);
+    let notes = project.warnings.iter().chain(missing_files).map(|note| format!(" ({note})"));
     format!(
         "found {found}{}; pass a file with a service that uses a Kafka or Redpanda image, such as apache/kafka, \
          or that sets KAFKA_ADVERTISED_LISTENERS",

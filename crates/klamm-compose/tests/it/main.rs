@@ -84,6 +84,7 @@ services:
       KAFKA_LISTENERS: IN://:19092,OUT://:9092
       KAFKA_ADVERTISED_LISTENERS: IN://a:19092,OUT://127.0.0.1:39092
       KAFKA_NUM_PARTITIONS: 2
+      KAFKA_NUM_IO_THREADS: 2
   b:
     image: docker.io/confluentinc/cp-server@sha256:00
     ports: [{target: 29092, published: "29092"}]
@@ -93,6 +94,7 @@ services:
       KAFKA_BROKER_RACK: east
       KAFKA_ADVERTISED_LISTENERS: IN://b:19092,OUT://127.0.0.1:29092
       KAFKA_NUM_PARTITIONS: 4
+      KAFKA_LOG_DIRS: /b
 "#,
         &[],
     );
@@ -107,14 +109,27 @@ services:
             "skipped services: zookeeper",
             "listener IN is not published, so it uses free ports of localhost; for containers, add --host 0.0.0.0 \
              --advertise b",
-            "num.partitions differs between brokers, so all use that of service b",
+            "log.dirs differs between brokers, so all use that of service b",
+            "num.io.threads differs between brokers, so all use that of service a",
         ]
     );
+    let [difference] = &cluster.differences[..] else { panic!("{:?}", cluster.differences) };
+    assert_eq!(difference.name, "num.partitions");
+    assert!(difference.message.starts_with("services b and a differ in num.partitions"), "{difference:?}");
     let topology = cluster.topology.unwrap();
     assert_eq!(
         (topology.broker_ids, topology.services.join(","), topology.racks.join(",")),
         (vec![10, 20], "b,a".into(), "east,".into())
     );
+}
+
+#[test]
+fn missing_included_file_is_a_difference() {
+    let cluster = translate("include: [topics.yml]\nservices: {kafka: {image: apache/kafka}}", &[]);
+    let [difference] = &cluster.differences[..] else { panic!("{:?}", cluster.differences) };
+    assert_eq!(difference.name, "include");
+    assert!(difference.message.contains("topics.yml does not exist"), "{difference:?}");
+    assert!(error("include: [kafka.yml]", &[]).contains("(the included file kafka.yml does not exist"));
 }
 
 #[test]

@@ -80,6 +80,8 @@ impl Coverage {
             coverage.gaps.extend(failed_injection(test));
             coverage.gaps.extend(test.scenarios.gaps.iter().cloned());
         }
+        let mut runs = tests.iter().flat_map(|test| &test.trials).map(|trial| &trial.run);
+        coverage.gaps.extend(runs.find_map(|run| run.unchecked_guarantee(options)));
         coverage.gaps.extend(clients_without_a_turn(tests, cancellation));
         coverage.gaps.extend(unexplored_tests(unexplored, cancellation));
         coverage.gaps.extend(early_failures(options, tests));

@@ -18,7 +18,7 @@ use crate::{discovery, explanation, traffic};
 pub struct Replay {
     pub run: Run,
     /// 0 if the run would pass an exploration without any further run, and 1 if not. It is 2
-    /// instead of 0 if a service's output cannot be compared, or a scenario is incomplete.
+    /// instead of 0 if a service's output cannot be compared, or a scenario or a recording is incomplete.
     pub exit_code: u8,
     /// Sentences that lead from the faults to the run's ending.
     pub explanation: Vec<Sentence>,
@@ -57,7 +57,10 @@ fn conclude(mut run: Run, options: &Options) -> Replay {
     let has_failed = decide_alone(&run.evidence, &Declarations::of(options)).verdict.exit_code() != 0;
     let mut explanation = explanation::of_run(&run, run.class, None);
     explanation.extend(run.suggestions.iter().map(ToString::to_string).map(Sentence::Statement));
-    Replay { run, exit_code: has_failed.into(), explanation }
+    let gap = run.unchecked_guarantee(options).filter(|_| !has_failed);
+    let exit_code = if gap.is_some() { 2 } else { has_failed.into() };
+    explanation.extend(gap.map(Sentence::Statement));
+    Replay { run, exit_code, explanation }
 }
 
 fn replay_service(executor: &Executor<'_>, plan: &Plan) -> Result<Replay, Halt> {

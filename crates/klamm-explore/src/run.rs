@@ -121,6 +121,16 @@ impl Run {
         Ok(())
     }
 
+    /// Returns a gap if the run has passed although its recording does not show the whole run.
+    pub(crate) fn unchecked_guarantee(&self, options: &Options) -> Option<String> {
+        let is_relevant = options.guarantee.is_some() && self.class.is_none();
+        let reason = self.incomplete.as_ref().filter(|_| is_relevant)?;
+        Some(format!(
+            "The guarantee was not checked for a whole run, because {reason}. To go by the test's result alone, pass {}.",
+            options.style.with_value("--guarantee", "none")
+        ))
+    }
+
     /// Compares the run with the test's run without faults, if there is one yet, and sets the
     /// evidence, the class and the ending.
     pub(crate) fn assess(&mut self, plan: &Plan, setup: Setup<'_>, options: &Options) {

@@ -104,6 +104,16 @@ fn duplicate_is_found_explained_and_replayed() {
 }
 
 #[test]
+fn truncated_recording_leaves_the_guarantee_unchecked() {
+    let script = r#"
+        "$KLAMM" run --topic t:1:3 -- sh -c 'echo a | "$KLAMM" produce --bootstrap-server "$KLAMM_BOOTSTRAP_SERVERS" t' || exit
+        perl -e 'truncate $_, (-s) - 3 for @ARGV' "$KLAMM_EXPLORE_DIR"/cluster-*.klamm"#;
+    let explored = explore(&["--faults=retriable-error"], script);
+    explored.assert(2, "The guarantee was not checked for a whole run, because the recording is truncated");
+    explore(&["--faults=retriable-error", "--guarantee=none"], script).assert(0, "Findings may be missing");
+}
+
+#[test]
 fn idempotent_producer_passes_every_default_fault() {
     let explored = explore(&["--json"], "produce; check");
     assert_eq!(explored.verdicts(), DEFAULT_FAULTS.map(|fault| format!("{fault} passed")));

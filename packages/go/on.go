@@ -101,18 +101,6 @@ func (o *On) CloseAfter() *Fault {
 	return o.inject("do", "close-after")
 }
 
-// DropAnswer: an alias of drop-response.
-func (o *On) DropAnswer() *Fault {
-	o.api.Helper()
-	return o.inject("do", "drop-answer")
-}
-
-// HoldAnswer: an alias of hold-response.
-func (o *On) HoldAnswer() *Fault {
-	o.api.Helper()
-	return o.inject("do", "hold-answer")
-}
-
 // Error: return this error for the selected resources, without handling them.
 func (o *On) Error(value string) *Fault {
 	o.api.Helper()
@@ -131,34 +119,16 @@ func (o *On) DelayResponse(value time.Duration) *Fault {
 	return o.inject("delay-response", line.Time(value))
 }
 
-// DelayAnswer: an alias of delay-response.
-func (o *On) DelayAnswer(value time.Duration) *Fault {
-	o.api.Helper()
-	return o.inject("delay-answer", line.Time(value))
-}
-
 // TruncateResponse: deliver only this many bytes of the response, then close the connection.
 func (o *On) TruncateResponse(value int) *Fault {
 	o.api.Helper()
 	return o.inject("truncate-response", value)
 }
 
-// Truncate: an alias of truncate-response.
-func (o *On) Truncate(value int) *Fault {
-	o.api.Helper()
-	return o.inject("truncate", value)
-}
-
 // CorruptResponse: flip the byte at this position in the response.
 func (o *On) CorruptResponse(value int) *Fault {
 	o.api.Helper()
 	return o.inject("corrupt-response", value)
-}
-
-// Corrupt: an alias of corrupt-response.
-func (o *On) Corrupt(value int) *Fault {
-	o.api.Helper()
-	return o.inject("corrupt", value)
 }
 
 // Throttle: throttle the client for this duration, and report that in the response.

@@ -38,11 +38,6 @@ func Topic(name string, partitions, replicationFactor int) Option {
 	return option("topic", fmt.Sprintf("%s:%d:%d", name, partitions, replicationFactor))
 }
 
-// Era is an alias of [LegacyBehavior].
-func Era(rule string) Option {
-	return LegacyBehavior(rule)
-}
-
 // PublishedPorts uses the ports of [Compose] or [Properties] instead of free ports.
 func PublishedPorts() Option {
 	return Option{publishedPorts}

@@ -2,9 +2,7 @@ package klamm
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -17,9 +15,6 @@ import (
 const (
 	startTimeout = 60 * time.Second
 	stopTimeout  = 5 * time.Second
-	helpTimeout  = 10 * time.Second
-	// exitUsage is the exit code for invalid arguments.
-	exitUsage = 2
 	// maxStderrBytes is the amount of stderr output that is retained.
 	maxStderrBytes = 1 << 16
 )
@@ -100,21 +95,9 @@ func serve(arguments []string, environment ...string) (*klammProcess, error) {
 		return start(path, append([]string{"proxy"}, arguments...), environment)
 	}
 	if isRecorded() {
-		process, err := start(path, append([]string{"serve", reportFlag}, arguments...), environment)
-		if err == nil || !rejectsReport(path) {
-			return process, err
-		}
+		arguments = append([]string{reportFlag}, arguments...)
 	}
 	return start(path, append([]string{"serve"}, arguments...), environment)
-}
-
-// rejectsReport reports whether the binary is too old to support --report.
-func rejectsReport(path string) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), helpTimeout)
-	defer cancel()
-	var exit *exec.ExitError
-	err := exec.CommandContext(ctx, path, "serve", reportFlag, "--help").Run()
-	return errors.As(err, &exit) && exit.ExitCode() == exitUsage
 }
 
 func start(path string, arguments, environment []string) (*klammProcess, error) {

@@ -87,10 +87,8 @@ func TestProcessIsOutsideTheGroupThatCtrlCSignals(t *testing.T) {
 }
 
 func TestLegacyBehaviorReachesBinary(t *testing.T) {
-	for _, option := range []Option{LegacyBehavior("els=on"), Era("els=on")} {
-		_, err := serve([]string{option.argument})
-		wantError(t, err, `unknown legacy behavior "els"`)
-	}
+	_, err := serve([]string{LegacyBehavior("els=on").argument})
+	wantError(t, err, `unknown legacy behavior "els"`)
 }
 
 func TestFastModeAllowsShortHeartbeatIntervals(t *testing.T) {

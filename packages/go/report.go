@@ -103,7 +103,7 @@ func (s *klammProcess) report(t testing.TB, failure, source string) {
 }
 
 func (s *klammProcess) saveReport(test, failure, source string, command []string) (string, error) {
-	about := map[string]any{"name": test, "command": command, "said": failure[:min(len(failure), maxFailureBytes)]}
+	about := map[string]any{"name": test, "command": command, "message": failure[:min(len(failure), maxFailureBytes)]}
 	var content []byte
 	err := s.sendFrom(source, "POST", "/v1/report", about, &content)
 	if err == nil {

@@ -79,7 +79,7 @@ func (a api) runScript(path string, body any, source script) {
 	a.Helper()
 	var outcome struct {
 		stepMessage
-		Held bool
+		Passed bool
 	}
 	a.post(path, body, &outcome)
 	var faults []faultState
@@ -88,7 +88,7 @@ func (a api) runScript(path string, body any, source script) {
 	for _, fault := range faults {
 		a.process.origins.LoadOrStore(fault.ID, from)
 	}
-	if !outcome.Held {
+	if !outcome.Passed {
 		a.Fatal(&Failure{Message: source.describe(outcome.stepMessage, nil)})
 	}
 }
@@ -96,10 +96,10 @@ func (a api) runScript(path string, body any, source script) {
 // end ends the step session. It returns an error if a fault never fired.
 func end(process *klammProcess) error {
 	var ended struct {
-		Held     bool
+		Passed   bool
 		Failures []unfiredFault
 	}
-	if err := process.send("POST", "/v1/steps/end", nil, &ended); err != nil || ended.Held {
+	if err := process.send("POST", "/v1/steps/end", nil, &ended); err != nil || ended.Passed {
 		return err
 	}
 	lines := make([]string, len(ended.Failures))

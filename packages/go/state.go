@@ -25,7 +25,7 @@ type Partition struct {
 	// HighWatermark is the leader's high watermark, or -1 if there is no leader.
 	HighWatermark int64 `json:"high_watermark"`
 	// LogEnd is the leader's log end offset, or -1 if there is no leader.
-	LogEnd int64 `json:"log_end"`
+	LogEnd int64 `json:"log_end_offset"`
 	// Logs has the log of each replica whose broker is running.
 	Logs []Log `json:"logs"`
 }
@@ -34,8 +34,8 @@ type Partition struct {
 type Log struct {
 	Broker           int   `json:"broker"`
 	LeaderEpoch      int   `json:"leader_epoch"`
-	LogStart         int64 `json:"log_start"`
-	LogEnd           int64 `json:"log_end"`
+	LogStart         int64 `json:"log_start_offset"`
+	LogEnd           int64 `json:"log_end_offset"`
 	HighWatermark    int64 `json:"high_watermark"`
 	LastStableOffset int64 `json:"last_stable_offset"`
 }
@@ -55,43 +55,6 @@ type TopicState struct {
 	// Internal is true for Kafka's internal topics.
 	Internal   bool        `json:"internal"`
 	Partitions []Partition `json:"partitions"`
-}
-
-// Record is a record stored in a replica's log.
-type Record struct {
-	Offset int64 `json:"offset"`
-	// LeaderEpoch is the leader epoch of the record's batch.
-	LeaderEpoch int `json:"leader_epoch"`
-	// Key is nil if the record has no key.
-	Key []byte
-	// Value is nil for a tombstone.
-	Value []byte
-	// Control is true for a transaction marker.
-	Control bool `json:"control"`
-}
-
-// UnmarshalJSON decodes the control API's format, in which keys and values are strings or base64.
-func (r *Record) UnmarshalJSON(text []byte) error {
-	type plain Record
-	read := struct {
-		*plain
-		Key         *string `json:"key"`
-		Value       *string `json:"value"`
-		KeyBase64   []byte  `json:"key_base64"`
-		ValueBase64 []byte  `json:"value_base64"`
-	}{plain: (*plain)(r)}
-	if err := json.Unmarshal(text, &read); err != nil {
-		return err
-	}
-	r.Key, r.Value = content(read.Key, read.KeyBase64), content(read.Value, read.ValueBase64)
-	return nil
-}
-
-func content(text *string, bytes []byte) []byte {
-	if bytes != nil || text == nil {
-		return bytes
-	}
-	return []byte(*text)
 }
 
 // Group is a snapshot of a group, as seen by its coordinator.
@@ -229,18 +192,6 @@ func (c *Cluster) DeleteTopic(name string) {
 	c.api.delete("/v1/topics/" + url.PathEscape(name))
 }
 
-// Records returns the records in the leader's log, including those above the high watermark.
-func (c *Cluster) Records(topic string, partition int) []Record {
-	c.api.Helper()
-	return c.records(partitionPath(topic, partition) + "/records?")
-}
-
-// RecordsOf returns the records in one broker's replica of a partition.
-func (c *Cluster) RecordsOf(broker int, topic string, partition int) []Record {
-	c.api.Helper()
-	return c.records(fmt.Sprintf("%s/records?broker=%d&", partitionPath(topic, partition), broker))
-}
-
 // Group returns the current state of a group.
 func (c *Cluster) Group(id string) Group {
 	c.api.Helper()
@@ -292,28 +243,4 @@ func (c *Cluster) Snapshot() Snapshot {
 
 func partitionPath(topic string, partition int) string {
 	return fmt.Sprintf("/v1/topics/%s/partitions/%d", url.PathEscape(topic), partition)
-}
-
-func (c *Cluster) records(path string) []Record {
-	c.api.Helper()
-	var all []Record
-	for _, record := range c.fullRecords(path) {
-		all = append(all, record.Record)
-	}
-	return all
-}
-
-func (c *Cluster) fullRecords(path string) []FullRecord {
-	c.api.Helper()
-	// The API's maximum page size.
-	const limit = 1000
-	var all []FullRecord
-	for from := int64(0); ; from = all[len(all)-1].Offset + 1 {
-		var page []FullRecord
-		c.api.get(fmt.Sprintf("%sfrom=%d&limit=%d", path, from, limit), &page)
-		all = append(all, page...)
-		if len(page) < limit {
-			return all
-		}
-	}
 }

@@ -1,31 +1,12 @@
 package klamm
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"time"
 
 	"klamm/internal/line"
 )
-
-// TopicRecord is a [FullRecord] with its partition.
-type TopicRecord struct {
-	FullRecord
-	Partition int
-}
-
-// UnmarshalJSON decodes the control API's format.
-func (r *TopicRecord) UnmarshalJSON(text []byte) error {
-	var read struct {
-		Partition int `json:"partition"`
-	}
-	if err := json.Unmarshal(text, &read); err != nil {
-		return err
-	}
-	r.Partition = read.Partition
-	return r.FullRecord.UnmarshalJSON(text)
-}
 
 // WaitForRecords waits until a topic has at least count records that a read_committed consumer would read. It
 // returns the records of all partitions, sorted by partition and offset. The topic does not have to exist yet. It

@@ -130,7 +130,7 @@ func TestTypedStepsRun(t *testing.T) {
 		steps.Produce("p", `a "quoted" tea`, "2").To("orders-0").Offset(0),
 		steps.Cut(steps.Clients, 1).As("cable").MayNotFire(true),
 		steps.Heal("cable"),
-		steps.PowerLoss(2).Block(steps.Keeps("orders-0").Below(0)),
+		steps.PowerLoss(2).Block(steps.Survives("orders-0").Below(0)),
 		steps.CreateTopic("late", steps.Partition(0).Replicas(3, 1)).Config("min.insync.replicas", 2),
 		steps.At(10*time.Minute, steps.Start(2)),
 		steps.Expect(expected.Partition("late-0").Leader(3).ISR(3, 1), expected.Topic("late").Partitions(1)),

@@ -61,12 +61,11 @@ func TestReportsFollowEnvironment(t *testing.T) {
 		environment []string
 		want        string
 	}{
-		"in CI":           {[]string{"KLAMM_REPORT=", "CI=true"}, page},
-		"not in CI":       {[]string{"KLAMM_REPORT=0", "CI=true"}, none},
-		"not elsewhere":   {[]string{"KLAMM_REPORT=", "CI="}, none},
-		"without a page":  {[]string{"KLAMM_PAGE=go.mod"}, "to view the cluster's history, run: klamm view "},
-		"in no folder":    {[]string{"KLAMM_REPORT_DIR=report_test.go"}, "failed to write the cluster report: "},
-		"of older klamms": {[]string{"KLAMM=" + older(t)}, none},
+		"in CI":          {[]string{"KLAMM_REPORT=", "CI=true"}, page},
+		"not in CI":      {[]string{"KLAMM_REPORT=0", "CI=true"}, none},
+		"not elsewhere":  {[]string{"KLAMM_REPORT=", "CI="}, none},
+		"without a page": {[]string{"KLAMM_PAGE=go.mod"}, "to view the cluster's history, run: klamm view "},
+		"in no folder":   {[]string{"KLAMM_REPORT_DIR=report_test.go"}, "failed to write the cluster report: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -81,13 +80,4 @@ func TestReportsFollowEnvironment(t *testing.T) {
 			}
 		})
 	}
-}
-
-// older returns a klamm binary that does not support --report.
-func older(t *testing.T) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "klamm")
-	rejection := `echo "error: unexpected argument '--report' found" >&2; exit 2`
-	writeFile(t, path, "#!/bin/sh\ncase \"$*\" in *--report*) "+rejection+";; esac\nexec \""+os.Getenv("KLAMM")+"\" \"$@\"\n")
-	return path
 }

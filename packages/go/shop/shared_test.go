@@ -64,17 +64,23 @@ func TestResetKeepsOnlyTheStartupState(t *testing.T) {
 	cluster.Expect(`log 2 "new"`)
 }
 
-func TestFullRecordsHaveExactBytesHeadersAndTimestamps(t *testing.T) {
+func TestRecordsHaveExactBytesHeadersAndTimestamps(t *testing.T) {
 	cluster := start(t)
 	sent := &kgo.Record{Topic: "orders", Value: []byte{255, 0}, Timestamp: time.UnixMilli(1234)}
 	sent.Headers = []kgo.RecordHeader{{Key: "h", Value: []byte{254}}, {Key: "h"}}
 	if err := connect(t, cluster).ProduceSync(t.Context(), sent).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	want := klamm.FullRecord{Record: klamm.Record{Value: sent.Value}, Timestamp: time.UnixMilli(1234)}
+	want := klamm.TopicRecord{Value: sent.Value, Timestamp: time.UnixMilli(1234)}
 	want.Headers = []klamm.Header{{Key: "h", Value: []byte{254}}, {Key: "h"}}
-	if got := cluster.FullRecords("orders", 0); !reflect.DeepEqual(got, []klamm.FullRecord{want}) {
-		t.Errorf("got %+v, want %+v", got, want)
+	for method, got := range map[string][]klamm.TopicRecord{
+		"Records":        cluster.Records("orders", 0),
+		"RecordsOf":      cluster.RecordsOf(cluster.Partition("orders", 0).Leader, "orders", 0),
+		"WaitForRecords": cluster.WaitForRecords("orders", 1, time.Minute),
+	} {
+		if !reflect.DeepEqual(got, []klamm.TopicRecord{want}) {
+			t.Errorf("%s: got %+v, want %+v", method, got, want)
+		}
 	}
 }
 

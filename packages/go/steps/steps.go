@@ -1521,35 +1521,6 @@ func (l *ForVersionsStep) hold(lines []Step) {
 	}
 }
 
-// Profile: An alias of for-versions.
-//
-//   - release: a Kafka version in quotes, such as "3.6"
-func Profile(release ...string) *ProfileStep {
-	return &ProfileStep{line.New("profile", line.Any(release))}
-}
-
-// ProfileStep is the line that [Profile] returns.
-type ProfileStep struct {
-	line *line.Line
-}
-
-// Step returns the line in the control API's format.
-func (l *ProfileStep) Step() *line.Line {
-	return l.line
-}
-
-// Block: adds nested lines.
-func (l *ProfileStep) Block(lines ...Step) *ProfileStep {
-	l.hold(lines)
-	return l
-}
-
-func (l *ProfileStep) hold(lines []Step) {
-	for _, inner := range lines {
-		l.line.Block = append(l.line.Block, inner.Step())
-	}
-}
-
 // Expect: Checks that all expectations in the block pass now.
 func Expect(block ...expected.Expectation) *ExpectStep {
 	made := &ExpectStep{line.New("expect")}
@@ -1970,23 +1941,6 @@ type KillConsumerStep struct {
 
 // Step returns the line in the control API's format.
 func (l *KillConsumerStep) Step() *line.Line {
-	return l.line
-}
-
-// End: An alias of kill-consumer.
-//
-//   - consumer: a name
-func End(consumer string) *EndStep {
-	return &EndStep{line.New("end", consumer)}
-}
-
-// EndStep is the line that [End] returns.
-type EndStep struct {
-	line *line.Line
-}
-
-// Step returns the line in the control API's format.
-func (l *EndStep) Step() *line.Line {
 	return l.line
 }
 
@@ -2897,12 +2851,6 @@ func (l *PowerLossStep) Survives(value string) *PowerLossStep {
 	return l
 }
 
-// Keeps: an alias of survives.
-func (l *PowerLossStep) Keeps(value string) *PowerLossStep {
-	l.line.Props["keeps"] = value
-	return l
-}
-
 // Silent: leave connections open and unresponsive until the node starts, so that clients and other nodes time out (default:
 // false).
 func (l *PowerLossStep) Silent(value bool) *PowerLossStep {
@@ -3112,29 +3060,6 @@ func (l *ClockJumpStep) Step() *line.Line {
 
 // By: the size of the jump.
 func (l *ClockJumpStep) By(value time.Duration) *ClockJumpStep {
-	l.line.Props["by"] = line.Time(value)
-	return l
-}
-
-// Jump: An alias of clock-jump.
-//
-//   - node: a node id
-func Jump(node int) *JumpStep {
-	return &JumpStep{line.New("jump", node)}
-}
-
-// JumpStep is the line that [Jump] returns.
-type JumpStep struct {
-	line *line.Line
-}
-
-// Step returns the line in the control API's format.
-func (l *JumpStep) Step() *line.Line {
-	return l.line
-}
-
-// By: the size of the jump.
-func (l *JumpStep) By(value time.Duration) *JumpStep {
 	l.line.Props["by"] = line.Time(value)
 	return l
 }
@@ -3366,30 +3291,6 @@ func (l *ResetConnectionsStep) MayNotFire(value bool) *ResetConnectionsStep {
 	return l
 }
 
-// Reset: An alias of reset-connections.
-//
-//   - from: a node id, Clients or Anyone
-//   - to: a node id, Clients or Anyone
-func Reset(from Peer, to Peer) *ResetStep {
-	return &ResetStep{line.New("reset", from, to)}
-}
-
-// ResetStep is the line that [Reset] returns.
-type ResetStep struct {
-	line *line.Line
-}
-
-// Step returns the line in the control API's format.
-func (l *ResetStep) Step() *line.Line {
-	return l.line
-}
-
-// MayNotFire: do not fail the scenario if the fault never fires (default: false).
-func (l *ResetStep) MayNotFire(value bool) *ResetStep {
-	l.line.Props["may-not-fire"] = value
-	return l
-}
-
 // HoldFetches: Holds the replica fetches that these brokers send to leaders until release-fetches. A fetch that has already
 // reached the leader still gets its response, so advance one second first. Heartbeats and metadata fetches are not affected.
 //
@@ -3522,12 +3423,6 @@ func (l *FaultStep) Error(value string) *FaultStep {
 	return l
 }
 
-// Answer: an alias of error: a Kafka error name, such as NOT_LEADER_OR_FOLLOWER.
-func (l *FaultStep) Answer(value string) *FaultStep {
-	l.line.Props["answer"] = value
-	return l
-}
-
 // Delay: delay the request by this duration.
 func (l *FaultStep) Delay(value time.Duration) *FaultStep {
 	l.line.Props["delay"] = line.Time(value)
@@ -3540,33 +3435,15 @@ func (l *FaultStep) DelayResponse(value time.Duration) *FaultStep {
 	return l
 }
 
-// DelayAnswer: an alias of delay-response.
-func (l *FaultStep) DelayAnswer(value time.Duration) *FaultStep {
-	l.line.Props["delay-answer"] = line.Time(value)
-	return l
-}
-
 // TruncateResponse: deliver only this many bytes of the response, then close the connection.
 func (l *FaultStep) TruncateResponse(value int) *FaultStep {
 	l.line.Props["truncate-response"] = value
 	return l
 }
 
-// Truncate: an alias of truncate-response.
-func (l *FaultStep) Truncate(value int) *FaultStep {
-	l.line.Props["truncate"] = value
-	return l
-}
-
 // CorruptResponse: flip the byte at this position in the response.
 func (l *FaultStep) CorruptResponse(value int) *FaultStep {
 	l.line.Props["corrupt-response"] = value
-	return l
-}
-
-// Corrupt: an alias of corrupt-response.
-func (l *FaultStep) Corrupt(value int) *FaultStep {
-	l.line.Props["corrupt"] = value
 	return l
 }
 
@@ -4116,35 +3993,6 @@ func (l *SurvivesKeep) Below(value int) *SurvivesKeep {
 
 // TornBytes: also keep this many bytes of the next batch, to simulate a torn write.
 func (l *SurvivesKeep) TornBytes(value int) *SurvivesKeep {
-	l.line.Props["torn-bytes"] = value
-	return l
-}
-
-// Keeps: An alias of survives.
-//
-//   - partition: a partition, such as t-0
-func Keeps(partition string) *KeepsKeep {
-	return &KeepsKeep{line.New("keeps", partition)}
-}
-
-// KeepsKeep is the line that [Keeps] returns.
-type KeepsKeep struct {
-	line *line.Line
-}
-
-// Keep returns the line in the control API's format.
-func (l *KeepsKeep) Keep() *line.Line {
-	return l.line
-}
-
-// Below: the first offset that is lost.
-func (l *KeepsKeep) Below(value int) *KeepsKeep {
-	l.line.Props["below"] = value
-	return l
-}
-
-// TornBytes: also keep this many bytes of the next batch, to simulate a torn write.
-func (l *KeepsKeep) TornBytes(value int) *KeepsKeep {
 	l.line.Props["torn-bytes"] = value
 	return l
 }

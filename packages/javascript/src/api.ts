@@ -2,7 +2,7 @@
 
 import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
-import { ClusterDeadError, type Refusal, RefusedError, StartError } from "./errors.js";
+import { ClusterDeadError, type ErrorResponse, RefusedError, StartError } from "./errors.js";
 import { sourceOf } from "./source.js";
 
 type Query = Record<string, string | number | boolean | undefined>;
@@ -126,7 +126,7 @@ export class Api {
       outgoing.end(body && JSON.stringify(body));
     });
     if ((response.statusCode ?? 500) < 400) return response;
-    const failure = JSON.parse((await this.#read(response)).toString()) as Refusal;
+    const failure = JSON.parse((await this.#read(response)).toString()) as ErrorResponse;
     if (failure.error === "CLUSTER_DEAD") throw new ClusterDeadError(`${failure.message}; ${await this.status()}`);
     throw RefusedError.of(failure);
   }
@@ -142,10 +142,18 @@ export class Api {
   }
 }
 
+/** The fields that have a shorter name in the packages than in the control API. */
+const FIELD_NAMES = new Map([
+  ["log_start_offset", "logStart"],
+  ["log_end_offset", "logEnd"],
+]);
+
 /** Converts object keys to camelCase, recursively. */
 function camel(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(camel);
   if (typeof value !== "object" || value === null) return value;
   const name = (text: string) => text.replace(/_([a-z0-9])/g, (_, letter: string) => letter.toUpperCase());
-  return Object.fromEntries(Object.entries(value).map(([key, part]) => [name(key), camel(part)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([key, part]) => [FIELD_NAMES.get(key) ?? name(key), camel(part)]),
+  );
 }

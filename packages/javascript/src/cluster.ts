@@ -13,7 +13,7 @@ import {
   ExpectationError,
   InvalidStepsError,
   KlammError,
-  type Row,
+  type StepResult,
 } from "./errors.js";
 import { Faults, Requests } from "./faults.js";
 import { type Analysis, appendTo, type Finding, summarize } from "./findings.js";
@@ -452,12 +452,12 @@ export class Cluster extends Recipes implements AsyncDisposable {
    */
   async expect(what: string | Many<Line>, options: { within?: Time } = {}): Promise<void> {
     const { within } = options;
-    const word = within === undefined ? "expect" : "expect-eventually";
+    const keyword = within === undefined ? "expect" : "expect-eventually";
     if (typeof what === "string") {
       const limit = within === undefined ? "" : ` within=${within}`;
-      await this.run(`${word}${limit} {\n${what}\n}`);
+      await this.run(`${keyword}${limit} {\n${what}\n}`);
     } else {
-      await this.run([Line.of(word, [what, { within }])]);
+      await this.run([Line.of(keyword, [what, { within }])]);
     }
   }
 
@@ -470,7 +470,7 @@ export class Cluster extends Recipes implements AsyncDisposable {
    * Runs scenario steps, such as `"crash 1\nsettle"`. Returns one result per step, in the format of
    * `klamm scenario run --json`.
    */
-  async run(steps: string | Line[]): Promise<Row[]> {
+  async run(steps: string | Line[]): Promise<StepResult[]> {
     return runSteps(this.api, steps);
   }
 
@@ -478,24 +478,24 @@ export class Cluster extends Recipes implements AsyncDisposable {
    * Plays the steps of the `scenario` setting, once the scenario's `application` is ready. Unlike in
    * `run`, `advance` waits instead of moving the cluster's clock, so clients keep sending heartbeats.
    */
-  async playScenario(): Promise<Row[]> {
+  async playScenario(): Promise<StepResult[]> {
     return playSteps(this.api);
   }
 
   /** Runs a scenario file. The file must contain only steps, and no cluster configuration. */
-  async scenario(file: string | URL): Promise<Row[]> {
+  async scenario(file: string | URL): Promise<StepResult[]> {
     try {
       return await this.run(await readFile(file, "utf8"));
     } catch (error) {
       if (!(error instanceof InvalidStepsError)) throw error;
       let message = `${file}:\n${error.message}`;
-      if (error.mistakes.some((mistake) => mistake.code === "HEADER_AFTER_STEP")) {
+      if (error.errors.some(({ code }) => code === "HEADER_AFTER_STEP")) {
         message +=
           "\nthe cluster is already running, so the file cannot configure it; use " +
           `\`klamm scenario run ${file}\` to run it on its own cluster, or start the cluster with the ` +
           "setting `scenario` and call playScenario()";
       }
-      throw new InvalidStepsError({ error: error.error, message, mistakes: error.mistakes });
+      throw new InvalidStepsError({ error: error.error, message, errors: error.errors });
     }
   }
 }

@@ -40,15 +40,15 @@ export class BinaryNotFoundError extends StartError {}
 export class ClusterDeadError extends KlammError {}
 
 /** The result of a step, in the format of `klamm scenario run --json`. */
-export type Row = Record<string, unknown>;
+export type StepResult = Record<string, unknown>;
 
 /** A step or condition failed, or a fault never fired. */
 export class ExpectationError extends Error {
   override name = "ExpectationError";
   /** The result of each step that ran, with the failed step last. */
-  declare readonly steps: Row[];
+  declare readonly steps: StepResult[];
 
-  constructor(message: string, steps: Row[] = [], options?: ErrorOptions) {
+  constructor(message: string, steps: StepResult[] = [], options?: ErrorOptions) {
     super(message, options);
     set(this, "steps", steps);
     this.stack = withoutOwnLines(this.stack);
@@ -56,7 +56,7 @@ export class ExpectationError extends Error {
 }
 
 /** A diagnostic for an invalid step. */
-export interface Mistake {
+export interface StepError {
   line: number;
   column: number;
   message: string;
@@ -67,11 +67,11 @@ export interface Mistake {
 }
 
 /** An error response of the control API. */
-export interface Refusal {
+export interface ErrorResponse {
   error: string;
   message: string;
   message_without_lines?: string;
-  mistakes?: Mistake[];
+  errors?: StepError[];
 }
 
 /** The cluster rejected a request. */
@@ -79,20 +79,20 @@ export class RefusedError extends KlammError {
   /** The error name, which is Kafka's if there is one. */
   readonly error: string;
   /** The diagnostics for invalid steps. */
-  declare readonly mistakes: Mistake[];
+  declare readonly errors: StepError[];
   /** The message without the line number of a failed fault step. */
   declare readonly messageWithoutLines: string;
 
-  constructor(refusal: Refusal) {
-    super(refusal.message);
-    this.error = refusal.error;
-    set(this, "mistakes", refusal.mistakes ?? []);
-    set(this, "messageWithoutLines", refusal.message_without_lines ?? refusal.message);
+  constructor(response: ErrorResponse) {
+    super(response.message);
+    this.error = response.error;
+    set(this, "errors", response.errors ?? []);
+    set(this, "messageWithoutLines", response.message_without_lines ?? response.message);
   }
 
   /** Creates the most specific error class for an error response. */
-  static of(refusal: Refusal): RefusedError {
-    return new (KINDS[refusal.error] ?? RefusedError)(refusal);
+  static of(response: ErrorResponse): RefusedError {
+    return new (KINDS[response.error] ?? RefusedError)(response);
   }
 }
 

@@ -717,12 +717,6 @@ export interface StepsPowerLoss {
    */
   survives?: string;
   /**
-   * An alias of `survives`.
-   *
-   * @hidden
-   */
-  keeps?: string;
-  /**
    * Leave connections open and unresponsive until the node starts, so that clients and other
    * nodes time out (default: false).
    */
@@ -763,12 +757,6 @@ export interface StepsSkew {
 
 /** The options of `clock-jump`. */
 export interface StepsClockJump {
-  /** The size of the jump. */
-  by?: Time;
-}
-
-/** The options of `jump`. */
-export interface StepsJump {
   /** The size of the jump. */
   by?: Time;
 }
@@ -837,12 +825,6 @@ export interface StepsResetConnections {
   mayNotFire?: boolean;
 }
 
-/** The options of `reset`. */
-export interface StepsReset {
-  /** Do not fail the scenario if the fault never fires (default: false). */
-  mayNotFire?: boolean;
-}
-
 /** The options of `hold-fetches`. */
 export interface StepsHoldFetches {
   /** Do not fail the scenario if the fault never fires (default: false). */
@@ -878,38 +860,14 @@ export interface StepsFault {
   do?: string;
   /** Return this error for the selected resources, without handling them. */
   error?: string;
-  /**
-   * An alias of `error`.
-   *
-   * @hidden
-   */
-  answer?: string;
   /** Delay the request by this duration. */
   delay?: Time;
   /** Delay the response by this duration. */
   delayResponse?: Time;
-  /**
-   * An alias of `delay-response`.
-   *
-   * @hidden
-   */
-  delayAnswer?: Time;
   /** Deliver only this many bytes of the response, then close the connection. */
   truncateResponse?: number;
-  /**
-   * An alias of `truncate-response`.
-   *
-   * @hidden
-   */
-  truncate?: number;
   /** Flip the byte at this position in the response. */
   corruptResponse?: number;
-  /**
-   * An alias of `corrupt-response`.
-   *
-   * @hidden
-   */
-  corrupt?: number;
   /** Throttle the client for this duration, and report that in the response. */
   throttle?: Time;
   /** A name for the fault, for use with `heal` and `fired`. */
@@ -1320,16 +1278,6 @@ export abstract class Steps<T> {
     return this.line("for-versions", [release, block]);
   }
 
-  /**
-   * An alias of `for-versions`.
-   *
-   * @param release a Kafka version in quotes, such as "3.6"
-   * @hidden
-   */
-  profile(release: Many<string>, block?: Many<Line>): T {
-    return this.line("profile", [release, block]);
-  }
-
   /** Checks that all expectations in the block pass now. */
   expect(block?: Many<Line>): T {
     return this.line("expect", [block]);
@@ -1433,15 +1381,6 @@ export abstract class Steps<T> {
   /** Kills a consumer's process, so that it does not leave its group gracefully. */
   killConsumer(consumer: string): T {
     return this.line("kill-consumer", [consumer]);
-  }
-
-  /**
-   * An alias of `kill-consumer`.
-   *
-   * @hidden
-   */
-  end(consumer: string): T {
-    return this.line("end", [consumer]);
   }
 
   /**
@@ -1836,16 +1775,6 @@ export abstract class Steps<T> {
   }
 
   /**
-   * An alias of `clock-jump`.
-   *
-   * @param node a node id
-   * @hidden
-   */
-  jump(node: number, options?: StepsJump): T {
-    return this.line("jump", [node, options]);
-  }
-
-  /**
    * Makes a node's clocks run fast or slow until the fault is healed.
    *
    * @param node a node id
@@ -1903,17 +1832,6 @@ export abstract class Steps<T> {
    */
   resetConnections(from: Peer, to: Peer, options?: StepsResetConnections): T {
     return this.line("reset-connections", [from, to, options]);
-  }
-
-  /**
-   * An alias of `reset-connections`.
-   *
-   * @param from a node id, clients or anyone
-   * @param to a node id, clients or anyone
-   * @hidden
-   */
-  reset(from: Peer, to: Peer, options?: StepsReset): T {
-    return this.line("reset", [from, to, options]);
   }
 
   /**
@@ -2518,14 +2436,6 @@ export interface KeptSurvives {
   tornBytes?: number;
 }
 
-/** The options of `keeps`. */
-export interface KeptKeeps {
-  /** The first offset that is lost. */
-  below?: number;
-  /** Also keep this many bytes of the next batch, to simulate a torn write. */
-  tornBytes?: number;
-}
-
 /** The lines to pass to `powerLoss`, which specify the data that survives. */
 export class Kept {
   /**
@@ -2535,16 +2445,6 @@ export class Kept {
    */
   static survives(partition: string, options?: KeptSurvives): Line {
     return Line.of("survives", [partition, options]);
-  }
-
-  /**
-   * An alias of `survives`.
-   *
-   * @param partition a partition, such as t-0
-   * @hidden
-   */
-  static keeps(partition: string, options?: KeptKeeps): Line {
-    return Line.of("keeps", [partition, options]);
   }
 }
 
@@ -2654,24 +2554,6 @@ export abstract class RequestWords<Chain, Handle> {
     return this.inject("do", "close-after");
   }
 
-  /**
-   * An alias of `drop-response`.
-   *
-   * @hidden
-   */
-  dropAnswer(): Handle {
-    return this.inject("do", "drop-answer");
-  }
-
-  /**
-   * An alias of `hold-response`.
-   *
-   * @hidden
-   */
-  holdAnswer(): Handle {
-    return this.inject("do", "hold-answer");
-  }
-
   /** Return this error for the selected resources, without handling them. */
   error(value: string): Handle {
     return this.inject("error", value);
@@ -2687,41 +2569,14 @@ export abstract class RequestWords<Chain, Handle> {
     return this.inject("delay-response", value);
   }
 
-  /**
-   * An alias of `delay-response`.
-   *
-   * @hidden
-   */
-  delayAnswer(value: Time): Handle {
-    return this.inject("delay-answer", value);
-  }
-
   /** Deliver only this many bytes of the response, then close the connection. */
   truncateResponse(value: number): Handle {
     return this.inject("truncate-response", value);
   }
 
-  /**
-   * An alias of `truncate-response`.
-   *
-   * @hidden
-   */
-  truncate(value: number): Handle {
-    return this.inject("truncate", value);
-  }
-
   /** Flip the byte at this position in the response. */
   corruptResponse(value: number): Handle {
     return this.inject("corrupt-response", value);
-  }
-
-  /**
-   * An alias of `corrupt-response`.
-   *
-   * @hidden
-   */
-  corrupt(value: number): Handle {
-    return this.inject("corrupt", value);
   }
 
   /** Throttle the client for this duration, and report that in the response. */

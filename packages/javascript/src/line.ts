@@ -24,7 +24,7 @@ export function milliseconds(time: string): number {
 /** A scenario line: its keyword, arguments, properties and nested block. */
 export class Line {
   private constructor(
-    readonly word: string,
+    readonly keyword: string,
     readonly args: readonly Scalar[],
     readonly props: Readonly<Record<string, Scalar>>,
     readonly block: readonly Line[],
@@ -33,7 +33,7 @@ export class Line {
   /**
    * Builds a line from a method's arguments: scalars, an object of properties, and nested lines.
    */
-  static of(word: string, given: readonly unknown[]): Line {
+  static of(keyword: string, given: readonly unknown[]): Line {
     const args: Scalar[] = [];
     const props: Record<string, Scalar> = {};
     const block: Line[] = [];
@@ -46,7 +46,7 @@ export class Line {
         args.push(scalar(value));
       }
     }
-    return new Line(word, args, props, block);
+    return new Line(keyword, args, props, block);
   }
 }
 

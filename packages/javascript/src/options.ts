@@ -66,12 +66,6 @@ export interface Settings {
    */
   upstream?: string;
   /**
-   * An alias of `legacyBehavior`.
-   *
-   * @hidden
-   */
-  era?: string[];
-  /**
    * Starts the Kafka services of a Docker Compose file, without Docker: their brokers, settings
    * and topics. They listen on free ports, unless `publishedPorts` is set.
    */
@@ -137,7 +131,6 @@ export interface Settings {
 
 /** The conversion of each option to arguments, in the order of the arguments. */
 export const CONVERSIONS: { [Name in keyof Required<Settings>]: (value: Required<Settings>[Name]) => string[] } = {
-  era: repeated("legacy-behavior"),
   brokers: single("brokers"),
   controllers: single("controllers"),
   topics: repeated("topic"),

@@ -1,6 +1,5 @@
 // The child process that runs the cluster.
 
-import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { StartError } from "./errors.js";
@@ -11,18 +10,10 @@ import { schedule, sleep } from "./timer.js";
 /** Startup takes milliseconds, but can be much slower on a loaded machine. */
 const START_MS = 60_000;
 const END_MS = 30_000;
-const HELP_MS = 10_000;
 /** The amount of stderr output that is retained. */
 const MAX_STDERR_CHARS = 8_000;
 /** The flag that makes klamm record the data for findings and the failure report. */
 const REPORT = "--report";
-/** The exit code for invalid arguments. */
-const EXIT_USAGE = 2;
-
-/** Returns whether the binary is too old to support `--report`. */
-function rejectsReport(binary: string): boolean {
-  return spawnSync(binary, ["serve", REPORT, "--help"], { stdio: "ignore", timeout: HELP_MS }).status === EXIT_USAGE;
-}
 
 /** The startup message that the binary prints when the cluster is ready. */
 export interface Ready {
@@ -68,21 +59,9 @@ export class KlammProcess {
    * @param exploreDir the directory of the run, if `explore` starts the process
    */
   static async start(binary: string, settings: string[], writes: boolean, exploreDir?: string): Promise<KlammProcess> {
-    const start = (...command: string[]) => KlammProcess.#start(binary, [...command, ...settings], writes, exploreDir);
     const isProxy = settings.some((setting) => setting.startsWith("--upstream="));
-    if (isProxy) return start("proxy");
-    if (isRecorded()) {
-      try {
-        return await start("serve", REPORT);
-      } catch (error) {
-        if (!(error instanceof StartError && rejectsReport(binary))) throw error;
-      }
-    }
-    return start("serve");
-  }
-
-  static async #start(binary: string, settings: string[], writes: boolean, exploreDir?: string): Promise<KlammProcess> {
-    const args = [...settings, "--json", "--http", "0", "--exit-with-parent"];
+    const command = isProxy ? ["proxy"] : ["serve", ...(isRecorded() ? [REPORT] : [])];
+    const args = [...command, ...settings, "--json", "--http", "0", "--exit-with-parent"];
     const child = spawnDetached(binary, args, { ...process.env, ...(exploreDir && { KLAMM_EXPLORE_DIR: exploreDir }) });
     // Do not keep the test process alive if the cluster is never closed. The child exits with it.
     child.unref();

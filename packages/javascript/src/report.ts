@@ -30,8 +30,8 @@ export function isRecorded(): boolean {
  */
 export async function saveReport(api: Api, test: string, failure: unknown, source?: string): Promise<string> {
   try {
-    const said = failure === undefined ? undefined : sanitize(String(failure));
-    const about = { name: test, said, command: rerunCommand(test) };
+    const message = failure === undefined ? undefined : sanitize(String(failure));
+    const about = { name: test, message, command: rerunCommand(test) };
     const page = await api.read("POST", ["report"], about, source).catch((error) => {
       if (error instanceof RefusedError && error.error === "PAGE_MISSING") return undefined;
       throw error;

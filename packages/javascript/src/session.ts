@@ -1,7 +1,7 @@
 // Runs steps, and rewrites their messages for a test that has not written scenario text.
 
 import type { Api } from "./api.js";
-import { ExpectationError, type Mistake, RefusedError, type Row } from "./errors.js";
+import { ExpectationError, RefusedError, type StepError, type StepResult } from "./errors.js";
 import type { Line } from "./line.js";
 import { watchInterruption } from "./runner.js";
 import { findSource } from "./source.js";
@@ -27,10 +27,10 @@ interface Failure {
 
 /** The result of running steps. */
 interface Outcome {
-  held: boolean;
+  passed: boolean;
   message: string;
   messageWithoutLines?: string;
-  steps: Row[];
+  steps: StepResult[];
 }
 
 /** Runs a fault step, and returns its faults. */
@@ -42,30 +42,30 @@ export async function inject(api: Api, step: string | Line[]): Promise<FaultStat
 }
 
 /** Runs steps, and returns their results. Throws `ExpectationError` if one fails. */
-export async function runSteps(api: Api, steps: string | Line[]): Promise<Row[]> {
+export async function runSteps(api: Api, steps: string | Line[]): Promise<StepResult[]> {
   return results(api, post<Outcome>(api, "steps", "steps", steps), typeof steps === "string");
 }
 
 /** Like `runSteps`, for the steps of the cluster's scenario. */
-export async function playSteps(api: Api): Promise<Row[]> {
+export async function playSteps(api: Api): Promise<StepResult[]> {
   return results(api, api.post<Outcome>(["steps", "play"]), true);
 }
 
-async function results(api: Api, request: Promise<Outcome>, isText: boolean): Promise<Row[]> {
+async function results(api: Api, request: Promise<Outcome>, isText: boolean): Promise<StepResult[]> {
   const origin = { call: new Error(), isText, isInterrupted: watchInterruption() };
   const outcome = await request;
   for (const { id } of await api.get<FaultState[]>(["faults"])) {
     if (!api.faultOrigins.has(id)) api.faultOrigins.set(id, origin);
   }
-  if (outcome.held) return outcome.steps;
+  if (outcome.passed) return outcome.steps;
   const message = origin.isText ? outcome.message : (outcome.messageWithoutLines ?? outcome.message);
   throw new ExpectationError(dedent(message), outcome.steps);
 }
 
 /** Ends the step session. Describes the faults that never fired, except those of skipped and failed tests. */
 export async function endSession(api: Api): Promise<string | undefined> {
-  const ended = await api.post<{ held: boolean; failures: Failure[] }>(["steps", "end"]);
-  if (ended.held) return undefined;
+  const ended = await api.post<{ passed: boolean; failures: Failure[] }>(["steps", "end"]);
+  if (ended.passed) return undefined;
   const failures = ended.failures.filter(({ faultId }) => !api.faultOrigins.get(faultId ?? -1)?.isInterrupted());
   if (failures.length === 0) return undefined;
   const described = failures.map(({ what, expected, actual, faultId, fault }) => {
@@ -86,12 +86,12 @@ async function post<T>(api: Api, path: string, field: string, steps: string | Li
     return await api.post<T>([path], { [field]: steps });
   } catch (error) {
     if (typeof steps === "string" || !(error instanceof RefusedError)) throw error;
-    const message = error.mistakes.map(diagnostic).join("\n") || dedent(error.messageWithoutLines);
-    throw RefusedError.of({ error: error.error, message, mistakes: error.mistakes });
+    const message = error.errors.map(diagnostic).join("\n") || dedent(error.messageWithoutLines);
+    throw RefusedError.of({ error: error.error, message, errors: error.errors });
   }
 }
 
-function diagnostic({ message, label, help }: Mistake): string {
+function diagnostic({ message, label, help }: StepError): string {
   return `${message} (${label})${help ? `; ${help}` : ""}`;
 }
 

@@ -1,6 +1,6 @@
 // Step methods that either run a step or build a line for a nested block.
 
-import type { Row } from "./errors.js";
+import type { StepResult } from "./errors.js";
 import { Steps } from "./generated.js";
 import { Line } from "./line.js";
 
@@ -12,12 +12,12 @@ export class StepLines extends Steps<Line> {
 }
 
 /** Step methods that run the step immediately and return its result. */
-export class StepRunner extends Steps<Promise<Row>> {
-  constructor(private readonly run: (steps: Line[]) => Promise<Row[]>) {
+export class StepRunner extends Steps<Promise<StepResult>> {
+  constructor(private readonly run: (steps: Line[]) => Promise<StepResult[]>) {
     super();
   }
 
-  protected async line(keyword: string, values: unknown[]): Promise<Row> {
+  protected async line(keyword: string, values: unknown[]): Promise<StepResult> {
     return (await this.run([Line.of(keyword, values)])).at(-1) ?? {};
   }
 }

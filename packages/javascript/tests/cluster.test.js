@@ -88,7 +88,7 @@ test("steps have methods", async (t) => {
   await cluster.expect([expected.log(1, ["a b", "10s", "c"], { of: "t-0" }), expected.topic("v", { partitions: 2 })]);
   const [record] = await cluster.records("t", 0, { from: 1, limit: 1 });
   assert.equal(record.value, "10s");
-  await cluster.step.powerLoss(3, kept.keeps("t-0", { below: 1 }));
+  await cluster.step.powerLoss(3, kept.survives("t-0", { below: 1 }));
   const rows = await cluster.run("start 3\nadvance 1s");
   assert.deepEqual(
     rows.map((row) => row.text),
@@ -124,7 +124,7 @@ test("a failed expectation reports the actual state", async (t) => {
     assert.ok(error instanceof klamm.ExpectationError);
     assert.doesNotMatch(error.stack, /dist\/cluster/);
     assert.match(error.message, new RegExp(`expected  leader ${wrong}\n *actual    leader ${leader}`));
-    assert.equal(error.steps.at(-1).held, false);
+    assert.equal(error.steps.at(-1).passed, false);
     assert.doesNotMatch(inspect(error), /steps/);
     return true;
   });
@@ -183,7 +183,7 @@ test("a scenario's steps run", async (t) => {
   await assert.rejects(cluster.scenario(file), (error) => {
     assert.ok(error instanceof klamm.InvalidStepsError);
     assert.match(error.message, /klamm scenario run/);
-    assert.equal(error.mistakes[0].line, 1);
+    assert.equal(error.errors[0].line, 1);
     return true;
   });
 });
@@ -223,7 +223,7 @@ test("a failed start reports the cause", async (t) => {
 });
 
 test("a version mismatch emits a warning", async (t) => {
-  const server = createServer((_, response) => response.end('{"klamm_version": "99.0.0", "held": true}')).listen(
+  const server = createServer((_, response) => response.end('{"klamm_version": "99.0.0", "passed": true}')).listen(
     0,
     "127.0.0.1",
   );

@@ -66,7 +66,5 @@ test("Ctrl-C does not stop the cluster", () => {
 });
 
 test("legacy behaviors reach the binary", async () => {
-  for (const option of ["legacyBehavior", "era"]) {
-    await assert.rejects(Cluster.start({ [option]: ["els=on"] }), /unknown legacy behavior "els"/);
-  }
+  await assert.rejects(Cluster.start({ legacyBehavior: ["els=on"] }), /unknown legacy behavior "els"/);
 });

@@ -62,12 +62,3 @@ test("a report write error is only logged", async (t) => {
   const said = await report(t, { ...environment, KLAMM_REPORT_DIR: page }, "t", Object.create(null));
   assert.match(said, /^klamm: failed to write the cluster report: .*\n$/);
 });
-
-test("an older binary starts without reports", async (t) => {
-  const { page, environment } = reporting(t);
-  const older = `${page}-klamm`;
-  const refusal = `echo "error: unexpected argument '--report' found" >&2; exit 2`;
-  const script = `#!/bin/sh\ncase "$*" in *--report*) ${refusal};; esac\nexec "${process.env.KLAMM}" "$@"\n`;
-  writeFileSync(older, script, { mode: 0o755 });
-  assert.equal(await report(t, { ...environment, KLAMM: older }, "t"), "");
-});

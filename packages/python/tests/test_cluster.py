@@ -87,7 +87,7 @@ def test_steps_have_methods():
             [expected.log(1, "a b", "10s", "c", of="t-0"), expected.topic("u", partitions=1)]
         )
         assert [record.value for record in cluster.records("t", 0, from_=1, limit=1)] == ["10s"]
-        cluster.step.power_loss(3, block=[package.kept.keeps("t-0", below=1)])
+        cluster.step.power_loss(3, block=[package.kept.survives("t-0", below=1)])
         rows = cluster.run("start 3\nadvance 1s")
         assert [row["text"] for row in rows] == ["start 3", "advance 1s"]
 
@@ -119,7 +119,7 @@ def test_failed_expectation_reports_actual_state():
             cluster.expect(f"partition orders-0 leader={wrong}")
         assert f"expected  leader {wrong}" in str(failed.value)
         assert f"actual    leader {leader}" in str(failed.value)
-        assert failed.value.steps[-1]["held"] is False
+        assert failed.value.steps[-1]["passed"] is False
         with pytest.raises(package.ExpectationError, match="actual    leader"):
             cluster.expect(expected.partition("orders-0", leader=wrong), within="100ms")
         with pytest.raises(package.ExpectationError, match=r"50000us\nnodes  1 up.*\norders-0"):
@@ -178,7 +178,7 @@ def test_a_scenarios_steps_run(tmp_path):
         file.write_text("cluster brokers=1\n")
         with pytest.raises(package.InvalidStepsError, match="klamm scenario run") as rejected:
             cluster.scenario(file)
-        assert rejected.value.mistakes[0]["line"] == 1
+        assert rejected.value.errors[0]["line"] == 1
 
 
 def test_invalid_input_is_rejected():
@@ -305,10 +305,9 @@ def test_fixture_has_the_expectations_of_the_module(klamm):
     klamm.expect(klamm.expected.partition("t-0", leader=1))
 
 
-@pytest.mark.parametrize("option", ["legacy_behavior", "era"])
-def test_legacy_behavior_reaches_the_binary(option):
+def test_legacy_behavior_reaches_the_binary():
     with pytest.raises(package.StartError, match='unknown legacy behavior "els"'):
-        Cluster(**{option: ["els=on"]}).start()
+        Cluster(legacy_behavior=["els=on"]).start()
 
 
 def test_wait_until_times_out_while_time_is_frozen(klamm, monkeypatch):

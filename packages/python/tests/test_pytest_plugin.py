@@ -33,11 +33,11 @@ def test_failures_are_failures_of_the_test(pytester, monkeypatch):
         import pytest
 
         def test_fault(klamm):
-            klamm.on("Produce").drop_answer()
+            klamm.on("Produce").drop_response()
 
         @pytest.mark.klamm(topics=["t"])
         def test_expectation(klamm):
-            klamm.on("Produce").drop_answer()
+            klamm.on("Produce").drop_response()
             klamm.expect("topic t partitions=7")
         """
     )

@@ -161,15 +161,3 @@ def test_without_pytest_it_has_the_name_of_the_function(tmp_path):
     run = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
     assert run.stderr.endswith("ValueError: tea\n")
     assert start(tmp_path / "klamm-report/orders-run.html")["said"] == "ValueError: tea"
-
-
-def test_older_binary_starts_without_reports(monkeypatch, tmp_path, capsys):
-    older = tmp_path / "klamm"
-    refusal = """echo "error: unexpected argument '--report' found" >&2; exit 2"""
-    older.write_text(f'#!/bin/sh\ncase "$*" in *--report*) {refusal};; esac\nexec "$NOW" "$@"\n')
-    older.chmod(0o755)
-    monkeypatch.setenv("NOW", os.environ["KLAMM"])
-    monkeypatch.setenv("KLAMM", str(older))
-    with Cluster(brokers=1) as cluster:
-        cluster.report("t")
-    assert capsys.readouterr().err == ""

@@ -7,7 +7,7 @@ import threading
 import pytest
 from confluent_kafka import OFFSET_END, Consumer, Producer
 
-from klamm import RefusedError
+from klamm import ExpectationError, RefusedError, WaitTimeoutError
 
 pytestmark = pytest.mark.klamm(topics=["t:3:3"])
 
@@ -136,7 +136,19 @@ def test_timeout_of_a_wait_is_an_assertion_error(klamm):
     assert isinstance(raised.value, RefusedError)
 
 
-def test_timeout_of_a_wait_for_requests_keeps_its_released_type(klamm):
-    with pytest.raises(RefusedError) as raised:
-        klamm.on_client("Produce").wait_for_requests(1, timeout="10ms")
-    assert (type(raised.value), raised.value.error) == (RefusedError, "TIMEOUT")
+WAITS = {
+    "records": lambda klamm: klamm.wait_for_records("t", 1, timeout="10ms"),
+    "consuming": lambda klamm: klamm.wait_until_consuming("g", "t", timeout="10ms"),
+    "caught-up": lambda klamm: klamm.wait_until_caught_up("g", timeout="10ms"),
+    "condition": lambda klamm: klamm.wait_until(lambda: False, timeout="10ms"),
+    "requests": lambda klamm: klamm.on_client("Produce").wait_for_requests(1, timeout="10ms"),
+    "fault": lambda klamm: klamm.on("Produce").may_not_fire().drop().wait_until_fired(1, "10ms"),
+}
+
+
+@pytest.mark.parametrize("wait", WAITS)
+def test_every_wait_raises_the_same_timeout_error(klamm, wait):
+    with pytest.raises(WaitTimeoutError) as raised:
+        WAITS[wait](klamm)
+    assert isinstance(raised.value, ExpectationError)
+    assert (raised.value.error, raised.value.steps) == ("TIMEOUT", [])

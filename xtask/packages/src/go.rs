@@ -4,9 +4,7 @@ use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
 
-use super::shared::{
-    self, File, builder_props, do_actions, is_action, is_variadic, keywords_in, props, wrapped,
-};
+use super::shared::{self, DO_ACTIONS, File, builder_props, is_action, is_variadic, keywords_in, wrapped};
 
 /// The maximum width of a comment line.
 const WIDTH: usize = 130;
@@ -183,7 +181,7 @@ fn write_keyword(keyword: &Keyword, scope: Scope, out: &mut String) {
             "func (l *{of}) {name}({parameters}) *{of} {{\n\tl.line.Props[{key}] = {value}\n\treturn l\n}}\n"
         );
     };
-    for prop in props(keyword) {
+    for prop in keyword.props {
         let (typed, value) = typed(prop.kind);
         // The other types need no description beyond their Go type.
         let needs_description = matches!(
@@ -243,7 +241,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     let name = pascal(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in do_actions() {
+            for (value, doc) in DO_ACTIONS {
                 method(&pascal(value), doc, "", true, &format!("\"do\", \"{value}\""));
             }
         }

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Scope};
 
 use super::shared::{
-    File, builder_props, capitalize, do_actions, is_action, is_variadic, keywords_in, pascal, props, wrapped,
+    DO_ACTIONS, File, builder_props, capitalize, is_action, is_variadic, keywords_in, pascal, wrapped,
 };
 
 /// The maximum width of a comment line.
@@ -54,7 +54,7 @@ pub(super) fn camel(keyword: &str) -> String {
 
 /// Returns the Java types that a value may have, each with the expression that converts it for the
 /// API, in which `$` stands for the variable.
-fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
+pub(super) fn types(kind: Kind) -> &'static [(&'static str, &'static str)] {
     match kind {
         Kind::Text | Kind::Name | Kind::Partition | Kind::Error | Kind::Version | Kind::Moment => {
             &[("String", "$")]
@@ -114,11 +114,6 @@ pub(super) fn prose(text: &str) -> String {
     let escape = |text: &str| text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let parts = text.split('`').enumerate();
     parts.map(|(at, part)| if at % 2 == 1 { format!("{{@code {part}}}") } else { escape(part) }).collect()
-}
-
-/// Like [`types`], for the methods that were released with `int` parameters.
-pub(super) fn narrow_types(kind: Kind) -> &'static [(&'static str, &'static str)] {
-    if matches!(kind, Kind::Count | Kind::Int) { &[("int", "$")] } else { types(kind) }
 }
 
 /// Writes a Javadoc comment with a summary and a line for each tag.
@@ -234,7 +229,7 @@ fn write_builder_class(keyword: &Keyword, line: &str, out: &mut String) {
             typed.join(", ")
         );
     };
-    for prop in props(keyword) {
+    for prop in keyword.props {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         for (typed, value) in types(prop.kind) {
             let call = format!("put(\"{}\", {})", prop.name, value.replace('$', "value"));
@@ -279,11 +274,11 @@ fn request_fault_builder() -> String {
             writeln!(out, "    put({call});\n    return this;\n  }}")
         };
     };
-    for prop in &builder_props() {
+    for prop in builder_props() {
         let (name, doc, of) = (camel(prop.name), prose(prop.doc), prose(prop.kind.describe()));
         match prop.name {
             "do" => {
-                for (value, doc) in do_actions() {
+                for (value, doc) in DO_ACTIONS {
                     method(&camel(value), doc, &[], true, &format!("\"do\", \"{value}\""));
                 }
             }

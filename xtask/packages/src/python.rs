@@ -2,11 +2,9 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 
-use super::shared::{
-    File, builder_props, do_actions, is_action, keywords_in, keywords_with_aliases, props, sentence, wrapped,
-};
+use super::shared::{DO_ACTIONS, File, builder_props, is_action, keywords_in, sentence, wrapped};
 
 const FILE: &str = "packages/python/src/klamm/_generated.py";
 
@@ -78,7 +76,7 @@ fn module() -> String {
         (Scope::Topic, "Placed", "The lines to pass to `create_topic`, which specify the replica placement."),
     ] {
         let _ = write!(out, "\n\nclass {name}:\n    \"\"\"{doc}\"\"\"\n");
-        keywords_with_aliases()
+        keywords()
             .filter(|keyword| keyword.scope == scope)
             .for_each(|keyword| method(keyword, false, &mut out));
     }
@@ -160,7 +158,7 @@ fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
     if block && takes_many {
         parameters.push("block: Sequence[Line] = ()".to_owned());
     }
-    for prop in props(keyword) {
+    for prop in keyword.props {
         parameters.push(format!("{}: {} | None = None", name(prop.name), kind(prop.kind)));
     }
     if keyword.configs {
@@ -186,7 +184,7 @@ fn method(keyword: &Keyword, is_step: bool, out: &mut String) {
         out.push_str("            {},\n");
     } else {
         out.push_str("            {\n");
-        for prop in props(keyword) {
+        for prop in keyword.props {
             let value = value(prop.kind, &name(prop.name));
             let _ = writeln!(out, "                \"{}\": {value},", prop.name);
         }
@@ -247,7 +245,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     let method_name = name(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in do_actions() {
+            for (value, doc) in DO_ACTIONS {
                 add(&name(value), "", &sentence(doc), "Handle", &format!("_inject(\"do\", \"{value}\")"));
             }
         }

@@ -135,7 +135,9 @@ fn java_methods(recipe: &Recipe) -> String {
     }
     for option in overloads {
         let parameters = recipe.parameters(option, |name, kind| {
-            format!("{} {}", java::narrow_types(kind)[0].0, java::camel(name))
+            // A partition index is an `int`, as in Kafka's clients.
+            let of = if name == "partition" { "int" } else { java::types(kind)[0].0 };
+            format!("{of} {}", java::camel(name))
         });
         let mut tags = recipe.parameters(option, |name, _| {
             format!("@param {} the {}", java::camel(name), name.replace('-', " "))

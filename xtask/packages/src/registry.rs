@@ -104,7 +104,7 @@ fn go_method(Method { name, kind, parameter, doc, is_action }: &Method) -> Strin
 
 fn java_methods(Method { name, kind, parameter, doc, is_action }: &Method) -> String {
     let mut out = String::new();
-    for (of, value) in java::narrow_types(*kind) {
+    for (of, value) in java::types(*kind) {
         let (declared, value, mut tags) = match kind {
             Kind::Flag => (String::new(), "true".to_owned(), Vec::new()),
             _ => (

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::{Kind, Prop};
 use klamm_wire::{ErrorCode, api::APIS};
 
-use super::shared::{File, builder_props, do_actions, is_action, is_alias, sentence, wrapped};
+use super::shared::{DO_ACTIONS, File, builder_props, is_action, sentence, wrapped};
 
 /// The maximum width of a comment line.
 pub(super) const WIDTH: usize = 100;
@@ -113,9 +113,6 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
         let known = METHOD_NAMES.iter().find(|(own, _)| *own == keyword);
         let name = known.map_or_else(|| keyword.replace('-', "_"), |(_, name)| (*name).to_owned());
         let _ = writeln!(out, "{}", wrapped(&sentence(doc), "    /// ", WIDTH));
-        if is_alias(keyword) {
-            out.push_str("    #[doc(hidden)]\n");
-        }
         let _ = if injects {
             let head = format!("pub fn {name}(self{parameters}) -> Result<FaultHandle<'a>, Error>");
             writeln!(out, "    #[track_caller]\n    {head} {{\n        self.inject({call})\n    }}\n")
@@ -128,7 +125,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     };
     match prop.name {
         "do" => {
-            for (value, doc) in do_actions() {
+            for (value, doc) in DO_ACTIONS {
                 method(value, doc, "", true, &format!("\"do\", \"{value}\""));
             }
         }

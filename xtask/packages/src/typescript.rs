@@ -2,13 +2,10 @@
 
 use std::fmt::Write as _;
 
-use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope};
+use klamm_scenario::syntax::grammar::{Arg, Count, Keyword, Kind, Prop, Scope, keywords};
 
 use super::python::WIDTH;
-use super::shared::{
-    File, builder_props, capitalize, do_actions, is_action, keywords_in, keywords_with_aliases, props,
-    sentence, wrapped,
-};
+use super::shared::{DO_ACTIONS, File, builder_props, capitalize, is_action, keywords_in, sentence, wrapped};
 
 const FILE: &str = "packages/javascript/src/generated.ts";
 
@@ -52,7 +49,7 @@ fn module() -> String {
         (Scope::PowerLoss, "Kept", "The lines to pass to `powerLoss`, which specify the data that survives."),
         (Scope::Topic, "Placed", "The lines to pass to `createTopic`, which specify the replica placement."),
     ] {
-        let in_scope: Vec<_> = keywords_with_aliases().filter(|keyword| keyword.scope == scope).collect();
+        let in_scope: Vec<_> = keywords().filter(|keyword| keyword.scope == scope).collect();
         Class { name, doc, is_steps: false }.write(&in_scope, &mut out);
     }
     out.push_str(FAULT);
@@ -90,7 +87,7 @@ impl Class {
         }
         let _ = writeln!(out, "\n/** The options of `{}`. */", keyword.name);
         let _ = writeln!(out, "export interface {} {{", self.options_of(keyword));
-        for prop in props(keyword) {
+        for prop in keyword.props {
             let _ = writeln!(out, "{}", comment(&[sentence(prop.doc)], "  "));
             let _ = writeln!(out, "  {}?: {};", name(prop.name), kind(prop.kind));
         }
@@ -185,11 +182,7 @@ fn argument(arg: &Arg) -> (String, String) {
 
 /// Formats a doc comment from a summary and further lines.
 pub(super) fn comment(lines: &[String], indent: &str) -> String {
-    let mut lines: Vec<_> = lines.iter().map(|line| prose(line)).collect();
-    // The generators write this sentence for every alias, whether keyword, property or action.
-    if lines[0].to_lowercase().starts_with("an alias of ") {
-        lines.push("@hidden".to_owned());
-    }
+    let lines: Vec<_> = lines.iter().map(|line| prose(line)).collect();
     let one = format!("{indent}/** {} */", lines[0]);
     if lines.len() == 1 && one.len() <= WIDTH {
         return one;
@@ -212,7 +205,7 @@ fn write_builder_method(prop: &Prop, out: &mut String) {
     let method_name = name(prop.name);
     match prop.name {
         "do" => {
-            for (value, doc) in do_actions() {
+            for (value, doc) in DO_ACTIONS {
                 add(&name(value), "", &sentence(doc), "Handle", &format!("inject(\"do\", \"{value}\")"));
             }
         }

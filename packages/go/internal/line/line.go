@@ -10,15 +10,15 @@ import (
 
 // Line is a scenario line in the control API's JSON format.
 type Line struct {
-	Word  string         `json:"word"`
-	Args  []any          `json:"args,omitempty"`
-	Props map[string]any `json:"props,omitempty"`
-	Block []*Line        `json:"block,omitempty"`
+	Keyword string         `json:"keyword"`
+	Args    []any          `json:"args,omitempty"`
+	Props   map[string]any `json:"props,omitempty"`
+	Block   []*Line        `json:"block,omitempty"`
 }
 
 // New creates a line. Slice arguments are flattened.
-func New(word string, args ...any) *Line {
-	line := &Line{Word: word, Props: map[string]any{}}
+func New(keyword string, args ...any) *Line {
+	line := &Line{Keyword: keyword, Props: map[string]any{}}
 	for _, arg := range args {
 		switch several := arg.(type) {
 		case []any:

@@ -28,6 +28,7 @@ from klamm._errors import (
     KlammError,
     KlammWarning,
     RefusedError,
+    WaitTimeoutError,
 )
 from klamm._faults import Faults, Requests
 from klamm._findings import Finding
@@ -90,7 +91,6 @@ class Cluster(Recipes, Waits):
         record: str | os.PathLike[str] | None = None,
         trace_file: str | os.PathLike[str] | None = None,
         upstream: str | None = None,
-        era: Sequence[str] = (),
         compose: str | os.PathLike[str] | None = None,
         published_ports: bool = False,
         listeners: Sequence[str] = (),
@@ -178,7 +178,6 @@ class Cluster(Recipes, Waits):
             start.
         """
         arguments = ServeArguments()
-        arguments.repeated("legacy-behavior", era, parameter="era")
         arguments.single("brokers", brokers, default=3)
         arguments.single("controllers", controllers, default=1)
         arguments.repeated("topic", topics, parameter="topics")
@@ -290,22 +289,22 @@ class Cluster(Recipes, Waits):
         self._process = None
         _report.active_clusters.pop(self, None)
 
-    def report(self, test: str, said: str | None = None) -> None:
+    def report(self, test: str, message: str | None = None) -> None:
         """Prints the findings, and writes `klamm-report/TEST.html` if reports are enabled.
 
-        pytest tests and `with` blocks do this automatically on failure. `said` is the failure
-        message.
+        pytest tests and `with` blocks do this automatically on failure. `message` describes the
+        failure.
         """
-        if message := self._report(test, said, sys.exc_info()[1]):
-            print(message, file=sys.stderr)
+        if summary := self._report(test, message, sys.exc_info()[1]):
+            print(summary, file=sys.stderr)
 
-    def _report(self, test: str, said: str | None, failure: BaseException | None) -> str | None:
+    def _report(self, test: str, message: str | None, failure: BaseException | None) -> str | None:
         """Writes a report, and returns the findings and the report's path as text."""
         if self._process is None:
             return None
         lines = _findings.summary(self._api, self._process.reports)
         if self._process.reports:
-            lines.append(_report.save(self._api, test, said, failure))
+            lines.append(_report.save(self._api, test, message, failure))
         return "\n".join(lines)
 
     def findings(self) -> list[Finding]:
@@ -599,7 +598,7 @@ class Cluster(Recipes, Waits):
             if _real_time() >= end:
                 reason = f": {why}" if why else ""
                 message = f"the condition was not met within {as_time(timeout)}{reason}"
-                raise ExpectationError(f"{message}\n{self.snapshot()}") from why
+                raise WaitTimeoutError("TIMEOUT", f"{message}\n{self.snapshot()}", []) from why
             time.sleep(POLL_INTERVAL)
 
     def expect(self, expected: str | Line | Sequence[Line], within: Time | None = None) -> None:
@@ -609,13 +608,13 @@ class Cluster(Recipes, Waits):
         `expect(klamm.expected.partition("orders-0", leader=2))`. With `within`, waits up to that
         much cluster time.
         """
-        word = "expect" if within is None else "expect-eventually"
+        keyword = "expect" if within is None else "expect-eventually"
         if isinstance(expected, str):
             limit = "" if within is None else f" within={as_time(within)}"
-            self.run(f"{word}{limit} {{\n{expected}\n}}")
+            self.run(f"{keyword}{limit} {{\n{expected}\n}}")
             return
         lines = [expected] if isinstance(expected, Line) else expected
-        self.run([Line.of(word, [], {"within": as_time(within)}, lines)])
+        self.run([Line.of(keyword, [], {"within": as_time(within)}, lines)])
 
     @property
     def step(self) -> StepRunner:
@@ -643,13 +642,13 @@ class Cluster(Recipes, Waits):
             return self.run(Path(file).read_text(encoding="utf-8"))
         except InvalidStepsError as error:
             message = f"{file}:\n{error}"
-            if any(mistake.get("code") == "HEADER_AFTER_STEP" for mistake in error.mistakes):
+            if any(invalid.get("code") == "HEADER_AFTER_STEP" for invalid in error.errors):
                 message += (
                     "\nthe cluster is already running, so the file cannot configure it; use "
                     f"`klamm scenario run {file}` to run it on its own cluster, or start the "
                     "cluster with the option `scenario` and call play_scenario()"
                 )
-            raise InvalidStepsError(error.error, message, error.mistakes) from None
+            raise InvalidStepsError(error.error, message, error.errors) from None
 
 
 def _real_time() -> float:

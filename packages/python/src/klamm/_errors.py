@@ -45,10 +45,10 @@ class RefusedError(KlammError):
         if error is not None:
             RefusedError._kinds[error] = cls
 
-    def __init__(self, error: str, message: str, mistakes: list[dict[str, Any]]) -> None:
+    def __init__(self, error: str, message: str, errors: list[dict[str, Any]]) -> None:
         super().__init__(message)
         self.error = error
-        self.mistakes = mistakes
+        self.errors = errors
         self._message_without_lines = message
 
     @staticmethod
@@ -56,7 +56,7 @@ class RefusedError(KlammError):
         """Creates the most specific exception for an error response."""
         error = answer["error"]
         kind = RefusedError._kinds.get(error, RefusedError)
-        rejection = kind(error, answer["message"], answer.get("mistakes") or [])
+        rejection = kind(error, answer["message"], answer.get("errors") or [])
         rejection._message_without_lines = answer.get("message_without_lines", answer["message"])
         return rejection
 
@@ -106,7 +106,7 @@ class InvalidRequestError(RefusedError, error="INVALID_REQUEST"):
 
 
 class InvalidStepsError(RefusedError, error="INVALID_STEPS"):
-    """The steps are invalid, and none was run. `mistakes` lists the errors with their positions."""
+    """The steps are invalid, and none was run. `errors` has each error and its position."""
 
 
 class ImpossibleError(RefusedError, error="IMPOSSIBLE"):
@@ -117,5 +117,5 @@ class NodeFailedError(RefusedError, error="NODE_FAILED"):
     """A node failed to perform the operation."""
 
 
-class WaitTimeoutError(RefusedError, AssertionError):
-    """A wait for records or a group has timed out. This is also an `AssertionError`."""
+class WaitTimeoutError(RefusedError, ExpectationError, error="TIMEOUT"):
+    """A wait has timed out. This is also an `AssertionError`."""

@@ -1040,22 +1040,6 @@ class Steps(ABC, Generic[T]):
             block,
         )
 
-    def profile(
-        self,
-        *release: str,
-        block: Sequence[Line] = (),
-    ) -> T:
-        """An alias of `for-versions`.
-
-        release: a Kafka version in quotes, such as "3.6"
-        """
-        return self._line(
-            "profile",
-            [*release],
-            {},
-            block,
-        )
-
     def expect(
         self,
         *block: Line,
@@ -1349,17 +1333,6 @@ class Steps(ABC, Generic[T]):
         """Kills a consumer's process, so that it does not leave its group gracefully."""
         return self._line(
             "kill-consumer",
-            [consumer],
-            {},
-        )
-
-    def end(
-        self,
-        consumer: str,
-    ) -> T:
-        """An alias of `kill-consumer`."""
-        return self._line(
-            "end",
             [consumer],
             {},
         )
@@ -2041,7 +2014,6 @@ class Steps(ABC, Generic[T]):
         *node: int,
         block: Sequence[Line] = (),
         survives: str | None = None,
-        keeps: str | None = None,
         silent: bool | None = None,
     ) -> T:
         """Simulates a power failure on nodes. Flushed data survives. Use `survives` to choose
@@ -2058,7 +2030,6 @@ class Steps(ABC, Generic[T]):
             [*node],
             {
                 "survives": survives,
-                "keeps": keeps,
                 "silent": silent,
             },
             block,
@@ -2214,25 +2185,6 @@ class Steps(ABC, Generic[T]):
         """
         return self._line(
             "clock-jump",
-            [node],
-            {
-                "by": as_time(by),
-            },
-        )
-
-    def jump(
-        self,
-        node: int,
-        *,
-        by: Time | None = None,
-    ) -> T:
-        """An alias of `clock-jump`.
-
-        node: a node id
-        by: the size of the jump
-        """
-        return self._line(
-            "jump",
             [node],
             {
                 "by": as_time(by),
@@ -2406,27 +2358,6 @@ class Steps(ABC, Generic[T]):
             },
         )
 
-    def reset(
-        self,
-        from_: Peer,
-        to: Peer,
-        *,
-        may_not_fire: bool | None = None,
-    ) -> T:
-        """An alias of `reset-connections`.
-
-        from_: a node id, clients or anyone
-        to: a node id, clients or anyone
-        may_not_fire: do not fail the scenario if the fault never fires (default: False)
-        """
-        return self._line(
-            "reset",
-            [from_, to],
-            {
-                "may-not-fire": may_not_fire,
-            },
-        )
-
     def hold_fetches(
         self,
         *follower: int,
@@ -2477,14 +2408,10 @@ class Steps(ABC, Generic[T]):
         chance: float | None = None,
         do: str | None = None,
         error: str | None = None,
-        answer: str | None = None,
         delay: Time | None = None,
         delay_response: Time | None = None,
-        delay_answer: Time | None = None,
         truncate_response: int | None = None,
-        truncate: int | None = None,
         corrupt_response: int | None = None,
-        corrupt: int | None = None,
         throttle: Time | None = None,
         as_: str | None = None,
         may_not_fire: bool | None = None,
@@ -2536,14 +2463,10 @@ class Steps(ABC, Generic[T]):
                 "chance": chance,
                 "do": do,
                 "error": error,
-                "answer": answer,
                 "delay": as_time(delay),
                 "delay-response": as_time(delay_response),
-                "delay-answer": as_time(delay_answer),
                 "truncate-response": truncate_response,
-                "truncate": truncate,
                 "corrupt-response": corrupt_response,
-                "corrupt": corrupt,
                 "throttle": as_time(throttle),
                 "as": as_,
                 "may-not-fire": may_not_fire,
@@ -3531,28 +3454,6 @@ class Kept:
             },
         )
 
-    @staticmethod
-    def keeps(
-        partition: str,
-        *,
-        below: int | None = None,
-        torn_bytes: int | None = None,
-    ) -> Line:
-        """An alias of `survives`.
-
-        partition: a partition, such as t-0
-        below: the first offset that is lost
-        torn_bytes: also keep this many bytes of the next batch, to simulate a torn write
-        """
-        return Line.of(
-            "keeps",
-            [partition],
-            {
-                "below": below,
-                "torn-bytes": torn_bytes,
-            },
-        )
-
 
 class Placed:
     """The lines to pass to `create_topic`, which specify the replica placement."""
@@ -3652,14 +3553,6 @@ class RequestWords(ABC, Generic[Chain, Handle]):
         """Process the request, then close the connection instead of responding."""
         return self._inject("do", "close-after")
 
-    def drop_answer(self) -> Handle:
-        """An alias of `drop-response`."""
-        return self._inject("do", "drop-answer")
-
-    def hold_answer(self) -> Handle:
-        """An alias of `hold-response`."""
-        return self._inject("do", "hold-answer")
-
     def error(self, value: str) -> Handle:
         """Return this error for the selected resources, without handling them."""
         return self._inject("error", value)
@@ -3672,25 +3565,13 @@ class RequestWords(ABC, Generic[Chain, Handle]):
         """Delay the response by this duration."""
         return self._inject("delay-response", as_time(value))
 
-    def delay_answer(self, value: Time) -> Handle:
-        """An alias of `delay-response`."""
-        return self._inject("delay-answer", as_time(value))
-
     def truncate_response(self, value: int) -> Handle:
         """Deliver only this many bytes of the response, then close the connection."""
         return self._inject("truncate-response", value)
 
-    def truncate(self, value: int) -> Handle:
-        """An alias of `truncate-response`."""
-        return self._inject("truncate", value)
-
     def corrupt_response(self, value: int) -> Handle:
         """Flip the byte at this position in the response."""
         return self._inject("corrupt-response", value)
-
-    def corrupt(self, value: int) -> Handle:
-        """An alias of `corrupt-response`."""
-        return self._inject("corrupt", value)
 
     def throttle(self, value: Time) -> Handle:
         """Throttle the client for this duration, and report that in the response."""

@@ -25,26 +25,26 @@ T = TypeVar("T")
 class Line:
     """A scenario line: its keyword, arguments, properties and nested block."""
 
-    word: str
+    keyword: str
     args: tuple[Scalar, ...] = ()
     props: Mapping[str, Scalar] | None = None
     block: tuple[Line, ...] = ()
 
     @staticmethod
     def of(
-        word: str,
+        keyword: str,
         args: Sequence[Scalar | None],
         props: Mapping[str, Scalar | None],
         block: Sequence[Line] = (),
     ) -> Line:
         """Builds a line, omitting arguments and properties that are `None`."""
         given = {name: value for name, value in props.items() if value is not None}
-        return Line(word, tuple(arg for arg in args if arg is not None), given, tuple(block))
+        return Line(keyword, tuple(arg for arg in args if arg is not None), given, tuple(block))
 
     def json(self) -> dict[str, Any]:
         """Returns the line in the control API's format."""
         return {
-            "word": self.word,
+            "keyword": self.keyword,
             "args": list(self.args),
             "props": dict(self.props or {}),
             "block": [line.json() for line in self.block],

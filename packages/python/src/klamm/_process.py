@@ -16,23 +16,10 @@ from klamm._errors import StartError
 # Startup takes milliseconds, but can be much slower on a loaded machine.
 START_SECONDS = 60
 END_SECONDS = 30
-HELP_SECONDS = 10
 # The amount of stderr output that is shown.
 MAX_STDERR_BYTES = 8_000
 # The flag that makes klamm record the data for findings and the failure report.
 REPORT = "--report"
-# The exit code for invalid arguments.
-EXIT_USAGE = 2
-
-
-def _rejects_report(binary: str) -> bool:
-    """Returns whether the binary is too old to support `--report`."""
-    command = [binary, "serve", REPORT, "--help"]
-    try:
-        ended = subprocess.run(command, capture_output=True, timeout=HELP_SECONDS, check=False)
-    except (OSError, subprocess.TimeoutExpired):
-        return False
-    return ended.returncode == EXIT_USAGE
 
 
 class Process:
@@ -43,13 +30,8 @@ class Process:
         """Starts the process, with `--report` unless reports are explicitly disabled."""
         if any(argument.startswith("--upstream=") for argument in arguments):
             return Process(binary, ["proxy", *arguments], writes)
-        if _report.recorded():
-            try:
-                return Process(binary, ["serve", REPORT, *arguments], writes)
-            except StartError:
-                if not _rejects_report(binary):
-                    raise
-        return Process(binary, ["serve", *arguments], writes)
+        report = [REPORT] if _report.recorded() else []
+        return Process(binary, ["serve", *report, *arguments], writes)
 
     def __init__(self, binary: str, arguments: list[str], writes: bool) -> None:
         self.reports = REPORT in arguments and _report.enabled()

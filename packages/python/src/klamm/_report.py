@@ -50,7 +50,7 @@ def save(api: Api, test: str, message: str | None, failure: BaseException | None
     try:
         # Replace unpaired surrogates, which JSON cannot carry.
         plain = message and message[:MAX_FAILURE_CHARS].encode(errors="replace").decode()
-        about = {"name": test, "said": plain, "command": _rerun_command()}
+        about = {"name": test, "message": plain, "command": _rerun_command()}
         source = None if failure is None else _source.of_failure(failure)
         try:
             file = _write(test, ".html", api.read("POST", "report", body=about, source=source))

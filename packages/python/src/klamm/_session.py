@@ -42,7 +42,7 @@ class Session:
         for fault in self._api.get("faults"):
             self._origins.setdefault(fault["id"], origin)
         rows: list[dict[str, Any]] = outcome["steps"]
-        if not outcome["held"]:
+        if not outcome["passed"]:
             message = None if origin.is_text else outcome.get("message_without_lines")
             raise ExpectationError(dedent(message or outcome["message"]), rows)
         return rows
@@ -50,7 +50,7 @@ class Session:
     def end(self, *path: str) -> None:
         """Ends the session with this request. Raises ExpectationError if a fault never fired."""
         ended = self._api.post(*path)
-        if ended["held"]:
+        if ended["passed"]:
             return
         if failures := [failure for failure in ended["failures"] if self._must_fire(failure)]:
             raise ExpectationError("\n".join(map(self._describe, failures)))
@@ -84,7 +84,7 @@ class Session:
         try:
             return self._api.post(path, body={field: [line.json() for line in steps]})
         except RefusedError as error:
-            message = "\n".join(map(_diagnostic, error.mistakes))
+            message = "\n".join(map(_diagnostic, error.errors))
             error.args = (message or dedent(error._message_without_lines),)
             raise
 

@@ -49,7 +49,11 @@ class Partition:
     @staticmethod
     def of(answer: dict[str, Any]) -> Partition:
         """Parses a control API response."""
-        return known(Partition, answer, logs=[known(Log, log) for log in answer["logs"]])
+        logs = [
+            known(Log, log, log_start=log["log_start_offset"], log_end=log["log_end_offset"])
+            for log in answer["logs"]
+        ]
+        return known(Partition, answer, log_end=answer["log_end_offset"], logs=logs)
 
     def __str__(self) -> str:
         end = "" if self.log_end is None else f"  log end {self.log_end}"

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import Any
 
 from klamm._api import Api
-from klamm._errors import RefusedError, WaitTimeoutError
 from klamm._line import Time, as_time
 from klamm._state import Record
 
@@ -29,25 +27,17 @@ class Waits(ABC):
         read. Returns the records of all partitions, sorted by partition and offset.
         """
         path = ("topics", topic, "committed-records")
-        records = self._wait(*path, count=count, timeout=as_time(timeout))
+        records = self._api.get(*path, count=count, timeout=as_time(timeout))
         return [Record.of(record) for record in records]
 
     def wait_until_consuming(self, group: str, topic: str, timeout: Time = "30s") -> None:
         """Waits until a group will receive the next record of every partition of a topic, even with
         `auto.offset.reset=latest`. The group's consumers must keep polling meanwhile.
         """
-        self._wait("groups", group, "consuming", topic=topic, timeout=as_time(timeout))
+        self._api.get("groups", group, "consuming", topic=topic, timeout=as_time(timeout))
 
     def wait_until_caught_up(self, group: str, timeout: Time = "30s") -> None:
         """Waits until a group's committed offsets have passed every record that a `read_committed`
         consumer would read from the group's partitions.
         """
-        self._wait("groups", group, "caught-up", timeout=as_time(timeout))
-
-    def _wait(self, *path: str, **query: object) -> Any:
-        try:
-            return self._api.get(*path, **query)
-        except RefusedError as error:
-            if error.error == "TIMEOUT":
-                raise WaitTimeoutError(error.error, str(error), error.mistakes) from None
-            raise
+        self._api.get("groups", group, "caught-up", timeout=as_time(timeout))

@@ -10,9 +10,8 @@ pub(super) enum Builder {
 
 /// An option that a package passes to `klamm serve`.
 pub(super) struct ClusterOption {
-    pub(super) name: &'static str,
     /// The option of `klamm serve`. Each package handles `published-ports` itself.
-    pub(super) flag: &'static str,
+    pub(super) name: &'static str,
     pub(super) value: Value,
     /// The doc comment, in which `<name>` refers to another option.
     pub(super) doc: &'static str,
@@ -66,7 +65,7 @@ pub(super) enum PairValue {
 }
 
 const fn option(name: &'static str, value: Value, doc: &'static str) -> ClusterOption {
-    ClusterOption { name, flag: name, value, doc, handwritten: &[] }
+    ClusterOption { name, value, doc, handwritten: &[] }
 }
 
 /// The options, in the order of the parameters of Python's `Cluster`. Add a new one at the end.
@@ -84,7 +83,6 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
     ),
     ClusterOption {
         name: "topic",
-        flag: "topic",
         value: Value::Repeated { field: "topics", parameter: "spec" },
         doc: "Creates topics at startup: `orders`, `orders:6` (partitions) or `orders:6:3` (replicas).",
         handwritten: &[Builder::Go, Builder::Java, Builder::Rust],
@@ -118,7 +116,6 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
     ),
     ClusterOption {
         name: "port",
-        flag: "port",
         value: Value::Number { parameter: "first", rust: "u16", default: Some(0) },
         doc: "Sets the first broker's port. The other brokers use the following ports. The default is 0, \
          which picks free ports.",
@@ -140,7 +137,6 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
     ),
     ClusterOption {
         name: "secure",
-        flag: "secure",
         value: Value::OneOf("protocol", &["ssl", "sasl_plaintext", "sasl_ssl"]),
         doc: "Sets the security protocol: `ssl`, `sasl_plaintext` or `sasl_ssl`. klamm generates the \
          certificates.",
@@ -155,18 +151,10 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
     option("trace-file", Value::Path("file"), "Writes a trace to a file, for `klamm trace`."),
     ClusterOption {
         name: "upstream",
-        flag: "upstream",
         value: Value::Text("bootstrap-servers"),
         doc: "Runs a fault-injection proxy in front of the existing Kafka cluster with these bootstrap \
          servers. It can be combined only with <port>, <host> and <advertise>.",
         handwritten: &[Builder::Rust],
-    },
-    ClusterOption {
-        name: "era",
-        flag: "legacy-behavior",
-        value: Value::Repeated { field: "era", parameter: "rule" },
-        doc: "An alias of <legacy-behavior>.",
-        handwritten: &[Builder::Go, Builder::Java, Builder::Rust],
     },
     option(
         "compose",
@@ -176,7 +164,6 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
     ),
     ClusterOption {
         name: "published-ports",
-        flag: "published-ports",
         value: Value::Switch(""),
         doc: "Listens on the ports that <compose> or <properties> specify, instead of free ports.",
         handwritten: &[Builder::Go, Builder::Java, Builder::Rust],
@@ -190,7 +177,6 @@ pub(super) const OPTIONS: &[ClusterOption] = &[
     ),
     ClusterOption {
         name: "args",
-        flag: "args",
         value: Value::Verbatim,
         doc: "Passes further arguments to `klamm serve`, such as `--max-memory=1G`.",
         handwritten: &[Builder::Go, Builder::Java, Builder::Rust],

@@ -23,7 +23,7 @@ export interface Settings {
 /// Returns the options in the order of their arguments. If two conflict, klamm uses the later one.
 fn in_argument_order() -> Vec<&'static ClusterOption> {
     let mut options = Vec::from_iter(OPTIONS);
-    options.sort_by_key(|option| (matches!(option.value, Value::Verbatim), !option.is_alias()));
+    options.sort_by_key(|option| matches!(option.value, Value::Verbatim));
     options
 }
 
@@ -33,10 +33,8 @@ pub(super) fn python_constructor() -> String {
     for option in OPTIONS {
         let name = python::name(option.field());
         let _ = writeln!(out, "        {name}: {},", python_type_and_default(option.value));
-        if !option.is_alias() {
-            let doc = option.doc_with(|other| format!("`{}`", python::name(other.field())));
-            docs.push(format!("{name}: {doc}"));
-        }
+        let doc = option.doc_with(|other| format!("`{}`", python::name(other.field())));
+        docs.push(format!("{name}: {doc}"));
         // This parameter belongs to the pytest plugin.
         if matches!(option.value, Value::Verbatim) {
             out.push_str("        shared: bool = False,\n");
@@ -80,7 +78,7 @@ fn python_type_and_default(value: Value) -> String {
 
 /// Returns the call of `ServeArguments` that adds an option.
 fn python_call(option: &ClusterOption) -> String {
-    let (flag, name) = (option.flag, python::name(option.field()));
+    let (flag, name) = (option.name, python::name(option.field()));
     match option.value {
         Value::Switch(suffix) => format!("flag(\"{flag}{suffix}\", {name})"),
         Value::Number { default: Some(default), .. } => {
@@ -125,7 +123,7 @@ fn typescript_type(value: Value) -> String {
 }
 
 fn typescript_conversion(option: &ClusterOption) -> String {
-    let flag = option.flag;
+    let flag = option.name;
     match option.value {
         Value::Switch(suffix) => format!("flag(\"{flag}{suffix}\")"),
         Value::Number { .. } | Value::Text(_) | Value::OneOf(..) | Value::Path(_) | Value::PathOrId(_) => {

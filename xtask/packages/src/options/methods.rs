@@ -48,7 +48,7 @@ fn go_name(option: &ClusterOption) -> String {
 }
 
 fn write_go(option: &ClusterOption, out: &mut String) {
-    let flag = option.flag;
+    let flag = option.name;
     let with_value =
         |parameters, value: &str| Method { parameters, body: format!("option({flag:?}, {value})") };
     let Method { parameters, body } = match option.value {
@@ -78,7 +78,7 @@ fn write_go(option: &ClusterOption, out: &mut String) {
 }
 
 fn write_java(option: &ClusterOption, out: &mut String) {
-    let flag = option.flag;
+    let flag = option.name;
     let with_value = |parameters, value: &str| Method { parameters, body: format!("add({flag:?}, {value})") };
     let Method { parameters, body } = match option.value {
         Value::Switch(suffix) => {
@@ -132,7 +132,7 @@ fn words(name: &str) -> String {
 fn write_rust(option: &ClusterOption, out: &mut String) {
     const TEXT: &str = "impl Into<String>";
     const PATH: &str = "impl Into<PathBuf>";
-    let flag = option.flag;
+    let flag = option.name;
     let with_value =
         |parameters, value: &str| Method { parameters, body: format!("self.with_flag({flag:?}, {value})") };
     let Method { parameters, body } = match option.value {

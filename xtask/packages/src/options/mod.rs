@@ -38,8 +38,4 @@ impl ClusterOption {
             _ => self.name,
         }
     }
-
-    fn is_alias(&self) -> bool {
-        self.name != self.flag
-    }
 }

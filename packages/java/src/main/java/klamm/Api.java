@@ -92,7 +92,7 @@ final class Api {
 
   private void check(Json outcome, boolean isText) {
     messages.addOrigin(get("/v1/faults").list(), isText);
-    if (!outcome.get("held").flag()) {
+    if (!outcome.get("passed").flag()) {
       String message = outcome.get("message").text();
       throw Failure.of(isText ? message : StepMessages.withoutScenarioText(outcome));
     }
@@ -108,7 +108,7 @@ final class Api {
   /** Ends the step session with this request. Fails the test if a fault never fired. */
   void end(String path) {
     Json ended = post(path);
-    if (!ended.get("held").flag()) {
+    if (!ended.get("passed").flag()) {
       throw Failure.of(messages.describeUnfired(ended.get("failures").list()));
     }
   }

@@ -2,7 +2,7 @@ package klamm;
 
 /** An assertion about the cluster. {@link Expected} has the factory methods. */
 public class Expectation extends Line {
-  Expectation(String word, Object... args) {
-    super(word, args);
+  Expectation(String keyword, Object... args) {
+    super(keyword, args);
   }
 }

@@ -15,16 +15,6 @@ public final class Kept {
     return new Survives(partition);
   }
 
-  /**
-   * An alias of {@code survives}.
-   *
-   * @param partition a partition, such as t-0
-   * @return the line
-   */
-  public static Keeps keeps(String partition) {
-    return new Keeps(partition);
-  }
-
   /** A {@code survives} line, with methods to set its options. */
   public static final class Survives extends Keep {
     private Survives(Object... args) {
@@ -49,35 +39,6 @@ public final class Kept {
      * @return this line
      */
     public Survives tornBytes(long value) {
-      put("torn-bytes", value);
-      return this;
-    }
-  }
-
-  /** A {@code keeps} line, with methods to set its options. */
-  public static final class Keeps extends Keep {
-    private Keeps(Object... args) {
-      super("keeps", args);
-    }
-
-    /**
-     * The first offset that is lost.
-     *
-     * @param value a non-negative integer
-     * @return this line
-     */
-    public Keeps below(long value) {
-      put("below", value);
-      return this;
-    }
-
-    /**
-     * Also keep this many bytes of the next batch, to simulate a torn write.
-     *
-     * @param value a non-negative integer
-     * @return this line
-     */
-    public Keeps tornBytes(long value) {
       put("torn-bytes", value);
       return this;
     }

@@ -369,8 +369,8 @@ public final class Klamm implements AutoCloseable, Recipes {
    * @param partition the partition index
    * @return the records in order
    */
-  public List<LogRecord> records(String topic, int partition) {
-    return LogRecord.all(api, path(topic, partition) + "/records?", LogRecord::of);
+  public List<TopicRecord> records(String topic, int partition) {
+    return TopicRecord.all(api, path(topic, partition) + "/records?");
   }
 
   /**
@@ -381,19 +381,8 @@ public final class Klamm implements AutoCloseable, Recipes {
    * @param broker the replica's broker
    * @return the records in order
    */
-  public List<LogRecord> records(String topic, int partition, int broker) {
-    return LogRecord.all(api, path(topic, partition) + "/records?broker=" + broker + "&", LogRecord::of);
-  }
-
-  /**
-   * Returns the records in the leader's log, with their timestamps and headers.
-   *
-   * @param topic the topic
-   * @param partition the partition index
-   * @return the records in order
-   */
-  public List<FullRecord> fullRecords(String topic, int partition) {
-    return LogRecord.all(api, path(topic, partition) + "/records?", FullRecord::of);
+  public List<TopicRecord> records(String topic, int partition, int broker) {
+    return TopicRecord.all(api, path(topic, partition) + "/records?broker=" + broker + "&");
   }
 
   /**

@@ -64,18 +64,6 @@ public final class KlammOptions {
   }
 
   /**
-   * An alias of {@link #legacyBehavior}.
-   *
-   * @param rule the rule
-   * @return these options
-   * @hidden
-   */
-  @SuppressWarnings("InvalidBlockTag")
-  public KlammOptions era(String rule) {
-    return legacyBehavior(rule);
-  }
-
-  /**
    * Listens on the ports that the compose file or the server properties specify, instead of free
    * ports.
    *

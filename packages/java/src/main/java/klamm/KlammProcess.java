@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +25,6 @@ final class KlammProcess {
 
   private static final int START_SECONDS = 60;
   private static final int STOP_SECONDS = 5;
-  private static final int HELP_SECONDS = 10;
-  /** The exit code for invalid arguments. */
-  private static final int EXIT_USAGE = 2;
   /** The amount of stderr output that is retained. */
   private static final int MAX_STDERR_CHARS = 1 << 16;
 
@@ -60,25 +56,11 @@ final class KlammProcess {
   }
 
   static KlammProcess start(List<String> arguments, Map<String, String> environment) {
-    String binary = Binary.find(environment).toString();
-    String exploreDirectory = environment.getOrDefault(Explorer.DIRECTORY_VARIABLE, "");
-    if (hasFlag(arguments, "--upstream")) {
-      return start(arguments, exploreDirectory, binary, "proxy");
+    boolean isProxy = hasFlag(arguments, "--upstream");
+    List<String> command = new ArrayList<>(List.of(Binary.find(environment).toString(), isProxy ? "proxy" : "serve"));
+    if (!isProxy && Report.isRecorded(environment)) {
+      command.add(Report.ARGUMENT);
     }
-    if (Report.isRecorded(environment)) {
-      try {
-        return start(arguments, exploreDirectory, binary, "serve", Report.ARGUMENT);
-      } catch (KlammException e) {
-        if (!rejectsReport(binary)) {
-          throw e;
-        }
-      }
-    }
-    return start(arguments, exploreDirectory, binary, "serve");
-  }
-
-  private static KlammProcess start(List<String> arguments, String exploreDirectory, String... verb) {
-    List<String> command = new ArrayList<>(Arrays.asList(verb));
     command.addAll(List.of("--json", "--http=0", "--exit-with-parent"));
     command.addAll(Platform.STOP_ARGUMENTS);
     if (!hasFlag(arguments, "--port") && !arguments.contains(PUBLISHED_PORTS)) {
@@ -86,6 +68,7 @@ final class KlammProcess {
     }
     arguments.stream().filter(argument -> !argument.equals(PUBLISHED_PORTS)).forEach(command::add);
     ProcessBuilder builder = new ProcessBuilder(command);
+    String exploreDirectory = environment.getOrDefault(Explorer.DIRECTORY_VARIABLE, "");
     boolean isExplored = !exploreDirectory.isEmpty();
     if (isExplored) {
       builder.environment().put(Explorer.DIRECTORY_VARIABLE, exploreDirectory);
@@ -94,24 +77,6 @@ final class KlammProcess {
       return new KlammProcess(builder.start(), command.contains(Report.ARGUMENT), isExplored);
     } catch (IOException e) {
       throw new KlammException("START_FAILED", "cannot start " + command.get(0) + ": " + e.getMessage(), e);
-    }
-  }
-
-  /** Returns whether the binary is too old to support {@code --report}. */
-  private static boolean rejectsReport(String binary) {
-    ProcessBuilder builder = new ProcessBuilder(binary, "serve", Report.ARGUMENT, "--help");
-    try {
-      Process help = builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-      try {
-        return help.waitFor(HELP_SECONDS, TimeUnit.SECONDS) && help.exitValue() == EXIT_USAGE;
-      } finally {
-        help.destroyForcibly();
-      }
-    } catch (IOException e) {
-      return false;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
     }
   }
 

@@ -8,13 +8,13 @@ import java.util.Map;
 
 /** A scenario line as structured values, so that strings need no quoting. */
 abstract class Line {
-  private final String word;
+  private final String keyword;
   private final List<Object> args = new ArrayList<>();
   private final Map<String, Object> props = new LinkedHashMap<>();
   private final List<Object> block = new ArrayList<>();
 
-  Line(String word, Object... args) {
-    this.word = word;
+  Line(String keyword, Object... args) {
+    this.keyword = keyword;
     for (Object arg : args) {
       if (arg instanceof Object[] several) {
         this.args.addAll(Arrays.asList(several));
@@ -37,6 +37,6 @@ abstract class Line {
   }
 
   final Map<String, Object> json() {
-    return Map.of("word", word, "args", args, "props", props, "block", block);
+    return Map.of("keyword", keyword, "args", args, "props", props, "block", block);
   }
 }

@@ -191,24 +191,6 @@ public final class On extends RequestQuery {
   }
 
   /**
-   * An alias of `drop-response`.
-   *
-   * @return the fault
-   */
-  public Fault dropAnswer() {
-    return inject("do", "drop-answer");
-  }
-
-  /**
-   * An alias of `hold-response`.
-   *
-   * @return the fault
-   */
-  public Fault holdAnswer() {
-    return inject("do", "hold-answer");
-  }
-
-  /**
    * Return this error for the selected resources, without handling them.
    *
    * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
@@ -259,26 +241,6 @@ public final class On extends RequestQuery {
   }
 
   /**
-   * An alias of {@code delay-response}.
-   *
-   * @param value a duration, such as 30s or 250ms
-   * @return the fault
-   */
-  public Fault delayAnswer(String value) {
-    return inject("delay-answer", value);
-  }
-
-  /**
-   * An alias of {@code delay-response}.
-   *
-   * @param value a duration, such as 30s or 250ms
-   * @return the fault
-   */
-  public Fault delayAnswer(Duration value) {
-    return inject("delay-answer", Values.time(value));
-  }
-
-  /**
    * Deliver only this many bytes of the response, then close the connection.
    *
    * @param value a non-negative integer
@@ -289,16 +251,6 @@ public final class On extends RequestQuery {
   }
 
   /**
-   * An alias of {@code truncate-response}.
-   *
-   * @param value a non-negative integer
-   * @return the fault
-   */
-  public Fault truncate(long value) {
-    return inject("truncate", value);
-  }
-
-  /**
    * Flip the byte at this position in the response.
    *
    * @param value a non-negative integer
@@ -306,16 +258,6 @@ public final class On extends RequestQuery {
    */
   public Fault corruptResponse(long value) {
     return inject("corrupt-response", value);
-  }
-
-  /**
-   * An alias of {@code corrupt-response}.
-   *
-   * @param value a non-negative integer
-   * @return the fault
-   */
-  public Fault corrupt(long value) {
-    return inject("corrupt", value);
   }
 
   /**

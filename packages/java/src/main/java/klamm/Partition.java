@@ -46,8 +46,8 @@ public record Partition(
       return new Log(
           log.get("broker").id(),
           log.get("leader_epoch").id(),
-          log.get("log_start").number(),
-          log.get("log_end").number(),
+          log.get("log_start_offset").number(),
+          log.get("log_end_offset").number(),
           log.get("high_watermark").number(),
           log.get("last_stable_offset").number());
     }
@@ -64,7 +64,7 @@ public record Partition(
         partition.get("isr").ids(),
         partition.get("elr").ids(),
         partition.get("high_watermark").number(),
-        partition.get("log_end").number(),
+        partition.get("log_end_offset").number(),
         partition.get("logs").list().stream().map(Log::of).toList());
   }
 }

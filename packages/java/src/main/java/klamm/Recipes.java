@@ -86,7 +86,7 @@ public interface Recipes {
    * @param group the group
    * @param records the records
    */
-  default void redeliver(String group, int records) {
+  default void redeliver(String group, long records) {
     inject(Steps.redeliver(group).records(records));
   }
 
@@ -226,7 +226,7 @@ public interface Recipes {
    * @param partition the partition
    * @param offset the offset
    */
-  default void skipOffsets(String topic, int partition, int offset) {
+  default void skipOffsets(String topic, int partition, long offset) {
     inject(Steps.skipOffsets(topic + "-" + partition, offset));
   }
 
@@ -303,7 +303,7 @@ public interface Recipes {
    * @param version the version
    * @return the fault
    */
-  default Fault limitApiVersion(int broker, String api, int version) {
+  default Fault limitApiVersion(int broker, String api, long version) {
     return inject(Steps.limitApiVersion(broker, api, version)).get(0);
   }
 

@@ -56,7 +56,7 @@ final class Report {
     try {
       Map<String, Object> about = new HashMap<>(Map.of("name", test, "command", rerunCommand(test)));
       if (failure != null) {
-        about.put("said", sanitize(failure.toString()));
+        about.put("message", sanitize(failure.toString()));
       }
       byte[] page;
       try {

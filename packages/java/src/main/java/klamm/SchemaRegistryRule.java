@@ -52,7 +52,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param n a non-negative integer
    * @return this builder
    */
-  public SchemaRegistryRule nth(int n) {
+  public SchemaRegistryRule nth(long n) {
     put("nth", n);
     return this;
   }
@@ -63,7 +63,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param count a non-negative integer
    * @return this builder
    */
-  public SchemaRegistryRule skip(int count) {
+  public SchemaRegistryRule skip(long count) {
     put("skip", count);
     return this;
   }
@@ -74,7 +74,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param count a non-negative integer
    * @return this builder
    */
-  public SchemaRegistryRule first(int count) {
+  public SchemaRegistryRule first(long count) {
     put("first", count);
     return this;
   }
@@ -114,7 +114,7 @@ public final class SchemaRegistryRule extends RequestFault {
    * @param status a non-negative integer
    * @return the fault
    */
-  public Fault status(int status) {
+  public Fault status(long status) {
     return inject("status", status);
   }
 

@@ -489,16 +489,6 @@ public final class Steps {
   }
 
   /**
-   * An alias of {@code for-versions}.
-   *
-   * @param release a Kafka version in quotes, such as "3.6"
-   * @return the line
-   */
-  public static Profile profile(String... release) {
-    return new Profile((Object) release);
-  }
-
-  /**
    * Checks that all expectations in the block pass now.
    *
    * @param block the nested lines
@@ -682,16 +672,6 @@ public final class Steps {
    */
   public static Step killConsumer(String consumer) {
     return new Step("kill-consumer", consumer);
-  }
-
-  /**
-   * An alias of {@code kill-consumer}.
-   *
-   * @param consumer a name
-   * @return the line
-   */
-  public static Step end(String consumer) {
-    return new Step("end", consumer);
   }
 
   /**
@@ -1172,16 +1152,6 @@ public final class Steps {
   }
 
   /**
-   * An alias of {@code clock-jump}.
-   *
-   * @param node a node id
-   * @return the line
-   */
-  public static Jump jump(int node) {
-    return new Jump(node);
-  }
-
-  /**
    * Makes a node's clocks run fast or slow until the fault is healed.
    *
    * @param node a node id
@@ -1280,28 +1250,6 @@ public final class Steps {
    */
   public static ResetConnections resetConnections(String from, String to) {
     return new ResetConnections(Values.node(from), Values.node(to));
-  }
-
-  /**
-   * An alias of {@code reset-connections}.
-   *
-   * @param from a node id, clients or anyone
-   * @param to a node id, clients or anyone
-   * @return the line
-   */
-  public static Reset reset(int from, int to) {
-    return new Reset(from, to);
-  }
-
-  /**
-   * An alias of {@code reset-connections}.
-   *
-   * @param from a node id, clients or anyone
-   * @param to a node id, clients or anyone
-   * @return the line
-   */
-  public static Reset reset(String from, String to) {
-    return new Reset(Values.node(from), Values.node(to));
   }
 
   /**
@@ -3528,24 +3476,6 @@ public final class Steps {
     }
   }
 
-  /** A {@code profile} line, with methods to set its options. */
-  public static final class Profile extends Step {
-    private Profile(Object... args) {
-      super("profile", args);
-    }
-
-    /**
-     * Adds nested lines.
-     *
-     * @param lines the lines
-     * @return this line
-     */
-    public Profile block(Step... lines) {
-      hold(lines);
-      return this;
-    }
-  }
-
   /** A {@code expect-eventually} line, with methods to set its options. */
   public static final class ExpectEventually extends Step {
     private ExpectEventually(Object... args) {
@@ -4660,17 +4590,6 @@ public final class Steps {
     }
 
     /**
-     * An alias of {@code survives}.
-     *
-     * @param value a string
-     * @return this line
-     */
-    public PowerLoss keeps(String value) {
-      put("keeps", value);
-      return this;
-    }
-
-    /**
      * Leave connections open and unresponsive until the node starts, so that clients and other nodes time out
      * (default: false).
      *
@@ -4867,35 +4786,6 @@ public final class Steps {
      * @return this line
      */
     public ClockJump by(Duration value) {
-      put("by", Values.time(value));
-      return this;
-    }
-  }
-
-  /** A {@code jump} line, with methods to set its options. */
-  public static final class Jump extends Step {
-    private Jump(Object... args) {
-      super("jump", args);
-    }
-
-    /**
-     * The size of the jump.
-     *
-     * @param value a duration, such as 30s or 250ms
-     * @return this line
-     */
-    public Jump by(String value) {
-      put("by", value);
-      return this;
-    }
-
-    /**
-     * The size of the jump.
-     *
-     * @param value a duration, such as 30s or 250ms
-     * @return this line
-     */
-    public Jump by(Duration value) {
       put("by", Values.time(value));
       return this;
     }
@@ -5207,24 +5097,6 @@ public final class Steps {
     }
   }
 
-  /** A {@code reset} line, with methods to set its options. */
-  public static final class Reset extends Step {
-    private Reset(Object... args) {
-      super("reset", args);
-    }
-
-    /**
-     * Do not fail the scenario if the fault never fires (default: false).
-     *
-     * @param value true or false
-     * @return this line
-     */
-    public Reset mayNotFire(boolean value) {
-      put("may-not-fire", value);
-      return this;
-    }
-  }
-
   /** A {@code hold-fetches} line, with methods to set its options. */
   public static final class HoldFetches extends Step {
     private HoldFetches(Object... args) {
@@ -5383,17 +5255,6 @@ public final class Steps {
     }
 
     /**
-     * An alias of {@code error}.
-     *
-     * @param value a Kafka error name, such as NOT_LEADER_OR_FOLLOWER
-     * @return this line
-     */
-    public Fault answer(String value) {
-      put("answer", value);
-      return this;
-    }
-
-    /**
      * Delay the request by this duration.
      *
      * @param value a duration, such as 30s or 250ms
@@ -5438,28 +5299,6 @@ public final class Steps {
     }
 
     /**
-     * An alias of {@code delay-response}.
-     *
-     * @param value a duration, such as 30s or 250ms
-     * @return this line
-     */
-    public Fault delayAnswer(String value) {
-      put("delay-answer", value);
-      return this;
-    }
-
-    /**
-     * An alias of {@code delay-response}.
-     *
-     * @param value a duration, such as 30s or 250ms
-     * @return this line
-     */
-    public Fault delayAnswer(Duration value) {
-      put("delay-answer", Values.time(value));
-      return this;
-    }
-
-    /**
      * Deliver only this many bytes of the response, then close the connection.
      *
      * @param value a non-negative integer
@@ -5471,17 +5310,6 @@ public final class Steps {
     }
 
     /**
-     * An alias of {@code truncate-response}.
-     *
-     * @param value a non-negative integer
-     * @return this line
-     */
-    public Fault truncate(long value) {
-      put("truncate", value);
-      return this;
-    }
-
-    /**
      * Flip the byte at this position in the response.
      *
      * @param value a non-negative integer
@@ -5489,17 +5317,6 @@ public final class Steps {
      */
     public Fault corruptResponse(long value) {
       put("corrupt-response", value);
-      return this;
-    }
-
-    /**
-     * An alias of {@code corrupt-response}.
-     *
-     * @param value a non-negative integer
-     * @return this line
-     */
-    public Fault corrupt(long value) {
-      put("corrupt", value);
       return this;
     }
 

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
-import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
@@ -99,8 +98,7 @@ class ProcessTest {
 
   @Test
   void legacyBehaviorReachesBinary() {
-    List<Consumer<KlammOptions>> all = List.of(it -> it.legacyBehavior("els=on"), it -> it.era("els=on"));
-    all.forEach(options -> assertFailsWith("unknown legacy behavior \"els\"", () -> Klamm.start(options)));
+    assertFailsWith("unknown legacy behavior \"els\"", () -> Klamm.start(it -> it.legacyBehavior("els=on")));
   }
 
   private static Klamm startWithTimeout(String seconds) {

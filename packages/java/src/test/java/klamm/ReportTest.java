@@ -1,7 +1,6 @@
 package klamm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -38,7 +37,7 @@ class ReportTest {
 
     @Test
     void forget(Klamm klamm) {
-      klamm.on("Produce").dropAnswer();
+      klamm.on("Produce").dropResponse();
     }
 
     @ParameterizedTest
@@ -132,19 +131,6 @@ class ReportTest {
     } finally {
       process.stop();
     }
-  }
-
-  @Test
-  void olderBinaryStartsWithoutReports() throws IOException {
-    String rejection = "echo \"error: unexpected argument '--report' found\" >&2; exit 2";
-    String now = "exec \"" + Binary.find(System.getenv()) + "\" \"$@\"\n";
-    String script = "#!/bin/sh\ncase \"$*\" in *--report*) " + rejection + ";; esac\n" + now;
-    Path older = Files.writeString(home.resolve("klamm"), script);
-    assertTrue(older.toFile().setExecutable(true));
-    KlammProcess process =
-        KlammProcess.start(List.of("--brokers=1"), Map.of("KLAMM_REPORT", "1", "KLAMM", older.toString()));
-    process.stop();
-    assertFalse(process.reports());
   }
 
   @ParameterizedTest

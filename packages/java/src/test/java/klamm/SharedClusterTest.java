@@ -157,9 +157,11 @@ class SharedClusterTest {
       order.headers().add("trace", binary);
       producer.send(order).get();
     }
-    FullRecord stored = klamm.fullRecords("orders", 0).get(0);
-    assertEquals(new LogRecord(0, 0, "key", "a book", null, null, false), stored.record());
-    assertEquals(1234, stored.timestamp());
+    TopicRecord stored = klamm.records("orders", 0).get(0);
+    assertEquals(List.of(stored), klamm.records("orders", 0, 1));
+    assertEquals(List.of(stored), klamm.waitForRecords("orders", 1));
+    assertEquals(
+        new TopicRecord(0, 0, 0, "key", "a book", null, null, stored.headers(), 1234, "CreateTime", false), stored);
     assertEquals("trace", stored.headers().get(0).key());
     assertArrayEquals(binary, stored.headers().get(0).valueBytes());
 

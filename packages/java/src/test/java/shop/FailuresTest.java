@@ -175,12 +175,12 @@ class FailuresTest {
   static class Unfired {
     @KlammTest(brokers = 1)
     void forgotten(Klamm klamm) {
-      klamm.on("Produce").dropAnswer();
+      klamm.on("Produce").dropResponse();
     }
 
     @KlammTest(brokers = 1)
     void allowed(Klamm klamm) {
-      klamm.on("Produce").mayNotFire().dropAnswer();
+      klamm.on("Produce").mayNotFire().dropResponse();
     }
   }
 

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import klamm.Klamm;
 import klamm.KlammTest;
-import klamm.LogRecord;
+import klamm.TopicRecord;
 
 /** A test that must fail: {@code tests/it/packages/reports.rs} opens its report. */
 class LostOrder {
@@ -15,7 +15,7 @@ class LostOrder {
     try (Shop shop = new Shop(klamm.bootstrapServers())) {
       shop.order("tea");
       klamm.clock().advance(Duration.ofMillis(1));
-      assertEquals(List.of("tea", "<b>cake</b>"), klamm.records("orders", 0).stream().map(LogRecord::value).toList());
+      assertEquals(List.of("tea", "<b>cake</b>"), klamm.records("orders", 0).stream().map(TopicRecord::value).toList());
     }
   }
 }

@@ -19,10 +19,10 @@ import klamm.Group;
 import klamm.Kept;
 import klamm.Klamm;
 import klamm.KlammTest;
-import klamm.LogRecord;
 import klamm.Placed;
 import klamm.Steps;
 import klamm.Topic;
+import klamm.TopicRecord;
 import klamm.Trace;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -48,7 +48,7 @@ class OrdersTest {
       billing.commitSync();
       assertEquals(2, klamm.group("billing").committed("orders", 0));
       assertEquals(2, klamm.partition("orders", 0).highWatermark());
-      assertEquals(List.of("tea", "cake"), klamm.records("orders", 0).stream().map(LogRecord::value).toList());
+      assertEquals(List.of("tea", "cake"), klamm.records("orders", 0).stream().map(TopicRecord::value).toList());
     }
   }
 
@@ -103,7 +103,7 @@ class OrdersTest {
         Steps.produce("p", "a \"quoted\" tea", "2").to("orders-0").offset(0),
         Steps.cut("clients", "1").as("cable").mayNotFire(true),
         Steps.heal("cable"),
-        Steps.powerLoss(2).block(Kept.keeps("orders-0").below(0)),
+        Steps.powerLoss(2).block(Kept.survives("orders-0").below(0)),
         Steps.createTopic("late", Placed.partition(0).replicas(3, 1)).config("min.insync.replicas", 2),
         Steps.at(Duration.ofMinutes(10), Steps.start(2)));
     klamm.expect(Expected.partition("late-0").leader(3).isr(3, 1), Expected.topic("late").partitions(1));

@@ -16,7 +16,7 @@ import java.util.concurrent.ExecutionException;
 import klamm.Fault;
 import klamm.Klamm;
 import klamm.KlammTest;
-import klamm.LogRecord;
+import klamm.TopicRecord;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -149,6 +149,6 @@ class RecipesTest {
   }
 
   private static List<String> values(Klamm klamm) {
-    return klamm.records("orders", 0).stream().map(LogRecord::value).toList();
+    return klamm.records("orders", 0).stream().map(TopicRecord::value).toList();
   }
 }

@@ -3,7 +3,7 @@ package klamm.testcontainers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
-import klamm.LogRecord;
+import klamm.TopicRecord;
 import klamm.testcontainers.kafka.ConfluentKafkaContainer;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -31,7 +31,7 @@ class ServiceConnectionTest {
   @Test
   void templateSendsToTheContainer(@Autowired KafkaTemplate<String, String> template) throws Exception {
     template.send("orders", "a book").get();
-    assertEquals(List.of("a book"), KAFKA.getKlamm().records("orders", 0).stream().map(LogRecord::value).toList());
+    assertEquals(List.of("a book"), KAFKA.getKlamm().records("orders", 0).stream().map(TopicRecord::value).toList());
     assertEquals("3.8", KAFKA.getKlamm().snapshot().kafkaVersion());
   }
 }

@@ -42,47 +42,10 @@ pub struct Keyword {
     pub example: &'static str,
 }
 
-/// The properties that were renamed, as `(keyword, old name, name)`. The old names are still
-/// accepted, but are not documented.
-const RENAMED_PROPS: [(&str, &str, &str); 5] = [
-    ("power-loss", "keeps", "survives"),
-    ("fault", "answer", "error"),
-    ("fault", "delay-answer", "delay-response"),
-    ("fault", "truncate", "truncate-response"),
-    ("fault", "corrupt", "corrupt-response"),
-];
-
-/// The keywords that were renamed, as `(old name, name)`. The parser replaces the old names.
-const RENAMED_KEYWORDS: [(&str, &str); 6] = [
-    ("end", "kill-consumer"),
-    ("era", "legacy-behavior"),
-    ("jump", "clock-jump"),
-    ("keeps", "survives"),
-    ("profile", "for-versions"),
-    ("reset", "reset-connections"),
-];
-
-/// Returns the current name of a keyword that may have been renamed.
-pub(crate) fn current_name(name: &str) -> &str {
-    RENAMED_KEYWORDS.iter().find(|(old, _)| *old == name).map_or(name, |(_, current)| current)
-}
-
 impl Keyword {
-    /// Returns the old name of a keyword that was renamed. The old name is still accepted.
-    pub fn old_name(&self) -> Option<&'static str> {
-        RENAMED_KEYWORDS.iter().find(|(_, name)| *name == self.name).map(|(old, _)| *old)
-    }
-
-    /// Returns the old name of a property that was renamed. The old name is still accepted.
-    pub fn old_name_of(&self, prop: &Prop) -> Option<&'static str> {
-        let renamed =
-            RENAMED_PROPS.iter().find(|(keyword, _, name)| *keyword == self.name && *name == prop.name);
-        renamed.map(|(_, old, _)| *old)
-    }
-
-    /// Looks up a property by its name or its old name.
+    /// Looks up a property.
     pub fn prop(&self, name: &str) -> Option<&'static Prop> {
-        self.props.iter().find(|prop| prop.name == name || self.old_name_of(prop) == Some(name))
+        self.props.iter().find(|prop| prop.name == name)
     }
 
     /// Returns `true` if the keyword can be sent to a running cluster. This excludes those that
@@ -246,7 +209,7 @@ pub fn keywords() -> impl Iterator<Item = &'static Keyword> {
 
 /// Looks up a keyword that is allowed in a scope.
 pub fn keyword(scope: Scope, name: &str) -> Option<&'static Keyword> {
-    keywords().find(|keyword| keyword.name == current_name(name) && is_allowed_in(keyword.scope, scope))
+    keywords().find(|keyword| keyword.name == name && is_allowed_in(keyword.scope, scope))
 }
 
 /// Returns `true` if a keyword of the first scope may appear in the second. The top level of a file

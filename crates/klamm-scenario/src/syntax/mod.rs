@@ -2,6 +2,7 @@
 
 pub mod grammar;
 mod hints;
+mod old_names;
 mod old_reductions;
 pub(crate) mod render;
 pub(crate) mod secrets;
@@ -43,9 +44,10 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
         .map_err(|errors| to_errors(hints::explain(&secrets::redact(text), errors)))?;
     let reader = Reader { text };
     let mut diagnostics = Vec::new();
-    let lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut diagnostics)).collect();
-    let mut lines = convert_durations(lines);
+    let mut lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut diagnostics)).collect();
+    old_names::upgrade(&mut lines);
     old_reductions::upgrade(text, &mut lines);
+    let lines = convert_durations(lines);
     validate::check(&lines, &mut diagnostics);
     if diagnostics.is_empty() { Ok(Scenario { lines }) } else { Err(to_errors(diagnostics)) }
 }
@@ -69,7 +71,7 @@ impl Reader<'_> {
             note.args.push(Spanned { value: Value::Text(node.name().value().to_owned()), span: at });
             note
         } else {
-            Line::new(grammar::current_name(node.name().value()))
+            Line::new(node.name().value())
         };
         line.span = at;
         if let Some(ty) = node.ty() {

@@ -47,8 +47,7 @@ impl Planner<'_> {
         let messages = match line.prop_text("messages").as_deref() {
             None | Some("all") => MessageFilter::All,
             Some("requests") => MessageFilter::Requests,
-            // `answers` is the old name.
-            Some("responses" | "answers") => MessageFilter::Responses,
+            Some("responses") => MessageFilter::Responses,
             Some(other) => {
                 let span = line.get("messages")?.span;
                 let diagnostic =

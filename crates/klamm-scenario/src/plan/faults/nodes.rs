@@ -108,16 +108,14 @@ impl Planner<'_> {
             };
             all.extend(nodes.iter().map(|node| disk(*node, DiskScope::Partition(partition.clone()), keep)));
         }
-        // `keeps` is the old name.
-        let name = if line.get("survives").is_some() { "survives" } else { "keeps" };
-        let survives = match line.prop_text(name).as_deref() {
+        let survives = match line.prop_text("survives").as_deref() {
             None => None,
             Some("nothing") => Some(PowerLossPolicy::Nothing),
             Some("everything") => Some(PowerLossPolicy::Everything),
             Some(other) => {
-                let span = line.get(name)?.span;
+                let span = line.get("survives")?.span;
                 let diagnostic =
-                    ScenarioError::new(format!("invalid value `{other}` for `{name}`"), span, "unknown");
+                    ScenarioError::new(format!("invalid value `{other}` for `survives`"), span, "unknown");
                 self.diagnostics.push(
                     diagnostic
                         .help("use `nothing` or `everything`, or a block that lists the surviving records"),

@@ -140,9 +140,9 @@ impl Planner<'_> {
         if let Some(what) = line.prop_text("do") {
             actions.push(match what.as_str() {
                 "drop" => RequestAction::Drop,
-                "drop-response" | "drop-answer" => RequestAction::DropResponse,
+                "drop-response" => RequestAction::DropResponse,
                 "hold" => RequestAction::Hold,
-                "hold-response" | "hold-answer" => RequestAction::HoldResponse,
+                "hold-response" => RequestAction::HoldResponse,
                 "close-before" => RequestAction::CloseBefore,
                 "close-after" => RequestAction::CloseAfter,
                 _ => {
@@ -159,15 +159,11 @@ impl Planner<'_> {
             });
         }
         actions.extend(line.prop_time("delay").map(RequestAction::Delay));
-        // The second name in each list is the old one.
-        let errors = ["error", "answer", "error-after"].into_iter().filter_map(|name| line.prop_text(name));
+        let errors = ["error", "error-after"].into_iter().filter_map(|name| line.prop_text(name));
         actions.extend(errors.filter_map(|error| ErrorCode::from_name(&error)).map(RequestAction::Error));
-        let delays = ["delay-response", "delay-answer"].into_iter().filter_map(|name| line.prop_time(name));
-        actions.extend(delays.map(RequestAction::DelayAnswer));
-        let lengths = ["truncate-response", "truncate"].into_iter().filter_map(count);
-        actions.extend(lengths.map(|bytes| RequestAction::Truncate { bytes }));
-        let positions = ["corrupt-response", "corrupt"].into_iter().filter_map(count);
-        actions.extend(positions.map(|byte| RequestAction::Corrupt { byte, mask: 0 }));
+        actions.extend(line.prop_time("delay-response").map(RequestAction::DelayAnswer));
+        actions.extend(count("truncate-response").map(|bytes| RequestAction::Truncate { bytes }));
+        actions.extend(count("corrupt-response").map(|byte| RequestAction::Corrupt { byte, mask: 0 }));
         actions.extend(line.prop_time("throttle").map(RequestAction::Throttle));
         if let [action] = actions[..] {
             return Some(action);

@@ -26,14 +26,6 @@ impl Name {
         self.text == text || (self.text.contains(PLACEHOLDER) && self.text == normalize(text))
     }
 
-    /// Returns the name as release 0.1 wrote it, unless that would also denote one of `others`.
-    #[must_use]
-    pub fn as_released<'a>(&self, mut others: impl Iterator<Item = &'a Self>) -> Self {
-        let released = Self::new(&normalize(&self.text));
-        let is_ambiguous = others.any(|other| other.text != self.text && released.denotes(&other.text));
-        if is_ambiguous { self.clone() } else { released }
-    }
-
     /// Returns whether a name of another run has the same text or the same order.
     pub fn resembles(&self, other: &Self) -> bool {
         self.denotes(&other.text) || (self.order.is_some() && self.order == other.order)
@@ -146,13 +138,6 @@ mod tests {
             assert_eq!(normalize(name), expected);
             assert_eq!(normalize(expected), expected);
         }
-    }
-
-    #[test]
-    fn released_name_is_used_unless_it_is_ambiguous() {
-        let names = ["orders-2024/1", "orders-2025/2", "shop-4711/3"].map(|it| Name::parse(it).unwrap());
-        let released = names.each_ref().map(|name| name.as_released(names.iter()).to_string());
-        assert_eq!(released, ["orders-2024/1", "orders-2025/2", "shop-ID"]);
     }
 
     #[test]

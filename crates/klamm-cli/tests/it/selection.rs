@@ -49,9 +49,9 @@ fn ignored_clients_have_no_replay_tokens() {
         ],
         "",
     );
-    assert!(cluster.http("localhost", "GET /v1/exploration", "").contains(":tester:"));
+    assert!(cluster.http("localhost", "GET /v1/exploration", "").contains(":tester/"));
     let tokens = cluster.http("localhost", "GET /v1/exploration?ignore_clients=test*", "");
-    assert!(tokens.contains(":shop:") && !tokens.contains(":tester:"), "{tokens}");
+    assert!(tokens.contains(":shop/") && !tokens.contains(":tester/"), "{tokens}");
 }
 
 #[cfg(unix)]

@@ -61,16 +61,10 @@ fn exploration(hosted: &HostedCluster, query: ExplorationQuery) -> Result<Explor
         let message = "the cluster has not been explored since its start or reset; use POST /v1/exploration";
         ApiError::conflict("IMPOSSIBLE", message)
     })?;
-    let token = |mut step: Step| {
-        for (kind, name) in step.point.names_mut().into_iter().enumerate() {
-            *name = name.as_released(journal.sightings.iter().map(|seen| seen.point.names()[kind]));
-        }
-        step.to_string()
-    };
     Ok(Exploration {
         fired: journal.describe_faults(),
         pending: pending.0.iter().map(Step::to_string).collect(),
-        tokens: selection.steps(journal.since_fault()).into_iter().map(token).collect(),
+        tokens: selection.steps(journal.since_fault()).iter().map(Step::to_string).collect(),
     })
 }
 

@@ -45,25 +45,6 @@ test("an invalid step opens the first one, and an invalid action is marked", () 
   }
 });
 
-test("the step in a link of an earlier release is not a step of the scene", () => {
-  assert.equal(parseRoute("#chapter=isr&scene=3&lesson=a.kdl&step=10").position.step, 0);
-});
-
-test("links of earlier releases count the text before each scene", () => {
-  assert.deepEqual(
-    [1, 2, 3, 4].map((scene) => parseRoute(`#chapter=acks&scene=${scene}`).part),
-    [0, 1, 1, 2],
-  );
-});
-
-test("links to the former chapter on time lead to the scenes that replace it", () => {
-  const same = (earlier, current) => assert.deepEqual(parseRoute(earlier), parseRoute(current));
-  same("#chapter=time&step=3", "#chapter=isr&part=5&step=3");
-  same("#chapter=time&part=2&step=2", "#chapter=isr&part=6&step=2");
-  same("#chapter=time&scene=3", "#chapter=isr&part=6");
-  same("#chapter=time&part=3&actions=1-2", "#chapter=log&part=2");
-});
-
 test("the summary has its own page", () => {
   assert.deepEqual(parseRoute("#chapter=summary"), { page: "summary" });
 });

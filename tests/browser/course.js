@@ -26,7 +26,7 @@ await browse(chromium, SERVED, async open => {
   await shows_the_scenario_on_request(page);
   await gives_feedback_on_a_task(page);
   await takes_the_course(page);
-  await opens_earlier_links(page);
+  await opens_links(page);
   await link_returns_to_the_step(page);
   await link_returns_to_the_actions(page);
   await phone_shows_every_question_and_action(page);
@@ -259,15 +259,15 @@ async function link_returns_to_the_actions(page) {
   await feedback("Its action 1 does not exist in this task.");
 }
 
-async function opens_earlier_links(page) {
-  await go(page, "#chapter=isr&scene=3&lesson=scenarios/network/NET-02-leader-cut-off-from-its-followers.kdl");
+async function opens_links(page) {
+  await go(page, "#chapter=isr&part=2");
   await story(page).getByRole("heading", { name: "How small can the ISR get?" }).waitFor();
   await page.getByRole("button", { name: "Reference notes" }).click();
   await assertQuality(page, "reference notes");
-  await go(page, "#chapter=time&part=2&step=2");
+  await go(page, "#chapter=isr&part=6&step=2");
   await story(page).getByRole("heading", { name: "A long silence" }).waitFor();
   await reaches_step(page, 2);
-  await go(page, "#chapter=time&part=3&actions=1");
+  await go(page, "#chapter=log&part=2");
   await story(page).getByRole("heading", { name: "Old records expire" }).waitFor();
   await go(page, "#chapter=<b>unknown</b>");
   await page.getByText("The course has no chapter named “<b>unknown</b>”.").waitFor();

@@ -28,8 +28,8 @@ try {
     responses.push(await page.evaluate(request => window.ask(request), JSON.stringify({ op: "run", name, text })));
   }
   // The CLI reports the runs of all files in one document.
-  const runs = responses.map(response => response.match(/^\{"held":true,"passed":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `run failed: ${response}`);
-  const actual = `{"held":true,"passed":true,"runs":[${runs.join(",")}]}`;
+  const runs = responses.map(response => response.match(/^\{"passed":true,"runs":\[(.*)\]\}$/s)?.[1] ?? `run failed: ${response}`);
+  const actual = `{"passed":true,"runs":[${runs.join(",")}]}`;
   if (actual !== expected) {
     let at = 0;
     while (actual[at] === expected[at]) at += 1;

@@ -98,7 +98,7 @@ impl Api {
     pub(crate) fn run_steps(&self, text: &str) -> Value {
         let response = self.steps(text);
         let body = response.json();
-        assert!(response.status == 200 && body["held"] == true, "{text}: {body:#}");
+        assert!(response.status == 200 && body["passed"] == true, "{text}: {body:#}");
         body
     }
 }

@@ -12,7 +12,7 @@ use klamm_tests::{TIMEOUT, wait_until};
 fn klamm(serve: &Serve, command: &[&str], input: &str) -> String {
     let (name, rest) = command.split_first().unwrap();
     let mut child = Command::new(binary().unwrap())
-        .args([name, "--bootstrap", serve.bootstrap()])
+        .args([name, "--bootstrap-server", serve.bootstrap()])
         .args(rest)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

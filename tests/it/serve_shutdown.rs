@@ -120,8 +120,10 @@ fn ipv6_bootstrap_address_works() {
     }
     let serve = Serve::start(&["--host", "::1", "--brokers", "1", "--topic", "orders:1"]).unwrap();
     assert!(serve.bootstrap().starts_with("[::1]:"), "{}", serve.bootstrap());
-    let listed =
-        Command::new(binary().unwrap()).args(["topics", "--bootstrap", serve.bootstrap()]).output().unwrap();
+    let listed = Command::new(binary().unwrap())
+        .args(["topics", "--bootstrap-server", serve.bootstrap()])
+        .output()
+        .unwrap();
     assert!(listed.status.success(), "{}", String::from_utf8_lossy(&listed.stderr));
     assert!(String::from_utf8_lossy(&listed.stdout).contains("orders"));
 }

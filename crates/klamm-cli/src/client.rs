@@ -18,7 +18,7 @@ pub(crate) struct Bootstrap {
     ///
     /// The default applies if neither bootstrap.servers in --command-config nor
     /// KLAMM_BOOTSTRAP_SERVERS is set.
-    #[arg(long = "bootstrap-server", alias = "bootstrap", global = true, value_name = "HOST:PORT")]
+    #[arg(long = "bootstrap-server", global = true, value_name = "HOST:PORT")]
     bootstrap: Option<String>,
     /// Client properties file, as used by Kafka's tools
     ///

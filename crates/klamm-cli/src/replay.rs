@@ -21,7 +21,7 @@ pub(crate) struct Arguments {
     /// Recording file, or a failed test's HTML report
     file: PathBuf,
     /// Replay the complete entries of a truncated recording, such as one from a killed process
-    #[arg(long, alias = "cut-short")]
+    #[arg(long)]
     allow_truncated: bool,
 }
 

@@ -109,14 +109,14 @@ struct Run {
     live: bool,
     /// Run against an existing cluster in real time; scenarios that need more than client requests
     /// are rejected
-    #[arg(long = "bootstrap-server", alias = "bootstrap", value_name = "HOST:PORT", conflicts_with = "live")]
+    #[arg(long = "bootstrap-server", value_name = "HOST:PORT", conflicts_with = "live")]
     bootstrap: Option<String>,
     /// Client properties file for the existing cluster, as used by Kafka's tools
     #[arg(long, value_name = "FILE", requires = "bootstrap", conflicts_with = "control")]
     command_config: Option<PathBuf>,
     /// Scenario port of the klamm process that runs the cluster (`klamm serve --scenario-port`).
     /// All steps are then available, and each file resets the cluster
-    #[arg(long = "scenario-server", alias = "control", value_name = "HOST:PORT", requires = "bootstrap")]
+    #[arg(long = "scenario-server", value_name = "HOST:PORT", requires = "bootstrap")]
     control: Option<String>,
     /// Print only the failures and the summary of losses, stalls and leaders
     #[arg(long, conflicts_with_all = ["trace", "json"])]

@@ -22,7 +22,6 @@ pub fn report(observed: &Observed, findings: &[Finding], score: &Score) -> Value
         "lost": lost,
         "findings": findings.iter().map(finding).collect::<Vec<_>>(),
         "skipped_checks": gaps,
-        "not_looked_at": gaps,
     })
 }
 
@@ -42,7 +41,5 @@ fn finding(finding: &Finding) -> Value {
         "advice": finding.advice,
         "commands": finding.commands,
         "alternative": fallback,
-        // The old name of `alternative`.
-        "otherwise": fallback,
     })
 }

@@ -18,10 +18,6 @@ pub(crate) struct ApiError {
     /// For a fault step that failed, `message` without line numbers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) message_without_lines: Option<String>,
-    /// The old name of `errors`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(with = "Option<Vec<StepError>>")]
-    pub(crate) mistakes: Option<Box<Value>>,
     /// The validation errors of invalid steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<Vec<StepError>>")]
@@ -31,7 +27,6 @@ pub(crate) struct ApiError {
 /// A syntax or validation error in a step, as reported by the scenario language.
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "only the schema is used")]
-#[schemars(rename = "Mistake")]
 struct StepError {
     /// The name of the input that contains the step.
     file: String,
@@ -55,7 +50,6 @@ impl ApiError {
             error: error.to_owned(),
             message: message.into(),
             message_without_lines: None,
-            mistakes: None,
             errors: None,
         }
     }

@@ -88,7 +88,6 @@ fn line_schema(keyword: &Keyword) -> Value {
     }
     let mut fields = json!({
         "keyword": { "const": keyword.name },
-        "word": { "const": keyword.name, "deprecated": true, "description": "The old name of `keyword`." },
         "args": args,
         "props": props,
     });
@@ -102,8 +101,7 @@ fn line_schema(keyword: &Keyword) -> Value {
         "title": keyword.name,
         "description": format!("{}\n\nExample:\n\n    {}", keyword.doc, keyword.example.replace('\n', "\n    ")),
         "properties": fields,
-        "required": if min_items > 0 { vec!["args"] } else { Vec::new() },
-        "oneOf": [{ "required": ["keyword"] }, { "required": ["word"] }],
+        "required": if min_items > 0 { vec!["keyword", "args"] } else { vec!["keyword"] },
         "additionalProperties": false,
     })
 }

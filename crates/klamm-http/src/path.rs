@@ -12,8 +12,6 @@ pub(crate) fn find(
     method: &str,
     path: &str,
 ) -> Result<(usize, Vec<String>), (ApiError, Option<String>)> {
-    // `/v1/rows` is the old name, which is still accepted.
-    let path = if path == "/v1/rows" { "/v1/timeline" } else { path };
     let mut allowed = Vec::new();
     for (index, route) in routes.iter().enumerate() {
         let Some(names) = path_params(route.path, path) else { continue };

@@ -80,7 +80,7 @@ impl Page {
             return Ok(Self::built_in(&engine));
         };
         match fs::read_to_string(&file) {
-            Ok(html) if html.contains(&start_element("null")) => Ok(Self::from_file(html)),
+            Ok(html) if html.contains(&start_element("null")) => Ok(Self(html)),
             Ok(_) => Err(PageError::NotStudio(file)),
             Err(error) => Err(PageError::Unreadable(file, error)),
         }
@@ -88,16 +88,6 @@ impl Page {
 
     fn built_in(engine: &str) -> Self {
         Self(insert_engine(WEB_UI, engine).expect("the web UI has a place for the engine"))
-    }
-
-    /// Uses only the engine of a file from an earlier release, whose program cannot show the
-    /// reports of this one.
-    fn from_file(html: String) -> Self {
-        let element = |id: &str| html.find(&format!(r#"<script type="application/json" id="{id}">"#));
-        match (engine_range(&html), element("lessons"), element("worker")) {
-            (None, Some(start), Some(end)) if start < end => Self::built_in(&html[start..end]),
-            _ => Self(html),
-        }
     }
 
     /// Returns `true` if the HTML was written by klamm.
@@ -235,13 +225,6 @@ mod tests {
         assert_eq!(with.add_engine_to(&page("<p>another</p>").0), None);
         assert_eq!(with.add_engine_to(&start_element("null")), None, "earlier releases have no markers");
         assert_eq!(without.add_engine_to(&without.0), None);
-    }
-
-    #[test]
-    fn file_from_an_earlier_release_provides_only_its_engine() {
-        let engine = r#"<script type="application/json" id="lessons">[]</script><p>engine</p>"#;
-        let html = format!(r#"{engine}<script type="application/json" id="worker">"old"</script>"#);
-        assert!(Page::from_file(html).0 == Page::built_in(engine).0);
     }
 
     #[test]

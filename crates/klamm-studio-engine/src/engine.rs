@@ -39,7 +39,7 @@ impl ErrorResponse {
 impl From<ScenarioErrors> for ErrorResponse {
     fn from(diagnostics: ScenarioErrors) -> Self {
         let errors = error_list(Some(&diagnostics));
-        Self(json!({ "error": diagnostics.to_string(), "mistakes": errors, "errors": errors }))
+        Self(json!({ "error": diagnostics.to_string(), "errors": errors }))
     }
 }
 
@@ -92,7 +92,7 @@ impl Engine {
             }
             Request::Check { name, text } => {
                 let errors = error_list(klamm_scenario::check(&name, &text).err().as_ref());
-                json!({ "mistakes": errors, "errors": errors })
+                json!({ "errors": errors })
             }
             Request::Open(open) => self.open(open)?,
             Request::Play { session, text, messages } => {

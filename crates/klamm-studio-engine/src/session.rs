@@ -92,7 +92,6 @@ impl InteractiveSession {
     pub(crate) fn outcome(&mut self, entries: &[TimelineEntry], messages: bool) -> Value {
         let passed = entries.iter().all(|entry| entry.failures.is_empty());
         let mut outcome = json!({
-            "held": passed,
             "passed": passed,
             "rows": json::entries(entries),
             "state": json::state(&self.session.state()),

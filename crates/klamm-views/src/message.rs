@@ -20,14 +20,10 @@ pub struct Message {
     /// The Kafka API name, such as `Fetch`.
     api: &'static str,
     kind: MessageKind,
-    /// The old name of `kind`, in which a response is `answer`.
-    says: OldMessageKind,
     sent_ms: f64,
     /// The arrival time in milliseconds, or null if the message does not arrive.
     arrives_ms: Option<f64>,
     delivery: Delivery,
-    /// The old name of `delivery`.
-    fate: Delivery,
 }
 
 /// The kind of a message.
@@ -40,20 +36,9 @@ enum MessageKind {
     Failure,
 }
 
-/// The old values of a message's kind.
-#[derive(Debug, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-#[schemars(rename = "MessageSays")]
-enum OldMessageKind {
-    Request,
-    Answer,
-    Failure,
-}
-
 /// The delivery outcome of a message.
 #[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-#[schemars(rename = "MessageFate")]
 enum Delivery {
     Arrives,
     /// The message is held until its fault is healed.
@@ -68,10 +53,10 @@ pub fn messages(flights: &[CapturedMessage], start: Timestamp) -> Vec<Message> {
 
 fn message(flight: &CapturedMessage, start: Timestamp) -> Message {
     let ms = |time: Duration| time.as_secs_f64() * 1e3;
-    let (kind, says) = match flight.says {
-        MessageSummary::Request => (MessageKind::Request, OldMessageKind::Request),
-        MessageSummary::Response => (MessageKind::Response, OldMessageKind::Answer),
-        MessageSummary::Failure => (MessageKind::Failure, OldMessageKind::Failure),
+    let kind = match flight.says {
+        MessageSummary::Request => MessageKind::Request,
+        MessageSummary::Response => MessageKind::Response,
+        MessageSummary::Failure => MessageKind::Failure,
     };
     let delivery = match flight.arrives {
         Ok(_) => Delivery::Arrives,
@@ -84,11 +69,9 @@ fn message(flight: &CapturedMessage, start: Timestamp) -> Message {
         client: flight.client.as_deref().map(str::to_owned),
         api: flight.api,
         kind,
-        says,
         sent_ms: ms(flight.sent.since(start)),
         arrives_ms: flight.arrives.ok().map(|at| ms(at.since(start))),
         delivery,
-        fate: delivery,
     }
 }
 

@@ -35,8 +35,6 @@ pub struct Partition {
     high_watermark: Option<i64>,
     /// The leader's log end offset, or null if there is no leader.
     log_end_offset: Option<i64>,
-    /// The old name of `log_end_offset`.
-    log_end: Option<i64>,
     /// The log of each replica whose broker is running.
     logs: Vec<Log>,
 }
@@ -49,10 +47,6 @@ struct Log {
     leader_epoch: i32,
     log_start_offset: i64,
     log_end_offset: i64,
-    /// The old name of `log_start_offset`.
-    log_start: i64,
-    /// The old name of `log_end_offset`.
-    log_end: i64,
     high_watermark: i64,
     last_stable_offset: i64,
 }
@@ -69,8 +63,6 @@ impl Partition {
             leader_epoch: log.leader_epoch,
             log_start_offset: log.log_start,
             log_end_offset: log.log_end,
-            log_start: log.log_start,
-            log_end: log.log_end,
             high_watermark: log.high_watermark,
             last_stable_offset: log.last_stable_offset,
         };
@@ -85,7 +77,6 @@ impl Partition {
             elr: ids(&status.elr),
             high_watermark: status.high_watermark(),
             log_end_offset: status.log_end(),
-            log_end: status.log_end(),
             logs: status.logs.iter().map(log).collect(),
         }
     }

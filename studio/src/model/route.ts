@@ -26,11 +26,9 @@ export function parseRoute(fragment: string): Route | null {
   const chapter = parts.get("chapter");
   if (chapter === "summary") return { page: "summary" };
   if (chapter) {
-    // In links from earlier releases, `scene` also counts the text before each scene.
-    const linked = parts.has("part") ? Number(parts.get("part")) - 1 : Math.floor(Number(parts.get("scene")) / 2);
+    const linked = Number(parts.get("part")) - 1;
     const part = Number.isSafeInteger(linked) && linked > 0 ? linked : 0;
-    const position = parsePosition(parts);
-    return chapter === "time" ? movedFromTime(part, position) : { page: "chapter", chapter, part, position };
+    return { page: "chapter", chapter, part, position: parsePosition(parts) };
   }
   if (parts.has("course") || chapter === "") return { page: "contents" };
   if (parts.has("scenarios")) return { page: "gallery", query: parts.get("scenarios") ?? "" };
@@ -38,20 +36,11 @@ export function parseRoute(fragment: string): Route | null {
   return ["lesson", "text", "cluster"].some((key) => parts.has(key)) ? { page: "cluster", isFreePlay: false } : null;
 }
 
-/** Returns the current place of a part of the chapter on time, which earlier releases had. */
-function movedFromTime(part: number, position: Position): Route {
-  if (part < 2) return { page: "chapter", chapter: "isr", part: part + 4, position };
-  // Its task was about retention.
-  return { page: "chapter", chapter: "log", part: 1, position: { step: 0, actions: [] } };
-}
-
 function parsePosition(parts: URLSearchParams): Position {
   const index = (number: string) => (/^\d{1,9}$/.test(number) ? Number(number) - 1 : -1);
-  // In links from earlier releases, `step` counts the steps of a scenario.
-  const isEarlierLink = ["scene", "lesson", "text"].some((key) => parts.has(key));
   const actions = parts.get("actions");
   const position: Position = {
-    step: isEarlierLink ? 0 : Math.max(0, index(parts.get("step") ?? "")),
+    step: Math.max(0, index(parts.get("step") ?? "")),
     actions: actions ? actions.split("-").map(index) : [],
   };
   const message = parts.get("message") ?? "";

@@ -60,17 +60,18 @@ export class Facts {
 
   /** Returns the matches of a pattern in the results that the clients have received. */
   responses(pattern) {
-    return this.steps.flatMap(({ told }) => told.map((result) => result.match(pattern))).filter(Boolean);
+    return this.steps.flatMap((step) => step.client_results.map((result) => result.match(pattern))).filter(Boolean);
   }
 
   acknowledged(producer = "shop") {
-    return this.responses(`^${producer} (.+): NONE at offset`).flatMap(([, names]) => names.split(" "));
+    const results = this.responses(`^${producer}: "(.+)" acknowledged at offset`);
+    return results.flatMap(([, names]) => names.split(/", "|" … "/));
   }
 
   /** Returns the records that a consumer without a group has received, such as "abab". */
   consumed(consumer) {
-    const reads = this.responses(`^${consumer} reads .* broker (\\d+): NONE, (\\d+) records, next offset (\\d+)`);
-    return reads.flatMap(([, broker, count, end]) => this.log(Number(broker)).slice(end - count, end)).join("");
+    const reads = this.responses(`^${consumer}: read (\\d+) records? from .* on broker (\\d+), next offset (\\d+)`);
+    return reads.flatMap(([, count, broker, end]) => this.log(Number(broker)).slice(end - count, end)).join("");
   }
 
   /** Returns whether a step has run without an error. */

@@ -22,7 +22,7 @@ async function recoversEveryRecord(facts) {
 /** Returns whether a new `read_committed` consumer stops before a record. */
 async function isBlocked(facts, record) {
   const later = await facts.continued("consumer probe isolation=read_committed; consume probe");
-  const [[, nextOffset]] = later.responses(/^probe reads .* next offset (\d+)/);
+  const [[, nextOffset]] = later.responses(/^probe: .* next offset (\d+)/);
   return Number(nextOffset) <= facts.log(1).indexOf(record);
 }
 
@@ -149,7 +149,7 @@ export const ORACLES = {
       "Broker 2 has copied c, so both brokers have the same record at offset 2.": (facts) =>
         facts.log(1)[2] === "c" && facts.log(2)[2] === "c",
       "Broker 2 rejected d, because it was not the leader.": (facts) =>
-        facts.responses(/^shop d: NOT_LEADER_OR_FOLLOWER/).length > 0 && !facts.has(2, "d"),
+        facts.responses(/^shop: "d" failed with NOT_LEADER_OR_FOLLOWER/).length > 0 && !facts.has(2, "d"),
       "Broker 1 is still the only leader.": (facts) =>
         facts.states.every(({ partitions }) => partitions[0].leader === 1),
       "Broker 1 has no record at offset 2 yet.": (facts) => facts.log(1).length === 2,
@@ -189,14 +189,14 @@ export const ORACLES = {
   groups: {
     depth: 4,
     examples: [["Let bob join and read", "Crash ann", "Let bob join and read"]],
-    goal: (facts) => facts.responses(/^bob reads 2 records: a b$/).length > 0,
+    goal: (facts) => facts.responses(/^bob: read 2 records: a b$/).length > 0,
     hints: {
       "The group has committed offset 2, so bob would start after both records.": (facts) =>
-        facts.ran("commit ann") && facts.responses(/^ann reads 2 records/).length === 1,
+        facts.ran("commit ann") && facts.responses(/^ann: read 2 records/).length === 1,
       "The member ann still owns the partition.": async (facts) =>
         !facts.ran("kill-consumer ann") &&
-        (await facts.continued("produce shop z; poll ann")).responses(/^ann reads .* z$/).length > 0,
-      "The member bob has not received the records yet.": (facts) => facts.responses(/^bob reads [1-9]/).length === 0,
+        (await facts.continued("produce shop z; poll ann")).responses(/^ann: read .* z$/).length > 0,
+      "The member bob has not received the records yet.": (facts) => facts.responses(/^bob: read [1-9]/).length === 0,
     },
   },
   transactions: {
@@ -212,7 +212,7 @@ export const ORACLES = {
       "No open transaction comes before b, so the consumer can read it.": async (facts) =>
         facts.has(1, "b") && !(await isBlocked(facts, "b")),
       "The transaction is committed, so it no longer blocks the consumer.": async (facts) =>
-        facts.responses(/^shop commit: NONE/).length > 0 && !(await isBlocked(facts, "a")),
+        facts.responses(/^shop: commit succeeded/).length > 0 && !(await isBlocked(facts, "a")),
     },
   },
   "share-groups": {

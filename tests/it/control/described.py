@@ -19,7 +19,7 @@ CHECKS = [
 # These operations may block: steps and waits take as long as they specify, a large clock advance is
 # slow, and a followed trace never ends. Disconnecting is valid client behavior.
 TIMEOUT_S = 2
-MAY_WAIT = {"steps", "injectFault", "advanceClock", "trace", "rows", "requests", "waitUntilFired"}
+MAY_WAIT = {"steps", "injectFault", "advanceClock", "trace", "timeline", "requests", "waitUntilFired"}
 MAY_WAIT |= {"waitForRecords", "waitUntilConsuming", "waitUntilCaughtUp"}
 
 
@@ -60,14 +60,14 @@ def check(api, operation, examples):
     served, sent = 0, 0
     requests.post(f"{api}/v1/reset", timeout=60).raise_for_status()
     made = requests.post(f"{api}/v1/steps", data=SETUP, timeout=60).json()
-    assert made["held"], made
+    assert made["passed"], made
     if name == "transactionCoordinator":
         # The first transactional producer creates the coordinators' topic.
         steps = "producer t transactional-id=payments\ntransaction t init"
-        assert requests.post(f"{api}/v1/steps", data=steps, timeout=60).json()["held"]
+        assert requests.post(f"{api}/v1/steps", data=steps, timeout=60).json()["passed"]
     if name in {"waitUntilConsuming", "waitUntilCaughtUp"}:
         steps = "consumer m group=billing reset=earliest\nsubscribe m orders\npoll m at-least=1\ncommit m"
-        assert requests.post(f"{api}/v1/steps", data=steps, timeout=60).json()["held"]
+        assert requests.post(f"{api}/v1/steps", data=steps, timeout=60).json()["passed"]
     if name == "subject":
         registry = requests.get(f"{api}/v1/cluster", timeout=60).json()["schema_registry"]
         schema = {"schema": '"string"'}

@@ -109,8 +109,7 @@ fn invalid_requests_return_descriptive_errors() {
     let long = api.request_raw("POST /v1/steps", "", &vec![b' '; 5 << 20]);
     assert_eq!(long.expect_error(413).1, "the request body exceeds the limit of 4 MiB");
     let steps = api.steps("crush 1").json();
-    assert_eq!(steps["errors"], steps["mistakes"]);
-    assert_eq!((&steps["mistakes"][0]["line"], &steps["mistakes"][0]["column"]), (&json!(1), &json!(1)));
+    assert_eq!((&steps["errors"][0]["line"], &steps["errors"][0]["column"]), (&json!(1), &json!(1)));
     // The cluster still works after the invalid requests.
     api.run_steps("producer p\nproduce p a\nsettle\nexpect { partition orders-0 isr=\"1,2,3\"; }");
 }
@@ -168,7 +167,7 @@ fn steps_fail_while_all_brokers_are_down() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     api.run_steps("crash 1 2 3");
     let output = api.steps("producer p delivery-timeout=1s request-timeout=500ms\nproduce p a").json();
-    assert_eq!(output["held"], false, "{output:#}");
+    assert_eq!(output["passed"], false, "{output:#}");
     assert_eq!(
         api.request("POST /v1/nodes/9/crash", &Value::Null).expect_error(404).0,
         "BROKER_ID_NOT_REGISTERED"

@@ -19,7 +19,7 @@ fn every_keyword_example_runs_on_live_cluster() {
     let description = api.get("/v1/openapi.json");
     let schemas = description["components"]["schemas"].as_object().unwrap().values();
     let mut count = 0;
-    for schema in schemas.filter(|schema| schema["properties"]["word"]["const"].is_string()) {
+    for schema in schemas.filter(|schema| schema["properties"]["keyword"]["const"].is_string()) {
         let example = example(schema["description"].as_str().unwrap()).unwrap();
         let has = |word: &str| example.lines().any(|line| line.starts_with(word));
         if has("topic ") || has("cluster ") {

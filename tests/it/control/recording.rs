@@ -23,10 +23,10 @@ fn reset_creates_new_cluster_at_same_addresses() {
         assert_ne!(after["cluster_id"], before["cluster_id"]);
         let snapshot = api.get("/v1/snapshot");
         assert_eq!(snapshot["topics"].as_array().unwrap().len(), 1, "{snapshot}");
-        assert_eq!(snapshot["topics"][0]["partitions"][0]["log_end"], 0);
+        assert_eq!(snapshot["topics"][0]["partitions"][0]["log_end_offset"], 0);
         assert_eq!(api.get("/v1/faults"), json!([]));
         assert_eq!(api.get("/v1/clock")["paused"], false);
-        assert_eq!(api.post("/v1/steps/end")["held"], true, "no fault survives the reset");
+        assert_eq!(api.post("/v1/steps/end")["passed"], true, "no fault survives the reset");
     }
 }
 
@@ -68,13 +68,13 @@ fn reset_is_rejected_with_data_dir_or_record_file() {
             let (error, message) = api.request(request, &Value::Null).expect_error(409);
             assert!(error == "IMPOSSIBLE" && message.contains(why), "{message}");
         }
-        assert_eq!(api.get("/v1/topics/orders/partitions/0")["log_end"], 1);
+        assert_eq!(api.get("/v1/topics/orders/partitions/0")["log_end_offset"], 1);
         // Graceful shutdown succeeds even with an active fault.
         api.run_steps("pause 1");
         assert!(api.serve.stop().unwrap().success());
     }
     let api = Api::start(&["--brokers", "1", "--data-dir", data.to_str().unwrap()]);
-    assert_eq!(api.get("/v1/topics/orders/partitions/0")["log_end"], 1);
+    assert_eq!(api.get("/v1/topics/orders/partitions/0")["log_end_offset"], 1);
 }
 
 #[test]

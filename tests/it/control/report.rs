@@ -44,11 +44,8 @@ fn report_contains_cluster_history_so_far() {
     api.run_steps("producer p\nproduce p a b\ncrash 1\nadvance 12s");
     let failure_message = "expected </script> 3";
     let response =
-        api.request("POST /v1/report", &json!({ "name": "orders survive", "said": failure_message }));
+        api.request("POST /v1/report", &json!({ "name": "orders survive", "message": failure_message }));
     let html = String::from_utf8(response.body).unwrap();
-    let with_message =
-        api.request("POST /v1/report", &json!({ "name": "orders", "message": "an order is lost" }));
-    assert!(String::from_utf8(with_message.body).unwrap().contains(r#""said":"an order is lost""#));
     assert!(response.head.to_lowercase().contains("content-type: text/html"), "{}", response.head);
     let start = html.strip_prefix("<title>a page</title>").unwrap();
     let (start, parts) = start.split_once('>').unwrap().1.split_once("</script>").unwrap();
@@ -88,7 +85,7 @@ fn unavailable_report_returns_error_with_reason() {
     assert!(replayed(&api).contains("orders-0"), "the recording is still available");
 
     let mut produce = Command::new(binary().unwrap());
-    produce.args(["produce", "--bootstrap", api.serve.bootstrap(), "orders"]);
+    produce.args(["produce", "--bootstrap-server", api.serve.bootstrap(), "orders"]);
     let mut produce = produce.stdin(Stdio::piped()).spawn().unwrap();
     let line = [vec![b'x'; 900_000], vec![b'\n']].concat();
     let mut lines = produce.stdin.take().unwrap();

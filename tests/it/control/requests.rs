@@ -157,20 +157,9 @@ fn long_advance_logs_progress_and_is_cancelled_by_disconnect_or_signal() {
 }
 
 #[test]
-fn old_and_standard_names_are_equivalent() {
+fn steps_of_old_scenario_files_inject_the_same_faults() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     api.post("/v1/clock/pause");
-    // The timeline can still change just after the pause.
-    let are_equal = || (api.text("/v1/rows") == api.text("/v1/timeline")).then_some(());
-    wait_until(TIMEOUT, are_equal).expect("both routes return the same timeline");
-    for name in ["keyword", "word"] {
-        let steps = json!([{ name: "producer", "args": [name] }, { name: "produce", "args": [name, "a"] }]);
-        assert_eq!(api.request_ok("POST /v1/steps", &json!({ "steps": steps }))["passed"], true);
-    }
-    let partition = api.get("/v1/topics/orders/partitions/0");
-    assert_eq!((&partition["log_end_offset"], &partition["log_end"]), (&json!(2), &json!(2)));
-    assert_eq!(partition["logs"][0]["log_start_offset"], 0);
-
     let injected = |steps: &str| {
         api.post("/v1/reset");
         api.run_steps(steps);
@@ -195,7 +184,7 @@ fn old_and_standard_names_are_equivalent() {
 #[test]
 fn fault_endpoints_report_state_and_heal() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    let fault = json!({ "step": { "word": "fault", "args": ["Produce"], "props": { "nth": 1, "do": "drop-response" } } });
+    let fault = json!({ "step": { "keyword": "fault", "args": ["Produce"], "props": { "nth": 1, "do": "drop-response" } } });
     let injected = api.request_ok("POST /v1/faults", &fault);
     let path = format!("/v1/faults/{}", injected[0]["id"]);
     assert_eq!((&injected[0]["armed"], &injected[0]["fired"]), (&json!(true), &json!(0)));

@@ -106,10 +106,7 @@ fn a_lost_acknowledgement_is_retried() {
          expect { fired lost times=1; log 1 2 3 \"a@0\" \"b@0\"; }",
     );
     assert_eq!(output["steps"].as_array().unwrap().len(), 4);
-    assert_eq!(
-        api.post("/v1/steps/end"),
-        json!({ "held": true, "failures": [], "message": null, "passed": true })
-    );
+    assert_eq!(api.post("/v1/steps/end"), json!({ "failures": [], "message": null, "passed": true }));
 }
 
 #[test]
@@ -117,7 +114,7 @@ fn failed_expectation_reports_actual_value() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let output =
         api.steps("producer p\nproduce p a\nexpect { partition orders-0 high-watermark=2; }\ncrash 1").json();
-    assert_eq!(output["held"], false);
+    assert_eq!(output["passed"], false);
     assert_eq!(output["passed"], false);
     let steps = output["steps"].as_array().unwrap();
     assert_eq!(steps.len(), 3, "later steps do not run");
@@ -141,7 +138,7 @@ fn ending_steps_reports_unfired_faults_and_releases_names() {
         api.request_raw("POST /v1/faults", "", b"hold-isr orders-0 as=held");
         api.request_ok("DELETE /v1/faults", &Value::Null);
         let end = api.post("/v1/steps/end");
-        assert_eq!(end["held"], false);
+        assert_eq!(end["passed"], false);
         let failures: Vec<_> = end["failures"]
             .as_array()
             .unwrap()
@@ -157,7 +154,7 @@ fn ending_steps_reports_unfired_faults_and_releases_names() {
         );
         assert!(end["message"].as_str().unwrap().contains("it never fired"));
     }
-    assert_eq!(api.post("/v1/steps/end")["held"], true);
+    assert_eq!(api.post("/v1/steps/end")["passed"], true);
 }
 
 #[test]
@@ -185,7 +182,7 @@ fn ending_steps_makes_clients_leave_their_groups() {
 fn load_continues_between_requests() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     api.run_steps("producer p retries=10\nload p every=5ms");
-    let end = || api.get("/v1/topics/orders/partitions/0")["log_end"].as_i64().unwrap_or(0);
+    let end = || api.get("/v1/topics/orders/partitions/0")["log_end_offset"].as_i64().unwrap_or(0);
     let before = end();
     assert!(wait_until(TIMEOUT, || (end() > before + 20).then_some(())).is_some());
     api.run_steps("end-load p\nexpect { load p at-least=20 failed=0 lost=0; }");
@@ -236,7 +233,7 @@ fn shutdown_does_not_wait_for_pending_requests() {
 #[test]
 fn steps_are_accepted_as_string_or_objects() {
     let api = Api::start(&["--topic", "orders:1:3"]);
-    let line = |word: &str, args: Value, props: Value| json!({ "word": word, "args": args, "props": props });
+    let line = |keyword: &str, args: Value, props: Value| json!({ "keyword": keyword, "args": args, "props": props });
     let mut expect = line("expect", json!([]), json!({}));
     expect["block"] = json!([line("log", json!([1, "say \"hi\" {}@0"]), json!({}))]);
     let steps = json!({ "steps": [
@@ -244,14 +241,14 @@ fn steps_are_accepted_as_string_or_objects() {
         line("produce", json!(["p", "say \"hi\" {}"]), json!({})),
         expect,
     ] });
-    assert_eq!(api.request_ok("POST /v1/steps", &steps)["held"], true);
+    assert_eq!(api.request_ok("POST /v1/steps", &steps)["passed"], true);
     assert_eq!(
         api.request_ok("POST /v1/steps", &json!({ "steps": "advance 1s\nadvance 2s" }))["steps"][1]["line"],
         2
     );
     // A JSON body is recognized without a `Content-Type` header.
     let output = read(api.start_request("POST /v1/steps", "", br#"{"steps": "advance 1s"}"#));
-    assert_eq!((output.status, &output.json()["held"]), (200, &json!(true)));
+    assert_eq!((output.status, &output.json()["passed"]), (200, &json!(true)));
 }
 
 #[test]

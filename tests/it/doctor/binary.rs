@@ -39,8 +39,12 @@ pub(super) fn klamm_with_stdin(bootstrap: &str, arguments: &str, input: &str) ->
     stdin.write_all(input.as_bytes()).unwrap();
     stdin.rewind().unwrap();
     let mut command = Command::new(klamm_tests::serve::binary().unwrap());
-    let output =
-        command.args(arguments.split(' ')).args(["--bootstrap", bootstrap]).stdin(stdin).output().unwrap();
+    let output = command
+        .args(arguments.split(' '))
+        .args(["--bootstrap-server", bootstrap])
+        .stdin(stdin)
+        .output()
+        .unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
     Output { code: output.status.code(), stdout: text(output.stdout), stderr: text(output.stderr) }
 }

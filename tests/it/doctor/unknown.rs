@@ -167,7 +167,7 @@ fn unknown_eligible_leader_is_not_guessed() {
             .ends_with("it is unknown which replica has all acknowledged records."),
         "{finding:#}"
     );
-    assert_eq!(finding["otherwise"], Value::Null);
+    assert_eq!(finding["alternative"], Value::Null);
 }
 
 #[test]
@@ -211,7 +211,16 @@ fn watch_does_not_resolve_a_finding_that_it_cannot_check() {
     use std::io::{BufRead as _, BufReader};
     let cluster = with_backlog(healthy());
     let mut watch = std::process::Command::new(klamm_tests::serve::binary().unwrap())
-        .args(["doctor", "--watch", "--every", "50ms", "--timeout", "30s", "--bootstrap", &up(&cluster)])
+        .args([
+            "doctor",
+            "--watch",
+            "--every",
+            "50ms",
+            "--timeout",
+            "30s",
+            "--bootstrap-server",
+            &up(&cluster),
+        ])
         .stdout(std::process::Stdio::piped())
         .spawn()
         .unwrap();

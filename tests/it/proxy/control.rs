@@ -76,30 +76,30 @@ fn steps_run_through_proxy_and_trigger_its_faults() {
     let leader = harness.request_ok("GET /v1/topics/orders/partitions/0", "")["leader"].to_string();
     let played =
         harness.request_ok("POST /v1/steps", &steps.replace("leader=1", &format!("leader={leader}")));
-    assert_eq!(played["held"], true, "{played}");
+    assert_eq!(played["passed"], true, "{played}");
     assert_eq!(harness.request_ok(&format!("GET /v1/faults/{}", made[0]["id"]), "")["fired"], 1);
     assert_eq!(harness.request_ok("GET /v1/topics/orders/partitions/0", "")["high_watermark"], 1);
 
     let cut = harness
         .request_ok("POST /v1/steps", "cut clients 2 as=apart\ndelay-link clients 3 latency=5ms\nheal apart");
-    assert_eq!(cut["held"], true, "{cut}");
+    assert_eq!(cut["passed"], true, "{cut}");
     let ended = harness.request_ok("POST /v1/steps/end", "");
-    assert_eq!(ended["held"], false, "two faults never fired: {ended}");
+    assert_eq!(ended["passed"], false, "two faults never fired: {ended}");
     assert!(ended["message"].as_str().unwrap().contains("apart"), "{ended}");
     assert!(harness.proxy.faults().iter().all(|fault| !fault.armed));
-    assert_eq!(harness.request_ok("POST /v1/steps/end", "")["held"], true);
+    assert_eq!(harness.request_ok("POST /v1/steps/end", "")["passed"], true);
 }
 
 #[test]
 fn load_continues_between_requests() {
     let harness = Harness::start();
     let started = harness.request_ok("POST /v1/steps", "producer p acks=1\nload p to=orders-0 every=5ms");
-    assert_eq!(started["held"], true, "{started}");
+    assert_eq!(started["passed"], true, "{started}");
     let end = || harness.request_ok("GET /v1/topics/orders/partitions/0", "")["high_watermark"].as_i64();
     let progress = wait_until(TIMEOUT, || end().filter(|end| *end >= 10));
     assert!(progress.is_some(), "the load is stuck at {:?}", end());
     let ended = harness.request_ok("POST /v1/steps", "end-load p\nexpect { load p at-least=10 failed=0; }");
-    assert_eq!(ended["held"], true, "{ended}");
+    assert_eq!(ended["passed"], true, "{ended}");
 }
 
 #[test]

@@ -47,8 +47,8 @@ pub fn image(dist: &Path) -> Result<()> {
     ensure!(bootstrap.starts_with("localhost:"), "unexpected advertised address {bootstrap}");
     // Outside the chroot, the same binary resolves `localhost`.
     let klamm = context.join("klamm").display().to_string();
-    step(&context, &klamm, &["topics", "--bootstrap", bootstrap, "create", "orders:3:3"])?;
-    let listed = step(&context, &klamm, &["topics", "--bootstrap", bootstrap])?;
+    step(&context, &klamm, &["topics", "--bootstrap-server", bootstrap, "create", "orders:3:3"])?;
+    let listed = step(&context, &klamm, &["topics", "--bootstrap-server", bootstrap])?;
     ensure!(listed.contains("orders"), "the topics are {listed}");
     let ended = served.terminate(Duration::from_secs(20))?;
     ensure!(ended.is_some_and(|status| status.success()), "exited with {ended:?} on SIGTERM");

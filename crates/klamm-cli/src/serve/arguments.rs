@@ -242,7 +242,7 @@ pub(crate) struct Arguments {
     pub(super) kafka_version: Option<String>,
     /// Turn one behavior of an older Kafka release on or off: NAME, NAME=on or NAME=off; can be
     /// repeated
-    #[arg(long, alias = "era", value_name = "NAME")]
+    #[arg(long, value_name = "NAME")]
     pub(super) legacy_behavior: Vec<String>,
     /// Shorten the clients' waits
     ///
@@ -271,7 +271,7 @@ pub(crate) struct Arguments {
     pub(super) trace_file: Option<PathBuf>,
     /// Let `klamm scenario run --scenario-server` reset and control the cluster through this
     /// loopback port, or HOST:PORT; 0 picks a free port
-    #[arg(long = "scenario-port", alias = "control", value_name = "PORT")]
+    #[arg(long = "scenario-port", value_name = "PORT")]
     #[arg(conflicts_with_all = ["data_dir", "record", "trace", "trace_file"])]
     pub(super) control: Option<String>,
     /// Serve the web UI and the HTTP control API on this loopback port
@@ -541,8 +541,7 @@ impl Arguments {
         }
         let secured = match secure {
             Some(protocol) => Some(ClientConfigs::create(&mut settings, protocol, self.secure_dir)?),
-            // Earlier releases accept an unused directory together with `--scenario-port`.
-            None if self.secure_dir.is_some() && self.control.is_none() => {
+            None if self.secure_dir.is_some() => {
                 let message = "--secure-dir is set, but no files are generated; add --secure PROTOCOL";
                 return Err(UsageError(message.to_owned()));
             }

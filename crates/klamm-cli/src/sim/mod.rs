@@ -79,7 +79,7 @@ pub(crate) struct Arguments {
     brief: bool,
     /// Enable a legacy behavior, such as `no_maximal_isr` or `strict_min_isr=false`; can be
     /// repeated
-    #[arg(long, alias = "era", value_name = "NAME")]
+    #[arg(long, value_name = "NAME")]
     legacy_behavior: Vec<String>,
     /// `transaction.version` for the `transactions` profile: 0 disables transaction verification,
     /// and 1 disables the epoch bump per transaction
@@ -95,7 +95,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1024))]
     threads: Option<u16>,
     /// Maximum number of runs used to shrink a failing case
-    #[arg(long, alias = "tries", value_name = "N", default_value_t = 300)]
+    #[arg(long, value_name = "N", default_value_t = 300)]
     max_shrink_runs: u32,
     /// File to write the shrunk failing case to
     #[arg(long, value_name = "FILE")]

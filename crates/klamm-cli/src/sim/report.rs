@@ -104,7 +104,7 @@ pub(crate) fn replay(name: &str, file: &PlanFile, json: bool, trace: bool) -> Ex
         println!(
             "{}",
             json!({
-                "type": "replay", "file": name, "held": violated.is_none(), "passed": violated.is_none(),
+                "type": "replay", "file": name, "passed": violated.is_none(),
                 "invariant": violated, "breaks": file.breaks,
                 "violations": texts(&mut outcome.violations.iter().map(ToString::to_string)),
                 "expected_losses": texts(&mut outcome.losses.iter().map(ToString::to_string)),

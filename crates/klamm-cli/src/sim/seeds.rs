@@ -103,8 +103,6 @@ impl Summary for Totals {
             "simulated_seconds": self.simulated, "seconds": seconds, "committed": self.committed,
             "expected_losses": self.losses, "acks1_losses": self.leader_ack_losses,
             "hit_event_limit": self.hit_event_limit, "inconclusive": self.inconclusive,
-            // The former names of those two.
-            "cut_short": self.hit_event_limit, "inert": self.inconclusive,
             "exemptions": exemptions, "checks_switched_off": self.partly_checked,
         })
     }

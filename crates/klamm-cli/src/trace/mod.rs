@@ -55,7 +55,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "ID", conflicts_with_all = ["topic", "partition", "node", "kind", "from", "to"])]
     why: Option<u64>,
     /// Show the complete entries of truncated files, such as those from a killed process
-    #[arg(long, alias = "cut-short")]
+    #[arg(long)]
     allow_truncated: bool,
     /// Print one JSON object per event
     #[arg(long)]

@@ -26,10 +26,10 @@ pub(super) fn report(name: &str, entries: &[Entry]) -> Value {
         steps.push(timeline_entry("The trace is empty", Timestamp::ZERO, &[]));
     }
     let run = json!({
-        "id": name, "title": "trace events", "version": null, "variant": null, "held": true, "passed": true,
+        "id": name, "title": "trace events", "version": null, "variant": null, "passed": true,
         "steps": steps,
     });
-    json!({ "held": true, "passed": true, "runs": [run] })
+    json!({ "passed": true, "runs": [run] })
 }
 
 /// Returns whether the event is about an internal topic. Those are rarely of interest.
@@ -60,9 +60,7 @@ fn timeline_entry(text: &str, at: Timestamp, entries: &[Entry]) -> Value {
         "line": 0,
         "text": text,
         "block": [],
-        "held": true,
         "passed": true,
-        "told": [],
         "client_results": [],
         "client_outcomes": [],
         "failures": [],

@@ -5,7 +5,7 @@ use crate::process::{KlammProcess, klamm, klamm_ok};
 #[test]
 fn records_round_trip_with_every_codec() {
     let served = KlammProcess::start(&[]);
-    let at = ["--bootstrap", served.bootstrap()];
+    let at = ["--bootstrap-server", served.bootstrap()];
     assert_eq!(
         klamm_ok(&[&["topics"], &at[..], &["create", "orders:3:3"]].concat(), ""),
         "created orders: 3 partitions, 3 replicas\n"
@@ -44,7 +44,7 @@ fn records_round_trip_with_every_codec() {
 #[test]
 fn consume_honors_from_and_count() {
     let served = KlammProcess::start(&["--topic", "numbers:1:3"]);
-    let at = ["--bootstrap", served.bootstrap()];
+    let at = ["--bootstrap-server", served.bootstrap()];
     klamm_ok(&[&["produce"], &at[..], &["numbers"]].concat(), "zero\none\ntwo\nthree\n");
     let line = klamm_ok(
         &[&["consume"], &at[..], &["numbers", "--from", "2", "--count", "1", "--json"]].concat(),
@@ -66,19 +66,19 @@ fn each_topic_and_group_gets_its_own_result() {
         let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
         (output.status.code(), text(output.stdout), text(output.stderr))
     };
-    let (code, out, err) = printed(&["topics", "describe", "none", "b", "--bootstrap", at]);
+    let (code, out, err) = printed(&["topics", "describe", "none", "b", "--bootstrap-server", at]);
     assert_eq!((code, out.lines().count()), (Some(1), 2), "{out}");
     assert_eq!(err, "klamm: topic none: UNKNOWN_TOPIC_OR_PARTITION\n");
-    let (code, out, err) = printed(&["topics", "create", "c:2", "a", "d", "--bootstrap", at]);
+    let (code, out, err) = printed(&["topics", "create", "c:2", "a", "d", "--bootstrap-server", at]);
     let created = "created c: 2 partitions, 1 replicas\ncreated d: 1 partitions, 1 replicas\n";
     assert_eq!((code, out.as_str()), (Some(1), created));
     assert_eq!(err, "klamm: topic a: Topic 'a' already exists. (TOPIC_ALREADY_EXISTS)\n");
-    let (code, out, _) = printed(&["topics", "create", "e", "f:0", "--bootstrap", at]);
+    let (code, out, _) = printed(&["topics", "create", "e", "f:0", "--bootstrap-server", at]);
     assert_eq!((code, out.as_str()), (Some(2), ""), "nothing is created if one spec is invalid");
-    let (code, out, err) = printed(&["topics", "delete", "a", "no", "nor", "b", "--bootstrap", at]);
+    let (code, out, err) = printed(&["topics", "delete", "a", "no", "nor", "b", "--bootstrap-server", at]);
     assert_eq!((code, out.as_str()), (Some(1), "deleted a\ndeleted b\n"));
     assert_eq!(err.lines().count(), 2, "{err}");
-    let (code, out, err) = printed(&["groups", "delete", "x", "y", "--json", "--bootstrap", at]);
+    let (code, out, err) = printed(&["groups", "delete", "x", "y", "--json", "--bootstrap-server", at]);
     let line =
         |group| format!("{{\"deleted\":false,\"error\":\"GROUP_ID_NOT_FOUND\",\"group\":\"{group}\"}}\n");
     assert_eq!((code, out), (Some(1), [line("x"), line("y")].concat()));
@@ -90,7 +90,7 @@ fn topics_commands_print_json() {
     let served = KlammProcess::start(&["--brokers", "1"]);
     let at = served.bootstrap();
     let json = |arguments: &[&str]| {
-        let lines = klamm_ok(&[&["topics", "--json"], arguments, &["--bootstrap", at]].concat(), "");
+        let lines = klamm_ok(&[&["topics", "--json"], arguments, &["--bootstrap-server", at]].concat(), "");
         lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect::<Vec<serde_json::Value>>()
     };
     assert_eq!(json(&["create", "t"]), [serde_json::json!({ "topic": "t", "partitions": 1, "replicas": 1 })]);
@@ -108,9 +108,9 @@ fn topics_commands_print_json() {
 #[test]
 fn group_list_is_empty_without_groups() {
     let served = KlammProcess::start(&["--brokers", "1"]);
-    let listed = klamm_ok(&["groups", "--bootstrap", served.bootstrap()], "");
+    let listed = klamm_ok(&["groups", "--bootstrap-server", served.bootstrap()], "");
     assert_eq!(listed.lines().collect::<Vec<_>>(), ["GROUP  TYPE  STATE  PROTOCOL  COORDINATOR"]);
-    let output = klamm(&["groups", "--bootstrap", served.bootstrap(), "delete", "nobody"]);
+    let output = klamm(&["groups", "--bootstrap-server", served.bootstrap(), "delete", "nobody"]);
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: group nobody: GROUP_ID_NOT_FOUND\n");
 }
@@ -131,8 +131,9 @@ send-offset p numbers-0 group=readers offset=1
 transaction p commit
 "#;
     std::fs::write(&file, text).unwrap();
-    klamm_ok(&["scenario", "run", "--bootstrap", served.bootstrap(), file.to_str().unwrap()], "");
-    let described = klamm_ok(&["groups", "--bootstrap", served.bootstrap(), "describe", "readers"], "");
+    klamm_ok(&["scenario", "run", "--bootstrap-server", served.bootstrap(), file.to_str().unwrap()], "");
+    let described =
+        klamm_ok(&["groups", "--bootstrap-server", served.bootstrap(), "describe", "readers"], "");
     let lines: Vec<_> =
         described.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
     assert_eq!(
@@ -143,7 +144,8 @@ transaction p commit
             "numbers 0 1 4 3",
         ]
     );
-    let line = klamm_ok(&["groups", "describe", "readers", "--json", "--bootstrap", served.bootstrap()], "");
+    let line =
+        klamm_ok(&["groups", "describe", "readers", "--json", "--bootstrap-server", served.bootstrap()], "");
     assert_eq!(
         serde_json::from_str::<serde_json::Value>(&line).unwrap(),
         serde_json::json!({
@@ -153,7 +155,7 @@ transaction p commit
             ],
         })
     );
-    let output = klamm(&["groups", "--bootstrap", served.bootstrap(), "describe", "nobody"]);
+    let output = klamm(&["groups", "--bootstrap-server", served.bootstrap(), "describe", "nobody"]);
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: no classic or consumer group named nobody\n");
 }
@@ -161,7 +163,7 @@ transaction p commit
 #[test]
 fn unknown_topic_error_names_the_topic() {
     let served = KlammProcess::start(&["--brokers", "1", "--config", "auto.create.topics.enable=false"]);
-    let output = klamm(&["consume", "--bootstrap", served.bootstrap(), "nothing"]);
+    let output = klamm(&["consume", "--bootstrap-server", served.bootstrap(), "nothing"]);
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "klamm: topic nothing: UNKNOWN_TOPIC_OR_PARTITION\n");
 }
@@ -175,7 +177,7 @@ fn leaderless_partition_error_names_the_partition() {
     for from in ["earliest", "0"] {
         let output = klamm(&[
             "consume",
-            "--bootstrap",
+            "--bootstrap-server",
             served.bootstrap(),
             "orders",
             "--from",

@@ -36,7 +36,7 @@ fn fake_broker(response: &'static [u8], closes: bool) -> String {
 #[test]
 fn connection_failures_are_explained() {
     let doctor = |address: &str| {
-        let (code, out, err) = run_klamm(&["doctor", "--timeout", "500ms", "--bootstrap", address]);
+        let (code, out, err) = run_klamm(&["doctor", "--timeout", "500ms", "--bootstrap-server", address]);
         assert_eq!((code, out.as_str(), err.lines().count()), (Some(2), "", 1), "{err}");
         err
     };
@@ -82,7 +82,7 @@ fn threshold_errors_report_the_line() {
 #[test]
 fn report_has_an_exit_code_and_a_score() {
     let served = KlammProcess::start(&["--config", "min.insync.replicas=2", "--topic", "orders:6:3"]);
-    let at = ["--bootstrap", served.bootstrap()];
+    let at = ["--bootstrap-server", served.bootstrap()];
     let (code, out, err) = run_klamm(&[&["doctor"], &at[..]].concat());
     assert_eq!((code, err.as_str()), (Some(0), ""), "{out}");
     assert_eq!(out, "healthy, 100 of 100\nbrokers 3, topics 1, partitions 6, groups 0\n");
@@ -105,7 +105,7 @@ fn report_has_an_exit_code_and_a_score() {
 #[test]
 fn watch_prints_only_changes() {
     let served = KlammProcess::start(&["--config", "min.insync.replicas=2"]);
-    let at = ["--bootstrap", served.bootstrap()];
+    let at = ["--bootstrap-server", served.bootstrap()];
     let mut watch = Command::new(env!("CARGO_BIN_EXE_klamm"))
         .args(["doctor", "--watch", "--every", "50ms"])
         .args(at)
@@ -138,7 +138,7 @@ transaction p commit
 #[test]
 fn lag_is_shown_by_group_topic_and_partition() {
     let served = KlammProcess::start(&["--brokers", "1", "--topic", "other"]);
-    let at = ["--bootstrap", served.bootstrap()];
+    let at = ["--bootstrap-server", served.bootstrap()];
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("commit.kdl");
     std::fs::write(&file, COMMIT).unwrap();

@@ -59,15 +59,15 @@ fn missing_permissions_are_reported_as_gaps_not_findings() {
     };
     let (at, admin, alice) = (served.bootstrap(), config_for("admin"), config_for("alice"));
     let scenario = files.write("open.kdl", OPEN);
-    klamm_ok(&["scenario", "run", &scenario, "--bootstrap", at, "--command-config", &admin], "");
+    klamm_ok(&["scenario", "run", &scenario, "--bootstrap-server", at, "--command-config", &admin], "");
     let diagnose = || -> Value {
-        let arguments = ["doctor", "--json", "--for", "0s", "--bootstrap", at, "--command-config", &alice];
+        let arguments =
+            ["doctor", "--json", "--for", "0s", "--bootstrap-server", at, "--command-config", &alice];
         serde_json::from_slice(&klamm(&arguments).stdout).unwrap()
     };
     let report = diagnose();
     assert_eq!((&report["level"], &report["findings"]), (&"incomplete".into(), &json!([])), "{report}");
     let gaps = report["skipped_checks"].as_array().unwrap();
-    assert_eq!(report["not_looked_at"], report["skipped_checks"], "the old name remains");
     let reasons: BTreeSet<_> = gaps.iter().map(|gap| gap["why"].as_str().unwrap().to_owned()).collect();
     let missing = |resource| format!("this client lacks Describe permission on {resource}");
     assert_eq!(reasons, ["all topics", "the cluster"].map(missing).into());

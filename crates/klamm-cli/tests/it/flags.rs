@@ -1,32 +1,6 @@
-//! Tests of option names, their hidden aliases, and the duration syntax.
+//! Tests of option names and the duration syntax.
 
 use crate::process::{KlammProcess, klamm, klamm_ok};
-
-/// Each renamed option: the command, the name, the alias, and a value if it takes one.
-const RENAMED: &[(&[&str], &str, &str, Option<&str>)] = &[
-    (&["serve"], "--legacy-behavior", "--era", Some("elr=off")),
-    (&["serve"], "--scenario-port", "--control", Some("0")),
-    (&["sim"], "--legacy-behavior", "--era", Some("elr=off")),
-    (&["sim"], "--max-shrink-runs", "--tries", Some("1")),
-    (&["replay"], "--allow-truncated", "--cut-short", None),
-    (&["trace"], "--allow-truncated", "--cut-short", None),
-    (&["scenario", "run"], "--scenario-server", "--control", Some("127.0.0.1:1")),
-    (&["scenario", "run"], "--bootstrap-server", "--bootstrap", Some("127.0.0.1:1")),
-    (&["topics", "list"], "--bootstrap-server", "--bootstrap", Some("127.0.0.1:1")),
-    (&["doctor"], "--bootstrap-server", "--bootstrap", Some("127.0.0.1:1")),
-];
-
-#[test]
-fn old_option_names_are_accepted_but_hidden() {
-    for &(command, name, alias, value) in RENAMED {
-        for option in [name, alias] {
-            // Arguments are parsed in order, so an unknown option fails before `--help` is reached.
-            let help = klamm_ok(&[command, &[option], value.as_slice(), &["--help"]].concat(), "");
-            let words: Vec<_> = help.split(|c: char| c != '-' && !c.is_alphanumeric()).collect();
-            assert!(words.contains(&name) && !words.contains(&alias), "{help}");
-        }
-    }
-}
 
 #[test]
 fn from_beginning_reads_from_the_earliest_offset() {

@@ -111,8 +111,15 @@ fn acknowledged_records_survive_sigkill() {
         let served = KlammProcess::start(&arguments);
         for (partition, acknowledged) in acknowledged.iter().enumerate() {
             let partition = partition.to_string();
-            let consume =
-                ["consume", "--bootstrap", served.bootstrap(), "t", "--exit", "--partition", &partition];
+            let consume = [
+                "consume",
+                "--bootstrap-server",
+                served.bootstrap(),
+                "t",
+                "--exit",
+                "--partition",
+                &partition,
+            ];
             let text = klamm_ok(&consume, "");
             // The value is the third column, after the position and the key.
             let values: Vec<_> = text.lines().filter_map(|line| line.split('\t').nth(2)).collect();

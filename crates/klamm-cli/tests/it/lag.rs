@@ -51,7 +51,7 @@ impl Cluster {
     }
 
     fn lag_of_command(&self) -> Value {
-        let output = klamm(&["lag", "--json", "--for=0s", "--bootstrap", self.0.bootstrap()]);
+        let output = klamm(&["lag", "--json", "--for=0s", "--bootstrap-server", self.0.bootstrap()]);
         let Ok(group) = serde_json::from_slice::<Value>(&output.stdout) else { return Value::Null };
         let partitions = group["partitions"].as_array().unwrap();
         let lags: Vec<_> = partitions.iter().map(|partition| &partition["lag"]).collect();

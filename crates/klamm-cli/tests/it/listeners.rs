@@ -76,8 +76,8 @@ fn each_listener_advertises_its_own_addresses() {
         assert_eq!((brokers.as_str(), described.as_str()), (bootstrap, bootstrap));
         assert!(bootstrap.split(',').any(|address| address == coordinator), "{coordinator} at {bootstrap}");
     }
-    klamm_ok(&["produce", "--bootstrap", outside, "orders"], "one\n");
-    let read = klamm_ok(&["consume", "--bootstrap", inside, "orders", "--count", "1"], "");
+    klamm_ok(&["produce", "--bootstrap-server", outside, "orders"], "one\n");
+    let read = klamm_ok(&["consume", "--bootstrap-server", inside, "orders", "--count", "1"], "");
     assert!(read.contains("one"), "{read}");
 }
 

@@ -18,11 +18,12 @@ fn proxy_forwards_requests_until_sigterm() {
     assert!(proxy.line["http"].as_str().unwrap().starts_with("http://127.0.0.1:"), "{}", proxy.line);
     assert!(proxy.line["pid"].as_u64().is_some());
     assert!(proxy.bootstrap().starts_with("localhost:"), "{}", proxy.bootstrap());
-    klamm_ok(&["produce", "--bootstrap", proxy.bootstrap(), "orders"], "a book\n");
-    let read = klamm_ok(&["consume", "--bootstrap", cluster.bootstrap(), "--exit", "--raw", "orders"], "");
+    klamm_ok(&["produce", "--bootstrap-server", proxy.bootstrap(), "orders"], "a book\n");
+    let read =
+        klamm_ok(&["consume", "--bootstrap-server", cluster.bootstrap(), "--exit", "--raw", "orders"], "");
     assert_eq!(read, "a book\n");
     assert_eq!(proxy.signal("TERM").0.code(), Some(0));
-    klamm_ok(&["topics", "--bootstrap", cluster.bootstrap()], "");
+    klamm_ok(&["topics", "--bootstrap-server", cluster.bootstrap()], "");
 }
 
 #[test]
@@ -46,7 +47,7 @@ fn unreachable_upstream_is_logged_once() {
     let proxy = KlammProcess::run(&["proxy", "--json", "--upstream", cluster.bootstrap()]);
     cluster.signal("TERM");
     for _ in 0..2 {
-        assert!(!klamm(&["topics", "--bootstrap", proxy.bootstrap()]).status.success());
+        assert!(!klamm(&["topics", "--bootstrap-server", proxy.bootstrap()]).status.success());
     }
     let log = proxy.log();
     assert_eq!(log.lines().count(), 1, "{log}");

@@ -69,7 +69,7 @@ fn every_command_authenticates() {
     let files = ConfigFiles::new();
     for mechanism in ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] {
         let config = files.java(mechanism, mechanism, "a secret, \\\\\"quoted\\\\\"");
-        let at = ["--bootstrap", served.bootstrap(), "--command-config", &config];
+        let at = ["--bootstrap-server", served.bootstrap(), "--command-config", &config];
         klamm_ok(&[&["produce", "orders"], &at[..]].concat(), "one\ntwo\n");
         assert!(klamm_ok(&[&["topics"], &at[..]].concat(), "").contains("orders"));
     }
@@ -89,7 +89,10 @@ fn every_command_authenticates() {
     let report: serde_json::Value = serde_json::from_slice(&report.stdout).unwrap();
     assert_eq!((&report["lost"]["brokers"], &report["skipped_checks"]), (&0.into(), &serde_json::json!([])));
     let scenario = files.write("login.kdl", SCENARIO);
-    klamm_ok(&[&["scenario", "run", &scenario, "--bootstrap", served.bootstrap()], &with[..]].concat(), "");
+    klamm_ok(
+        &[&["scenario", "run", &scenario, "--bootstrap-server", served.bootstrap()], &with[..]].concat(),
+        "",
+    );
 }
 
 #[test]
@@ -104,16 +107,16 @@ fn authentication_errors_name_the_setting_to_fix() {
         .concat(),
     );
     let (at, files) = (served.bootstrap(), ConfigFiles::new());
-    let printed = |file: &str| klamm_err(&["topics", "--bootstrap", at, "--command-config", file]);
+    let printed = |file: &str| klamm_err(&["topics", "--bootstrap-server", at, "--command-config", file]);
 
-    let anonymous = klamm_err(&["topics", "--bootstrap", at]);
+    let anonymous = klamm_err(&["topics", "--bootstrap-server", at]);
     let expected = format!(
         "{at} requires SASL authentication: pass --command-config a file that sets security.protocol, \
          sasl.jaas.config and sasl.mechanism (PLAIN or SCRAM-SHA-256)\n"
     );
     assert!(anonymous.ends_with(&expected), "{anonymous}");
     let scenario = files.write("login.kdl", SCENARIO);
-    let anonymous = klamm_err(&["scenario", "run", &scenario, "--bootstrap", at]);
+    let anonymous = klamm_err(&["scenario", "run", &scenario, "--bootstrap-server", at]);
     assert!(anonymous.ends_with(&expected), "{anonymous}");
     let anonymous = klamm_err(&["proxy", "--upstream", at]);
     assert!(anonymous.ends_with(&expected), "{anonymous}");
@@ -130,7 +133,7 @@ fn authentication_errors_name_the_setting_to_fix() {
 
     let open = served.line["listeners"]["OPEN"].as_str().unwrap();
     let config = files.java("right", "PLAIN", "a secret");
-    let open = klamm_err(&["topics", "--bootstrap", open, "--command-config", &config]);
+    let open = klamm_err(&["topics", "--bootstrap-server", open, "--command-config", &config]);
     assert!(
         open.contains(
             "the listener does not use SASL: change security.protocol from SASL_PLAINTEXT to PLAINTEXT"
@@ -184,15 +187,16 @@ fn sasl_passes_through_the_proxy() {
     let proxy = KlammProcess::run(&upstream);
     for mechanism in ["PLAIN", "SCRAM-SHA-512"] {
         let config = files.java(mechanism, mechanism, "secret");
-        let at = ["--bootstrap", proxy.bootstrap(), "--command-config", &config];
+        let at = ["--bootstrap-server", proxy.bootstrap(), "--command-config", &config];
         klamm_ok(&[&["produce", "orders"], &at[..]].concat(), "one\n");
         let read = klamm_ok(&[&["consume", "orders", "--exit", "--raw"], &at[..]].concat(), "");
         assert!(read.starts_with("one\n"), "{read}");
         let bad_password = files.java("wrong", mechanism, "guess");
-        klamm_err(&["topics", "--bootstrap", proxy.bootstrap(), "--command-config", &bad_password]);
+        klamm_err(&["topics", "--bootstrap-server", proxy.bootstrap(), "--command-config", &bad_password]);
     }
     assert!(
-        klamm_err(&["topics", "--bootstrap", proxy.bootstrap()]).contains("requires SASL authentication")
+        klamm_err(&["topics", "--bootstrap-server", proxy.bootstrap()])
+            .contains("requires SASL authentication")
     );
     authenticate_with_raw_tokens(proxy.bootstrap().split(',').next().unwrap());
 }
@@ -250,9 +254,9 @@ fn banner_lists_only_existing_files() {
 }
 
 #[test]
-fn unused_secure_dir_is_still_accepted_with_a_scenario_port() {
-    let cluster = KlammProcess::start(&["--scenario-port", "0", "--secure-dir", "unused"]);
-    assert!(cluster.signal("TERM").0.success());
+fn unused_secure_dir_is_rejected_with_a_scenario_port() {
+    let error = klamm_err(&["serve", "--port", "0", "--scenario-port", "0", "--secure-dir", "unused"]);
+    assert!(error.contains("--secure-dir is set, but no files are generated"), "{error}");
 }
 
 #[test]

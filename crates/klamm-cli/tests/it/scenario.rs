@@ -85,10 +85,7 @@ fn exit_code_distinguishes_passed_failed_and_invalid() {
     assert!(err.contains("unknown step `prodcue`") && err.contains("did you mean `produce`?"), "{err}");
     assert_eq!(scenario(&["check", &passing]).0, Some(0));
     let (code, out, _) = scenario(&["check", "--json", &passing]);
-    assert_eq!(
-        (code, &*out),
-        (Some(0), "{\"errors\":[],\"held\":true,\"mistakes\":[],\"passed\":true,\"runs\":[]}\n")
-    );
+    assert_eq!((code, &*out), (Some(0), "{\"errors\":[],\"passed\":true,\"runs\":[]}\n"));
     assert_eq!(scenario(&["check", &invalid]).0, Some(2));
     assert_eq!(scenario(&["check", "/nowhere/at/all.kdl"]).0, Some(2));
 }
@@ -122,7 +119,7 @@ fn simulator_file_with_transactions_is_replayed() {
     let (code, out, _) = scenario(&["run", &broken, "--json"]);
     let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
     assert_eq!(
-        (code, reported["held"].as_bool(), reported["invariant"].as_str()),
+        (code, reported["passed"].as_bool(), reported["invariant"].as_str()),
         (Some(1), Some(false), Some("T5"))
     );
 }
@@ -146,7 +143,6 @@ fn json_and_html_reports_contain_every_step() {
     let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
     let steps = reported["runs"][0]["steps"].as_array().unwrap();
     assert_eq!(steps.len(), 6, "{out}");
-    assert_eq!(steps[2]["told"][0], "p a b: NONE at offsets 0 to 1");
     assert_eq!(steps[2]["client_results"][0], r#"p: "a", "b" acknowledged at offsets 0 to 1"#);
     assert_eq!(steps[2]["passed"], true);
     let partition = &steps[5]["state"]["partitions"][0];
@@ -162,7 +158,10 @@ fn json_and_html_reports_contain_every_step() {
         let arguments = [&["scenario", "run", &passing], other, &["--html"]].concat();
         let start = view::start_data(dir.path(), &arguments);
         let runs = start["reports"]["runs"].as_array().unwrap();
-        assert!(start["engine"] == "reports" && runs[0]["steps"][2]["told"][0] == steps[2]["told"][0]);
+        assert!(
+            start["engine"] == "reports"
+                && runs[0]["steps"][2]["client_results"][0] == steps[2]["client_results"][0]
+        );
         assert_eq!(runs.len(), if other.contains(&"--seed") || other.contains(&"--live") { 1 } else { 2 });
     }
     let secret = file(dir.path(), "secret.kdl", "scenario \"A\"\nuser alice password=sesame\ntopic t\n");
@@ -178,10 +177,9 @@ fn errors_are_printed_as_json_with_json_flag() {
         assert_eq!((code, err.as_str()), (Some(2), ""), "{out}");
         let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
         assert_eq!(
-            (reported["held"].as_bool(), reported["runs"].as_array().map(Vec::len)),
+            (reported["passed"].as_bool(), reported["runs"].as_array().map(Vec::len)),
             (Some(false), Some(0))
         );
-        assert_eq!((reported["passed"].as_bool(), &reported["errors"]), (Some(false), &reported["mistakes"]));
         reported["errors"].as_array().unwrap().clone()
     };
     let invalid = file(dir.path(), "wrong.kdl", "scenario \"A\"\n  crahs 1\nsleep 5s\n");
@@ -201,7 +199,7 @@ fn errors_are_printed_as_json_with_json_flag() {
         assert_eq!((errors[0]["file"].as_str(), errors[0]["line"].as_u64()), (Some(path), line));
     }
     let passing = file(dir.path(), "held.kdl", PASSING);
-    let unreachable = reported(&["--bootstrap", "127.0.0.1:1", &passing]);
+    let unreachable = reported(&["--bootstrap-server", "127.0.0.1:1", &passing]);
     assert_eq!(unreachable[0]["message"], "no Kafka broker responded at 127.0.0.1:1");
 }
 
@@ -216,20 +214,35 @@ fn all_scenarios_pass_on_real_listeners() {
 #[ignore = "slow: runs every scenario over sockets"]
 fn all_scenarios_pass_against_a_cluster_with_a_scenario_port() {
     let dir = tempfile::tempdir().unwrap();
-    let served = KlammProcess::start(&["--brokers", "2", "--topic", "kept:2:1", "--control", "0"]);
+    let served = KlammProcess::start(&["--brokers", "2", "--topic", "kept:2:1", "--scenario-port", "0"]);
     let (bootstrap, scenario_server) = (served.bootstrap(), served.line["control"].as_str().unwrap());
-    let (code, out, err) =
-        scenario(&["run", &scenarios(""), "--bootstrap", bootstrap, "--control", scenario_server]);
+    let (code, out, err) = scenario(&[
+        "run",
+        &scenarios(""),
+        "--bootstrap-server",
+        bootstrap,
+        "--scenario-server",
+        scenario_server,
+    ]);
     assert_eq!(code, Some(0), "{out}{err}");
     // The cluster is back in its initial state.
-    assert!(klamm_ok(&["topics", "--bootstrap", bootstrap, "list"], "").contains("kept"));
+    assert!(klamm_ok(&["topics", "--bootstrap-server", bootstrap, "list"], "").contains("kept"));
 
     let passing = file(dir.path(), "held.kdl", PASSING);
-    let (code, out, _) =
-        scenario(&["run", &passing, "--bootstrap", bootstrap, "--control", scenario_server, "--seed", "7"]);
+    let (code, out, _) = scenario(&[
+        "run",
+        &passing,
+        "--bootstrap-server",
+        bootstrap,
+        "--scenario-server",
+        scenario_server,
+        "--seed",
+        "7",
+    ]);
     assert_eq!(code, Some(0), "{out}");
     let failed = file(dir.path(), "failed.kdl", &PASSING.replace("consumed c a b", "consumed c a"));
-    let (code, out, _) = scenario(&["run", &failed, "--bootstrap", bootstrap, "--control", scenario_server]);
+    let (code, out, _) =
+        scenario(&["run", &failed, "--bootstrap-server", bootstrap, "--scenario-server", scenario_server]);
     assert_eq!(code, Some(1), "{out}");
     assert!(out.contains("actual    consumed a b\n"), "{out}");
 }
@@ -265,10 +278,16 @@ produce p c to=t-0 error=TOPIC_AUTHORIZATION_FAILED
 fn scenario_server_must_control_the_bootstrap_cluster() {
     let dir = tempfile::tempdir().unwrap();
     let passing = file(dir.path(), "held.kdl", PASSING);
-    let served = KlammProcess::start(&["--control", "0"]);
+    let served = KlammProcess::start(&["--scenario-port", "0"]);
     let (bootstrap, scenario_server) = (served.bootstrap(), served.line["control"].as_str().unwrap());
-    let (code, out, err) =
-        scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", scenario_server]);
+    let (code, out, err) = scenario(&[
+        "run",
+        &passing,
+        "--bootstrap-server",
+        "127.0.0.1:1",
+        "--scenario-server",
+        scenario_server,
+    ]);
     let reported = format!(
         "the scenario server at {scenario_server} controls the cluster at {bootstrap}, not 127.0.0.1:1"
     );
@@ -276,7 +295,7 @@ fn scenario_server_must_control_the_bootstrap_cluster() {
     // An unreachable scenario server is a usage error.
     drop(served);
     let (code, _, err) =
-        scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1", "--control", "127.0.0.1:1"]);
+        scenario(&["run", &passing, "--bootstrap-server", "127.0.0.1:1", "--scenario-server", "127.0.0.1:1"]);
     assert_eq!(code, Some(2));
     assert!(err.starts_with("klamm: cannot connect to a klamm scenario server at 127.0.0.1:1: "), "{err}");
 }
@@ -286,16 +305,16 @@ fn only_portable_scenarios_run_against_an_external_cluster() {
     let dir = tempfile::tempdir().unwrap();
     let passing = file(dir.path(), "held.kdl", PASSING);
     let served = KlammProcess::start(&["--brokers", "3"]);
-    let (code, out, err) = scenario(&["run", &passing, "--bootstrap", served.bootstrap()]);
+    let (code, out, err) = scenario(&["run", &passing, "--bootstrap-server", served.bootstrap()]);
     assert_eq!(code, Some(0), "{out}{err}");
-    let (code, out, err) = scenario(&["run", &scenarios("acks"), "--bootstrap", served.bootstrap()]);
+    let (code, out, err) = scenario(&["run", &scenarios("acks"), "--bootstrap-server", served.bootstrap()]);
     assert_eq!((code, out.as_str()), (Some(2), ""), "{err}");
     assert!(err.contains("`crash` needs more than client requests"), "{err}");
     assert!(err.contains("--scenario-server"), "{err}");
     assert_eq!(scenario(&["check", "--portable", &passing]).0, Some(0));
     assert_eq!(scenario(&["check", "--portable", &scenarios("acks")]).0, Some(2));
     drop(served);
-    let (code, _, err) = scenario(&["run", &passing, "--bootstrap", "127.0.0.1:1"]);
+    let (code, _, err) = scenario(&["run", &passing, "--bootstrap-server", "127.0.0.1:1"]);
     assert_eq!((code, err.as_str()), (Some(2), "klamm: no Kafka broker responded at 127.0.0.1:1\n"));
 }
 
@@ -324,7 +343,7 @@ expect { consumed c b; }
     let committed = file(dir.path(), "committed.kdl", COMMITTED);
     for release in ["3.3", "3.8", "4.4"] {
         let served = KlammProcess::start(&["--brokers", "1", "--kafka-version", release]);
-        let (code, out, err) = scenario(&["run", &committed, "--bootstrap", served.bootstrap()]);
+        let (code, out, err) = scenario(&["run", &committed, "--bootstrap-server", served.bootstrap()]);
         assert_eq!(code, Some(0), "{release}: {out}{err}");
     }
 }
@@ -335,8 +354,13 @@ fn broker_0_gets_an_empty_disk_over_sockets() {
     let steps = "scenario A\ncluster brokers=2 first-broker=0\ntopic t replicas=\"0\"\nproducer p\nproduce p a\n\
                  stop 0\nreplace-disk 0\nstart 0\nsettle\nproduce p b offset=0";
     let path = file(dir.path(), "disk.kdl", steps);
-    let served = KlammProcess::start(&["--control", "0"]);
-    let remote = ["--bootstrap", served.bootstrap(), "--control", served.line["control"].as_str().unwrap()];
+    let served = KlammProcess::start(&["--scenario-port", "0"]);
+    let remote = [
+        "--bootstrap-server",
+        served.bootstrap(),
+        "--scenario-server",
+        served.line["control"].as_str().unwrap(),
+    ];
     for backend in [&["--live"][..], &remote] {
         let (code, out, err) = scenario(&[&["run", &path], backend].concat());
         assert_eq!(code, Some(0), "{backend:?}: {out}{err}");

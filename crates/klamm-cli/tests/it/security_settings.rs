@@ -53,7 +53,8 @@ fn older_authorizers_enforce_acls() {
             &file,
         ]);
         let may_write = |user: &str| {
-            let produce = ["produce", "t", "--bootstrap", served.bootstrap(), "--command-config", user];
+            let produce =
+                ["produce", "t", "--bootstrap-server", served.bootstrap(), "--command-config", user];
             klamm_with_stdin(&produce, b"x\n").status.success()
         };
         assert_eq!((may_write(&admin), may_write(&bob)), (true, is_open), "{properties}");
@@ -100,10 +101,12 @@ fn neighboring_listeners_keep_their_ports_and_security() {
     let bob = files.write("bob", BOB);
     let served = KlammProcess::run(&["serve", "--json", "--topic", "t:3:3", "--properties", &file]);
     assert!(served.bootstrap().starts_with(&open), "{}", served.line);
-    klamm_ok(&["produce", "t", "--bootstrap", &open], "x\n");
-    klamm_err(&["topics", "--bootstrap", &sasl]);
-    let read =
-        klamm_ok(&["consume", "t", "--exit", "--raw", "--bootstrap", &sasl, "--command-config", &bob], "");
+    klamm_ok(&["produce", "t", "--bootstrap-server", &open], "x\n");
+    klamm_err(&["topics", "--bootstrap-server", &sasl]);
+    let read = klamm_ok(
+        &["consume", "t", "--exit", "--raw", "--bootstrap-server", &sasl, "--command-config", &bob],
+        "",
+    );
     assert_eq!(read, "x\n");
     let warning = served.line["warnings"][0].as_str().unwrap();
     assert!(warning.contains(&format!("port {} belongs to SASL_PLAINTEXT", port + 1)), "{warning}");
@@ -111,8 +114,8 @@ fn neighboring_listeners_keep_their_ports_and_security() {
     // With free ports, a second cluster from the same file runs alongside the first.
     let second = KlammProcess::start(&["--properties", &file]);
     let sasl = second.line["listeners"]["SASL_PLAINTEXT"].as_str().unwrap();
-    klamm_err(&["topics", "--bootstrap", sasl]);
-    klamm_ok(&["topics", "--bootstrap", sasl, "--command-config", &bob], "");
+    klamm_err(&["topics", "--bootstrap-server", sasl]);
+    klamm_ok(&["topics", "--bootstrap-server", sasl, "--command-config", &bob], "");
 }
 
 #[test]
@@ -129,7 +132,7 @@ fn every_plaintext_listener_is_opened() {
     let addresses = |first: u16| format!("localhost:{first},localhost:{}", first + 1);
     assert_eq!(served.bootstrap(), addresses(port + 2));
     assert_eq!(served.line["listeners"]["PLAINTEXT"], addresses(port));
-    klamm_ok(&["topics", "--bootstrap", &addresses(port)], "");
+    klamm_ok(&["topics", "--bootstrap-server", &addresses(port)], "");
 
     let secured = KlammProcess::start(&["--brokers=1", "--user=bob:b", "--properties", &file]);
     let warnings = secured.line["warnings"].to_string();
@@ -149,14 +152,14 @@ fn secure_option_keeps_the_settings_of_a_secured_listener() {
         &files.write("server", properties),
     ]);
     let own = format!("{}.properties", served.line["client_files"]["client"].as_str().unwrap());
-    klamm_ok(&["topics", "--bootstrap", served.bootstrap(), "--command-config", &own], "");
+    klamm_ok(&["topics", "--bootstrap-server", served.bootstrap(), "--command-config", &own], "");
     let ca = format!(
         "security.protocol=SSL\nssl.ca.location={}/ca.pem\n",
         served.line["folder"].as_str().unwrap()
     );
     let error = klamm_err(&[
         "topics",
-        "--bootstrap",
+        "--bootstrap-server",
         served.bootstrap(),
         "--command-config",
         &files.write("ca", &ca),
@@ -178,7 +181,7 @@ fn secured_controller_listener_is_not_opened_as_plaintext() {
         "{}",
         served.line
     );
-    klamm_ok(&["produce", "t", "--bootstrap", served.bootstrap()], "x\n");
+    klamm_ok(&["produce", "t", "--bootstrap-server", served.bootstrap()], "x\n");
     let error = start_error(properties, &["--port", "0", "--controller-port", "29093"]);
     assert!(error.contains("remove the controller port option, or map C to PLAINTEXT"), "{error}");
 }
@@ -230,17 +233,21 @@ fn version1_certificates_work_for_brokers_clients_doctor_and_proxy() {
     let (at, client) = (served.bootstrap(), "security.protocol=SSL\n");
 
     let alice = stores("alice", &ca.issue(named("Alice")), client);
-    klamm_ok(&["produce", "t", "--bootstrap", at, "--command-config", &alice], "x\n");
-    klamm_ok(&["lag", "--for", "0s", "--bootstrap", at, "--command-config", &alice], "");
-    let doctor = klamm_with_stdin(&["doctor", "--json", "--bootstrap", at, "--command-config", &alice], b"");
+    klamm_ok(&["produce", "t", "--bootstrap-server", at, "--command-config", &alice], "x\n");
+    klamm_ok(&["lag", "--for", "0s", "--bootstrap-server", at, "--command-config", &alice], "");
+    let doctor =
+        klamm_with_stdin(&["doctor", "--json", "--bootstrap-server", at, "--command-config", &alice], b"");
     assert!(doctor.stdout.starts_with(b"{"), "{}", String::from_utf8_lossy(&doctor.stderr));
     let proxy = KlammProcess::run(&["proxy", "--json", "--upstream", at, "--command-config", &alice]);
-    assert_eq!(klamm_ok(&["consume", "t", "--exit", "--raw", "--bootstrap", proxy.bootstrap()], ""), "x\n");
+    assert_eq!(
+        klamm_ok(&["consume", "t", "--exit", "--raw", "--bootstrap-server", proxy.bootstrap()], ""),
+        "x\n"
+    );
 
     let mut expired = named("Alice");
     expired.not_after = date_time_ymd(2001, 1, 1);
     let expired = stores("expired", &ca.issue(expired), client);
-    klamm_err(&["topics", "--bootstrap", at, "--command-config", &expired]);
+    klamm_err(&["topics", "--bootstrap-server", at, "--command-config", &expired]);
     let log = served.log();
     assert!(log.contains("invalid peer certificate: it expired at 2001-01-01T00:00:00Z"), "{log}");
 }

@@ -96,7 +96,7 @@ fn creates_the_topics_given_on_the_command_line() {
         "--config",
         "num.partitions=4",
     ]);
-    let listed = klamm_ok(&["topics", "--bootstrap", served.bootstrap()], "");
+    let listed = klamm_ok(&["topics", "--bootstrap-server", served.bootstrap()], "");
     let rows: Vec<Vec<&str>> = listed.lines().skip(1).map(|line| line.split_whitespace().collect()).collect();
     assert_eq!(rows, [["orders", "6", "3", "0"], ["payments", "2", "1", "0"]]);
 }
@@ -114,8 +114,8 @@ fn topics_without_a_replication_factor_get_the_configured_default() {
         ("default.replication.factor=5", "3"),
     ] {
         let served = KlammProcess::start(&["--config", config, "--topic", "flag", "--records", &records]);
-        klamm_ok(&["topics", "create", "command", "--bootstrap", served.bootstrap()], "");
-        let listed = klamm_ok(&["topics", "--bootstrap", served.bootstrap()], "");
+        klamm_ok(&["topics", "create", "command", "--bootstrap-server", served.bootstrap()], "");
+        let listed = klamm_ok(&["topics", "--bootstrap-server", served.bootstrap()], "");
         let replicas =
             Vec::from_iter(listed.lines().skip(1).filter_map(|line| line.split_whitespace().nth(2)));
         assert_eq!(replicas, [expected; 3], "{config}\n{listed}");
@@ -215,7 +215,7 @@ fn recording_replays_to_the_same_final_state() {
     let file = dir.path().join("recording");
     let file = file.to_str().unwrap();
     let served = KlammProcess::start(&["--topic", "orders:1:3", "--record", file]);
-    klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "orders"], "one\ntwo\nthree\n");
+    klamm_ok(&["produce", "--bootstrap-server", served.bootstrap(), "orders"], "one\ntwo\nthree\n");
     let (status, _) = served.signal("TERM");
     assert_eq!(status.code(), Some(0));
     let state = klamm_ok(&["replay", file], "");
@@ -242,8 +242,8 @@ fn diverging_replay_reports_the_time_interval() {
         KlammProcess::start(&["--config", "num.partitions=4", "--topic", "old:1:3", "--record", path]);
     // A digest may be taken at the very moment a topic is created, and the reported interval starts
     // at a digest. Create another topic between the two.
-    klamm_ok(&["topics", "--bootstrap", served.bootstrap(), "create", "between:1:3"], "");
-    klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "new"], "one\n");
+    klamm_ok(&["topics", "--bootstrap-server", served.bootstrap(), "create", "between:1:3"], "");
+    klamm_ok(&["produce", "--bootstrap-server", served.bootstrap(), "new"], "one\n");
     assert!(served.signal("TERM").0.success());
     let matching = klamm(&["replay", path]);
     assert_eq!((matching.status.code(), &*matching.stderr), (Some(0), &b""[..]));

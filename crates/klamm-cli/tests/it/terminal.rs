@@ -78,8 +78,8 @@ fn consumed_values_are_escaped_only_on_a_terminal() {
         return;
     }
     let served = KlammProcess::start(&["--topic", "t"]);
-    klamm_ok(&["produce", "--bootstrap", served.bootstrap(), "t"], COMMAND);
-    let text = ["consume", "--bootstrap", served.bootstrap(), "t", "--from-beginning", "--exit"];
+    klamm_ok(&["produce", "--bootstrap-server", served.bootstrap(), "t"], COMMAND);
+    let text = ["consume", "--bootstrap-server", served.bootstrap(), "t", "--from-beginning", "--exit"];
     for arguments in [text.to_vec(), [&text[..], &["--raw"]].concat()] {
         assert_escaped(&terminal_output(&arguments));
         assert!(klamm_ok(&arguments, "").contains(COMMAND));

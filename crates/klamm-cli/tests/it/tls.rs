@@ -122,12 +122,12 @@ fn every_command_supports_tls() {
     klamm_ok(&[&["lag", "--for", "0s"], &java[..]].concat(), "");
     let at = format!("localhost:{}", cluster.port);
     let scenario = files.write("login.kdl", SCENARIO);
-    klamm_ok(&[&["scenario", "run", &scenario, "--bootstrap", &at], &java[..]].concat(), "");
+    klamm_ok(&[&["scenario", "run", &scenario, "--bootstrap-server", &at], &java[..]].concat(), "");
 
     // Clients of the proxy use no TLS, but authenticate as usual.
     let proxy = KlammProcess::run(&[&["proxy", "--json", "--upstream", &at], &java[..]].concat());
     let plain = files.write("plain", &SASL_SSL_PROPERTIES.replace("SASL_SSL", "SASL_PLAINTEXT"));
-    let through = ["--bootstrap", proxy.bootstrap(), "--command-config", &plain];
+    let through = ["--bootstrap-server", proxy.bootstrap(), "--command-config", &plain];
     klamm_ok(&[&["produce", "orders"], &through[..]].concat(), &format!("{line}\n"));
     let read = klamm_ok(&[&["consume", "orders", "--exit", "--raw"], &through[..]].concat(), "");
     assert_eq!(read.len(), 3 * (line.len() + 1));
@@ -141,11 +141,11 @@ fn tls_errors_name_the_setting_to_fix() {
     let at = format!("localhost:{}", cluster.port);
     let error_with = |at: &str, name: &str, settings: &str| {
         let file = files.write(name, settings);
-        klamm_err(&["topics", "--bootstrap", at, "--command-config", &file])
+        klamm_err(&["topics", "--bootstrap-server", at, "--command-config", &file])
     };
     let trusting = |pem: &str| format!("{SASL_SSL_PROPERTIES}ssl.ca.pem={}\n", inline(pem));
 
-    let plain = klamm_err(&["topics", "--bootstrap", &at]);
+    let plain = klamm_err(&["topics", "--bootstrap-server", &at]);
     assert!(
         plain.contains(
             "the listener requires TLS: pass --command-config a file that sets security.protocol to SSL"
@@ -172,7 +172,7 @@ fn tls_errors_name_the_setting_to_fix() {
         .map(|(name, text)| files.write(name, text));
     let keys = format!("ssl.certificate.location={certificate}\nssl.key.location={key}\n");
     let with_certificate = files.write("stranger", &(trusting(&test_ca.pem) + &keys));
-    klamm_ok(&["topics", "--bootstrap", &at, "--command-config", &with_certificate], "");
+    klamm_ok(&["topics", "--bootstrap-server", &at, "--command-config", &with_certificate], "");
     let missing_key = error_with(&at, "gone", &(trusting(&test_ca.pem) + "ssl.key.location=/nowhere\n"));
     assert!(missing_key.contains("gone: ssl.key.location: cannot read /nowhere"), "{missing_key}");
 }

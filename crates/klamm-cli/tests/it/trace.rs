@@ -11,7 +11,7 @@ fn trace_file_matches_the_replayed_recording() {
     let (trace, record) = (path("run.trace"), path("run.rec"));
     let served = KlammProcess::start(&["--topic", "t:2:3", "--trace-file", &trace, "--record", &record]);
     let bootstrap = served.bootstrap().to_owned();
-    klamm_ok(&["produce", "--bootstrap", &bootstrap, "t"], "a\nb\n");
+    klamm_ok(&["produce", "--bootstrap-server", &bootstrap, "t"], "a\nb\n");
     assert!(served.signal("TERM").0.success());
 
     let all = klamm_ok(&["trace", &trace], "");
@@ -62,7 +62,7 @@ fn trace_file_matches_the_replayed_recording() {
             && lines[2].contains(" advanced the high watermark of t-"),
         "{chain}"
     );
-    assert_eq!(klamm_ok(&["trace", &record, "--cut-short", "--why", &id], ""), chain);
+    assert_eq!(klamm_ok(&["trace", &record, "--allow-truncated", "--why", &id], ""), chain);
     // Files from older releases have no sentences.
     let old = path("old.trace");
     let text = std::fs::read_to_string(&trace).unwrap();
@@ -104,7 +104,7 @@ fn invalid_file_or_time_range_is_a_usage_error() {
     std::fs::write(&path, format!("{{\"klamm_trace\":1}}\n{event}\n{}", &event[..9])).unwrap();
     let cut = "is truncated; use --allow-truncated to show its complete entries";
     assert_eq!(usage_error(&[file]), format!("klamm: {file}:3 {cut}\n"));
-    assert_eq!(klamm_ok(&["trace", file, "--cut-short"], ""), "#1 0.000000s [-] x\n");
+    assert_eq!(klamm_ok(&["trace", file, "--allow-truncated"], ""), "#1 0.000000s [-] x\n");
     std::fs::write(&path, "something else\n").unwrap();
     assert_eq!(usage_error(&[file]), format!("klamm: {file} is not a klamm trace or recording\n"));
     assert!(usage_error(&["nowhere"]).starts_with("klamm: cannot read nowhere: "));

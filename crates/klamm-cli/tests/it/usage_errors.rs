@@ -120,7 +120,7 @@ fn unwritable_or_missing_recording_is_a_usage_error() {
 
 #[test]
 fn unreachable_broker_is_not_a_usage_error() {
-    let output = klamm(&["topics", "--bootstrap", "127.0.0.1:1"]);
+    let output = klamm(&["topics", "--bootstrap-server", "127.0.0.1:1"]);
     assert_eq!(output.status.code(), Some(1));
     assert!(
         String::from_utf8_lossy(&output.stderr)

@@ -15,8 +15,6 @@ use crate::route::{NoFields, Reply, ResponseFormat, Route, body, query};
 struct NewReport {
     /// The name of the test.
     name: String,
-    /// The old name of `message`. Ignored if `message` is present.
-    said: Option<String>,
     /// The failure message of the test.
     message: Option<String>,
     /// The words of the command that runs the test again.
@@ -88,9 +86,14 @@ pub(super) fn routes() -> Vec<Route> {
              Requires `klamm serve --report`.",
             None,
             ResponseFormat::Html,
-            |hosted, request, NewReport { name, said, message, command }| {
-                let (message, command) = (message.or(said), command.unwrap_or_default());
-                let page = render(hosted, &name, message.as_deref(), request.source.as_ref(), &command)?;
+            |hosted, request, NewReport { name, message, command }| {
+                let page = render(
+                    hosted,
+                    &name,
+                    message.as_deref(),
+                    request.source.as_ref(),
+                    &command.unwrap_or_default(),
+                )?;
                 Ok(Reply::Text("text/html; charset=utf-8", page))
             },
         ),

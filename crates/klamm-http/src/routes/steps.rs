@@ -58,7 +58,7 @@ impl<'de> Deserialize<'de> for Script {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Step {
     /// The keyword, such as `crash`, `produce` or `expect`.
-    #[serde(alias = "word", deserialize_with = "keyword")]
+    #[serde(deserialize_with = "keyword")]
     keyword: String,
     /// The positional arguments, in order.
     #[serde(default)]
@@ -160,8 +160,6 @@ fn to_scenario_text(lines: Vec<Step>) -> String {
 /// The result of running steps.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct Outcome {
-    /// The old name of `passed`.
-    held: bool,
     /// A result for each step that ran, in the format of `klamm scenario run --json`. If a step
     /// failed, it is the last one.
     #[schemars(with = "Vec<TimelineEntry>")]
@@ -180,7 +178,6 @@ impl Outcome {
         let passed = entries.iter().all(|entry| entry.failures.is_empty());
         let failed = failed_step(entries);
         Self {
-            held: passed,
             passed,
             message: failed.map(message),
             message_without_lines: failed.map(message_without_lines),
@@ -217,13 +214,11 @@ pub(super) fn invalid_steps_error(errors: &ScenarioErrors) -> ApiError {
         errors.render(false).trim().to_owned(),
     );
     error.errors = Some(Box::new(json::diagnostics([errors])["errors"].take()));
-    error.mistakes.clone_from(&error.errors);
     error
 }
 
 /// A failed check.
 #[derive(Debug, Default, Serialize, JsonSchema)]
-#[schemars(rename = "Unmet")]
 pub(super) struct FailedCheck {
     /// The subject of the check.
     what: String,
@@ -241,10 +236,7 @@ pub(super) struct FailedCheck {
 
 /// The result of ending the step session.
 #[derive(Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Ended")]
 pub(crate) struct SessionResult {
-    /// The old name of `passed`.
-    held: bool,
     /// The faults that never fired.
     failures: Vec<FailedCheck>,
     /// A human-readable description of the failures.
@@ -260,7 +252,7 @@ impl SessionResult {
         };
         let lines: Vec<_> = failures.iter().map(line).collect();
         let passed = failures.is_empty();
-        Self { held: passed, passed, message: (!passed).then(|| lines.join("\n")), failures }
+        Self { passed, message: (!passed).then(|| lines.join("\n")), failures }
     }
 
     /// Ends the replay of a token's faults, and adds those that never fired to the steps' faults.

@@ -51,7 +51,7 @@ fn line(entry: report::TimelineEntry, instance: &str, network: Option<&mut Netwo
 pub(super) fn routes() -> Vec<Route> {
     vec![query(
         ("GET", "/v1/timeline"),
-        "rows",
+        "timeline",
         "Returns the cluster's current state, with the latest records of each log, as a timeline \
          entry in the format of a step result. With `follow`, streams another entry whenever a trace \
          event occurs or clients write records, until the client disconnects or the cluster stops.",

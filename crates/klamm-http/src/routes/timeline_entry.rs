@@ -9,7 +9,6 @@ use super::steps::FailedCheck;
 
 /// A timeline entry: a step and its result, or an event.
 #[derive(JsonSchema)]
-#[schemars(rename = "Row")]
 pub(super) struct TimelineEntry {
     kind: Kind,
     /// The cluster time in milliseconds at which the step finished, counted from the first step.
@@ -21,10 +20,6 @@ pub(super) struct TimelineEntry {
     text: String,
     /// The lines of the step's block, unless they are steps themselves.
     block: Vec<String>,
-    /// The old name of `passed`.
-    held: bool,
-    /// The lines of `client_results` in their old format.
-    told: Vec<String>,
     /// The checks that failed.
     failures: Vec<FailedCheck>,
     /// The trace events since the previous entry, limited to the latest 200.
@@ -170,7 +165,7 @@ struct ChangedRecord {
 
 /// The type of a timeline entry.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowKind", rename_all = "kebab-case")]
+#[schemars(rename = "TimelineKind", rename_all = "kebab-case")]
 enum Kind {
     /// Something that happened in the cluster, regardless of its cause.
     Event,
@@ -181,7 +176,7 @@ enum Kind {
 
 /// A trace event.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowEvent")]
+#[schemars(rename = "TimelineEvent")]
 struct Event {
     id: u64,
     /// The id of the event that caused this one.
@@ -201,7 +196,7 @@ struct Event {
 
 /// The state of the cluster at one point in time.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowState")]
+#[schemars(rename = "TimelineState")]
 struct State {
     brokers: Vec<Broker>,
     controllers: Vec<Controller>,
@@ -246,7 +241,7 @@ struct CutLink {
 
 /// The state of a broker.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowBroker")]
+#[schemars(rename = "TimelineBroker")]
 struct Broker {
     id: i32,
     up: bool,
@@ -260,7 +255,7 @@ struct Broker {
 
 /// The state of a controller.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowController")]
+#[schemars(rename = "TimelineController")]
 struct Controller {
     id: i32,
     up: bool,
@@ -271,7 +266,7 @@ struct Controller {
 
 /// The state of a partition.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowPartition")]
+#[schemars(rename = "TimelinePartition")]
 struct Partition {
     /// The topic name and partition index, such as `orders-0`.
     name: String,
@@ -293,7 +288,7 @@ struct Partition {
 
 /// The state of a replica.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowReplica")]
+#[schemars(rename = "TimelineReplica")]
 struct Replica {
     broker: i32,
     /// The replica's log, or null while its broker is down.
@@ -302,7 +297,7 @@ struct Replica {
 
 /// The state of a replica's log.
 #[derive(JsonSchema)]
-#[schemars(rename = "RowLog")]
+#[schemars(rename = "TimelineLog")]
 struct Log {
     start: i64,
     end: i64,

@@ -122,7 +122,7 @@ impl Api {
     /// Runs steps and asserts that they pass.
     fn run_steps(&self, steps: &str) {
         let (status, response) = request_json(self.address, "POST /v1/steps", steps);
-        assert!(status == 200 && response["held"] == true, "{steps}: {response:#}");
+        assert!(status == 200 && response["passed"] == true, "{steps}: {response:#}");
     }
 
     fn targets(&self) -> Vec<Value> {

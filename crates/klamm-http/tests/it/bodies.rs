@@ -23,7 +23,7 @@ fn steps_with_thousands_of_errors_are_rejected() {
         assert_eq!((status, found.len(), &found[0]["message"]), (422, errors, &message.into()), "{unit}");
     }
     let nested = |depth| {
-        let open = r#"{"word": "at", "args": ["1s"], "block": ["#.repeat(depth);
+        let open = r#"{"keyword": "at", "args": ["1s"], "block": ["#.repeat(depth);
         format!(r#"{{"steps": {open}{}}}"#, "]}".repeat(depth))
     };
     assert_eq!(post(&nested(40)).1["errors"][0]["message"], "blocks are nested too deeply");
@@ -61,7 +61,7 @@ fn value() -> impl Strategy<Value = Value> {
         "[a1 #\"=;(){}/*\\\\\n-]{1,4}".prop_map(|unit| unit.repeat(2_000).into()),
     ];
     leaf.prop_recursive(3, 8, 3, |inner| {
-        let field = select(&["word", "args", "props", "block"][..]).prop_map(str::to_owned);
+        let field = select(&["keyword", "args", "props", "block"][..]).prop_map(str::to_owned);
         prop_oneof![
             proptest::collection::vec(inner.clone(), 0..3).prop_map(Value::Array),
             proptest::collection::vec((field, inner), 0..3).prop_map(Value::from_iter),

@@ -29,7 +29,7 @@ fn why_explains_partitions_and_events() {
     assert_eq!(request_json(at, "POST /v1/clock/pause", "").0, 200);
     assert_eq!(request_json(at, &format!("POST /v1/nodes/{follower}/crash"), "").0, 200);
     let (_, response) = request_json(at, "POST /v1/steps", "producer p acks=1\nproduce p a");
-    assert_eq!(response["held"], true, "{response}");
+    assert_eq!(response["passed"], true, "{response}");
     let lagging = sentences(at, "partition=t-0&about=high-watermark");
     assert!(lagging[0].starts_with("The high watermark of t-0 is 0, because replica"), "{lagging:?}");
     let seen = sentences(at, "partition=t-0&about=consume&offset=0&read_committed=false");
@@ -65,7 +65,7 @@ fn why_explains_the_rejected_writes_of_a_partition_and_of_a_client() {
     let steps = "create-topic u replicas=\"1,2\" min.insync.replicas=2\nstop 2\nproducer p\n\
                  produce p a to=u-0 error=NOT_ENOUGH_REPLICAS";
     let (_, response) = request_json(at, "POST /v1/steps", steps);
-    assert_eq!(response["held"], true, "{response}");
+    assert_eq!(response["passed"], true, "{response}");
     let rejected = "Produce requests to u-0 with acks=all are rejected with NOT_ENOUGH_REPLICAS";
     let high_watermark = sentences(at, "partition=u-0&about=high-watermark");
     assert_eq!(high_watermark.len(), 1);

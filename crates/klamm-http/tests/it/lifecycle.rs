@@ -55,6 +55,6 @@ fn dead_cluster_returns_503_until_reset() {
     assert_eq!(request_json(address, "GET /v1/topics", "").0, 200);
     assert_eq!(request_json(address, "POST /v1/reset", "").0, 200);
     let (_, response) = request_json(address, "POST /v1/steps", "crash 1");
-    assert_eq!(response["held"], true, "{response}");
+    assert_eq!(response["passed"], true, "{response}");
     control.stop();
 }

@@ -35,7 +35,7 @@ fn strimzi_dashboards_and_alerts_find_their_series() {
     assert_eq!(status, 200, "{targets}");
     let steps = "producer p\nproduce p a\nconsumer c group=g\nassign c t-0\ncommit c t-0 offset=0";
     let (_, response) = request_json(at, "POST /v1/steps", steps);
-    assert_eq!(response["held"], true, "{response}");
+    assert_eq!(response["passed"], true, "{response}");
     let mut known: BTreeMap<String, Vec<BTreeSet<String>>> = BTreeMap::new();
     for target in targets.as_array().unwrap() {
         assert_eq!(target["targets"][0], at.to_string());

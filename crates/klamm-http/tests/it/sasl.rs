@@ -17,7 +17,7 @@ fn steps_authenticate_when_sasl_is_required() {
                  producer q user=alice password=guessed\nproduce q b to=t-0 error=SASL_AUTHENTICATION_FAILED\n\
                  alter-user bob password=\"new word\"\nproducer r user=bob\nproduce r c to=t-0 offset=1";
     let (status, response) = request_json(control.address(), "POST /v1/steps", steps);
-    assert_eq!((status, &response["held"]), (200, &true.into()), "{response}");
+    assert_eq!((status, &response["passed"]), (200, &true.into()), "{response}");
     let response = response.to_string();
     assert!(
         response.contains("client authenticated as User:bob") && response.contains("User:alice with PLAIN"),
@@ -55,7 +55,7 @@ fn administrative_steps_work_under_any_authorizer_and_source_of_users() {
              delete-user carol"
         );
         let (status, response) = request_json(control.address(), "POST /v1/steps", &steps);
-        assert_eq!((status, &response["held"]), (200, &true.into()), "{listener}: {response}");
+        assert_eq!((status, &response["passed"]), (200, &true.into()), "{listener}: {response}");
         control.stop();
     }
 }

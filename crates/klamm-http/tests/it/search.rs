@@ -17,7 +17,7 @@ pub(crate) fn post(at: SocketAddr, path: &str, body: &Value) -> Value {
 /// Runs steps that must pass.
 pub(crate) fn steps(at: SocketAddr, steps: &str) {
     let response = post(at, "/v1/steps", &json!({ "steps": steps }));
-    assert_eq!(response["held"], true, "{response}");
+    assert_eq!(response["passed"], true, "{response}");
 }
 
 /// Returns one field of every record on all pages of a search.

@@ -29,7 +29,7 @@ fn timeline_streams_an_entry_for_each_change() {
     assert_eq!(leader_replica["log"]["records"][0]["value"], "a");
     let messages = written["messages"].as_array().unwrap();
     let sent =
-        messages.iter().find(|message| message["api"] == "Produce" && message["says"] == "request").unwrap();
+        messages.iter().find(|message| message["api"] == "Produce" && message["kind"] == "request").unwrap();
     assert_eq!((&sent["client"], &sent["to"]), (&"p".into(), leader));
     request_json(at, "POST /v1/steps", "crash 1");
     next("crashed");

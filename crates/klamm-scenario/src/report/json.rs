@@ -21,7 +21,7 @@ use crate::error::ScenarioErrors;
 /// Renders the runs as one JSON value.
 pub fn render(reports: &[Report]) -> Value {
     let passed = reports.iter().all(Report::passed);
-    with_field(json!({ "held": passed, "passed": passed }), "runs", reports.iter().map(run).collect())
+    with_field(json!({ "passed": passed }), "runs", reports.iter().map(run).collect())
 }
 
 /// Moves a large value into an object. `json!` would copy it, once for each level of nesting.
@@ -57,7 +57,7 @@ pub fn read_errors<'a>(files: impl IntoIterator<Item = (Option<&'a str>, &'a str
 
 fn error_report(diagnostics: Vec<Value>) -> Value {
     let passed = diagnostics.is_empty();
-    json!({ "held": passed, "passed": passed, "runs": [], "mistakes": diagnostics, "errors": diagnostics })
+    json!({ "passed": passed, "runs": [], "errors": diagnostics })
 }
 
 /// Renders the timeline entries of a session in the same format as those of a run.
@@ -78,7 +78,6 @@ fn run_fields(report: &Report) -> Value {
         "version": report.version,
         "variant": report.variant,
         "seed": report.seed,
-        "held": report.passed(),
         "passed": report.passed(),
         "unseen": report.skipped,
         "summary": summary::render(&report.summary),
@@ -118,9 +117,7 @@ fn entry(entry: &TimelineEntry) -> Value {
         "line": entry.line,
         "text": entry.text,
         "block": entry.block,
-        "held": entry.failures.is_empty(),
         "passed": entry.failures.is_empty(),
-        "told": entry.client_results.iter().map(|result| &result.legacy_text).collect::<Vec<_>>(),
         "client_results": entry.client_results.iter().map(|result| &result.text).collect::<Vec<_>>(),
         "client_outcomes": outcomes.collect::<Vec<_>>(),
         "record_changes": entry.record_changes.iter().map(record_change).collect::<Vec<_>>(),

@@ -124,14 +124,11 @@ impl TimelineEntry {
 pub struct ClientResult {
     /// The line as reports display it.
     pub text: String,
-    /// The line in the format of the JSON field `told`, which programs parse.
-    pub legacy_text: String,
     /// The result as data, unless the line is not about a client.
     pub outcome: Option<ClientOutcome>,
 }
 
 impl ClientResult {
-    /// Creates a line that has only one format.
     pub(crate) fn new(text: String, outcome: ClientOutcome) -> Self {
         Self { outcome: Some(outcome), ..text.into() }
     }
@@ -144,7 +141,7 @@ impl ClientResult {
 
 impl From<String> for ClientResult {
     fn from(text: String) -> Self {
-        Self { legacy_text: text.clone(), text, outcome: None }
+        Self { text, outcome: None }
     }
 }
 

@@ -19,7 +19,8 @@ impl<T: Backend> Runner<T> {
         let line = result_lines::admin_result(&error, message.as_deref());
         let mut failure = Failure::of_result("the result", expected, &error);
         if !error.is_none() {
-            failure.actual.clone_from(&line.legacy_text);
+            failure.actual =
+                message.as_ref().map_or_else(|| error.to_string(), |message| format!("{error}: {message}"));
         }
         failure.result = Some(Box::new(RequestResult { error: error.to_string(), message }));
         self.client_results.push(line);

@@ -320,7 +320,6 @@ impl Consumer {
     fn result(&self, finished: &FinishedRead) -> ClientResult {
         let FinishedRead { partition, broker, read, error } = finished;
         let position = &self.partitions[partition];
-        let from = broker.map(|broker| format!(" from broker {broker}")).unwrap_or_default();
         let (name, read, next) = (&self.spec.name, *read, position.next);
         let on = broker.map(|broker| format!(" on broker {broker}")).unwrap_or_default();
         let outcome = |request: &str| match (error.is_none(), read) {
@@ -343,9 +342,6 @@ impl Consumer {
         ClientResult {
             text: format!("{name}: {}, next offset {next}", outcome("fetch")),
             outcome: Some(ClientOutcome::new(name, Operation::read(records), summary).with_error(error)),
-            legacy_text: format!(
-                "{name} reads {partition}{from}: {error}, {read} records, next offset {next}"
-            ),
         }
     }
 }

@@ -201,7 +201,6 @@ impl<T: Backend> Runner<T> {
                 ClientResult {
                     text: format!("{name}: {summary}"),
                     outcome: Some(ClientOutcome::new(name, read, summary).succeeded()),
-                    legacy_text: format!("{name} reads {} records: {values}", records.len()),
                 }
             }
             Ok(_) => return,
@@ -211,7 +210,6 @@ impl<T: Backend> Runner<T> {
                     ClientOutcome::new(name, Operation::Other, describe_error(&error))
                         .with_error(&StepError::Client(error.clone())),
                 ),
-                legacy_text: format!("{name}: {error}"),
             },
         };
         self.client_results.push(line);

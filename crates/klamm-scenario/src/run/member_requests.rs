@@ -24,7 +24,6 @@ impl<T: Backend> Runner<T> {
         self.client_results.push(ClientResult {
             text: format!("{}: {summary}", step.client),
             outcome: Some(ClientOutcome::new(&step.client, Operation::Other, summary).with_error(&actual)),
-            legacy_text: format!("{} received {actual}", step.client),
         });
         if actual.is_named(&step.error) {
             return Vec::new();

@@ -15,14 +15,9 @@ pub(super) fn count_records(count: usize) -> String {
 
 /// Returns the line for the result of an admin request.
 pub(super) fn admin_result(error: &StepError, message: Option<&str>) -> ClientResult {
-    let suffix = message.map(|message| format!(": {message}")).unwrap_or_default();
-    let shown_suffix = if message == Some("") { "" } else { &suffix };
-    let text = format!("{}{shown_suffix}", outcome(error));
-    ClientResult {
-        outcome: Some(ClientOutcome::of_admin(text.clone()).with_error(error)),
-        text,
-        legacy_text: format!("{error}{suffix}"),
-    }
+    let suffix = message.filter(|message| !message.is_empty()).map(|message| format!(": {message}"));
+    let text = format!("{}{}", outcome(error), suffix.unwrap_or_default());
+    ClientResult { outcome: Some(ClientOutcome::of_admin(text.clone()).with_error(error)), text }
 }
 
 /// The lines of a producer. Consecutive records with the same result share one line, which stays
@@ -63,7 +58,6 @@ impl ResultLines {
         self.lines.push(ClientResult {
             text: format!("{client}: {summary}"),
             outcome: Some(ClientOutcome::new(client, Operation::Send, summary).with_error(error)),
-            legacy_text: format!("{client} {}: {error}, retrying", records.join(" ")),
         });
     }
 
@@ -95,10 +89,10 @@ impl ResultLines {
     fn close_range(&mut self, client: &str) {
         let Some(range) = self.range.take() else { return };
         let (first, last) = (&range.first, &range.last);
-        let (quoted, names) = match range.count {
-            1 => (format!("\"{first}\""), first.clone()),
-            2 => (format!("\"{first}\", \"{last}\""), format!("{first} {last}")),
-            _ => (format!("\"{first}\" … \"{last}\""), format!("{first} … {last}")),
+        let quoted = match range.count {
+            1 => format!("\"{first}\""),
+            2 => format!("\"{first}\", \"{last}\""),
+            _ => format!("\"{first}\" … \"{last}\""),
         };
         let offsets = match (range.from, range.count) {
             (from, _) if from < 0 => String::new(),
@@ -117,11 +111,7 @@ impl ResultLines {
         if range.from >= 0 || !range.error.is_none() {
             outcome = outcome.with_error(&range.error);
         }
-        self.lines.push(ClientResult {
-            text: format!("{client}: {summary}"),
-            outcome: Some(outcome),
-            legacy_text: format!("{client} {names}: {}{offsets}", range.error),
-        });
+        self.lines.push(ClientResult { text: format!("{client}: {summary}"), outcome: Some(outcome) });
     }
 
     /// Returns all lines.
@@ -138,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn results_have_a_display_format_and_a_legacy_format() {
+    fn consecutive_records_with_one_result_share_a_line() {
         let records = |names: &str| names.split(' ').map(str::to_owned).collect::<Vec<_>>();
         let mut lines = ResultLines::default();
         lines.result("p", &records("a"), &StepError::NONE, 1);
@@ -147,13 +137,13 @@ mod tests {
         lines.result("p", &records("d e f"), &StepError::NONE, 2);
         lines.result("p", &records("g"), &StepError::NONE, -1);
         let lines = lines.finish("p");
-        let lines: Vec<_> = lines.iter().map(|line| (&*line.text, &*line.legacy_text)).collect();
+        let lines: Vec<_> = lines.iter().map(|line| &*line.text).collect();
         let expected = [
-            (r#"p: "a" acknowledged at offset 1"#, "p a: NONE at offset 1"),
-            (r#"p: "b", "c" failed with REQUEST_TIMED_OUT, retrying"#, "p b c: REQUEST_TIMED_OUT, retrying"),
-            (r#"p: "b", "c" failed with REQUEST_TIMED_OUT"#, "p b c: REQUEST_TIMED_OUT"),
-            (r#"p: "d" … "f" acknowledged at offsets 2 to 4"#, "p d … f: NONE at offsets 2 to 4"),
-            (r#"p: "g" sent without acknowledgment"#, "p g: NONE"),
+            r#"p: "a" acknowledged at offset 1"#,
+            r#"p: "b", "c" failed with REQUEST_TIMED_OUT, retrying"#,
+            r#"p: "b", "c" failed with REQUEST_TIMED_OUT"#,
+            r#"p: "d" … "f" acknowledged at offsets 2 to 4"#,
+            r#"p: "g" sent without acknowledgment"#,
         ];
         assert_eq!(lines, expected);
     }

@@ -117,7 +117,6 @@ impl<T: Backend> Runner<T> {
             producer.report(ClientResult {
                 outcome: Some(if is_in_flight { data } else { data.with_error(&actual) }),
                 text: format!("{client}: {text} {outcome}{label}"),
-                legacy_text: format!("{client} {text}: {actual}{label}"),
             });
         }
         if !step.wait || actual.is_named(&step.error) {

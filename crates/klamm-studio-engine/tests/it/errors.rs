@@ -51,18 +51,17 @@ fn unknown_session_is_rejected() {
 fn invalid_script_lists_errors_and_runs_nothing() {
     let mut engine = Engine::default();
     let checked = send_ok(&mut engine, json!({ "op": "check", "name": "a", "text": "scenario a\ncrahs 1" }));
-    assert_eq!(checked["mistakes"][0]["line"], 2);
-    assert_eq!(checked["errors"], checked["mistakes"]);
-    assert!(checked["mistakes"][0]["help"].as_str().unwrap().contains("`crash`"));
+    assert_eq!(checked["errors"][0]["line"], 2);
+    assert!(checked["errors"][0]["help"].as_str().unwrap().contains("`crash`"));
     let valid = send_ok(&mut engine, json!({ "op": "check", "name": "a", "text": "scenario a\ncrash 1" }));
-    assert_eq!(valid["mistakes"], json!([]));
+    assert_eq!(valid["errors"], json!([]));
 
     let session = send_ok(&mut engine, json!({ "op": "open", "text": "topic t" }))["session"].take();
     let before = send_ok(&mut engine, json!({ "op": "look", "session": session }));
     let invalid = json!({ "op": "play", "session": session, "text": "crash 1\nsend nobody a" });
     let response = assert_rejected(&mut engine, &invalid, "1 error");
     assert_eq!(
-        (&response["mistakes"][0]["line"], response["mistakes"].as_array().unwrap().len()),
+        (&response["errors"][0]["line"], response["errors"].as_array().unwrap().len()),
         (&json!(2), 1)
     );
     assert_eq!(send_ok(&mut engine, json!({ "op": "look", "session": session })), before);

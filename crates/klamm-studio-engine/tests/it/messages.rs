@@ -21,7 +21,7 @@ fn captured_messages(texts: &[&str]) -> Vec<Value> {
 /// Returns the messages of one kind between two endpoints. `null` is a client.
 fn find<'a>(messages: &'a [Value], api: &str, kind: &str, from: Value, to: Value) -> Vec<&'a Value> {
     let is = |message: &&Value| {
-        (&message["api"], &message["says"]) == (&json!(api), &json!(kind))
+        (&message["api"], &message["kind"]) == (&json!(api), &json!(kind))
             && (&message["from"], &message["to"]) == (&from, &to)
     };
     messages.iter().filter(is).collect()
@@ -33,11 +33,11 @@ fn produce_captures_request_replication_and_response() {
     let [produce_request] = find(&messages, "Produce", "request", json!(null), json!(1))[..] else {
         panic!("{messages:?}")
     };
-    let [produce_response] = find(&messages, "Produce", "answer", json!(1), json!(null))[..] else {
+    let [produce_response] = find(&messages, "Produce", "response", json!(1), json!(null))[..] else {
         panic!("{messages:?}")
     };
     assert_eq!((&produce_request["client"], &produce_response["client"]), (&json!("p"), &json!("p")));
-    let fetched = find(&messages, "Fetch", "answer", json!(1), json!(2));
+    let fetched = find(&messages, "Fetch", "response", json!(1), json!(2));
     let latency =
         |message: &Value| message["arrives_ms"].as_f64().unwrap() - message["sent_ms"].as_f64().unwrap();
     assert!((latency(fetched[0]) - 5.0).abs() < 1e-6, "{}", fetched[0]);
@@ -49,7 +49,7 @@ fn produce_captures_request_replication_and_response() {
 #[test]
 fn messages_held_by_cut_link_are_resent_after_heal() {
     let messages = captured_messages(&["cut 1 2 as=cable\nadvance 1s", "heal cable\nadvance 1s"]);
-    let responses = find(&messages, "Fetch", "answer", json!(1), json!(2));
-    assert_eq!((&responses[0]["fate"], &responses[0]["arrives_ms"]), (&json!("held"), &json!(null)));
-    assert_eq!((&responses[1]["fate"], &responses[1]["sent_ms"]), (&json!("arrives"), &json!(1_000.0)));
+    let responses = find(&messages, "Fetch", "response", json!(1), json!(2));
+    assert_eq!((&responses[0]["delivery"], &responses[0]["arrives_ms"]), (&json!("held"), &json!(null)));
+    assert_eq!((&responses[1]["delivery"], &responses[1]["sent_ms"]), (&json!("arrives"), &json!(1_000.0)));
 }

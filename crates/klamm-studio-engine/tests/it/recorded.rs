@@ -80,7 +80,7 @@ fn session_can_be_forked_at_any_timeline_entry() {
     // Broker 1 stays up, and broker 3 crashes instead.
     let text = "crash 3\nadvance 20s\nproducer p acks=all\nproduce p late";
     let played = send_ok(&mut engine, json!({ "op": "play", "session": fork["session"], "text": text }));
-    assert_eq!(played["held"], true, "{played:#}");
+    assert_eq!(played["passed"], true, "{played:#}");
     let partition = &played["state"]["partitions"][0];
     assert_eq!((&partition["leader"], &partition["isr"]), (&json!(1), &json!([1, 2])));
     let log = &partition["replicas"][0]["log"];
@@ -125,7 +125,8 @@ fn long_run_is_limited_to_400_entries_and_keeps_its_end() {
         (&records[48]["value"], &records[49]["value"]),
         (&json!(r"\x00\x00\x00\x07order"), &json!(r"\xff"))
     );
-    let with_results = steps(&run).iter().filter(|entry| !entry["told"].as_array().unwrap().is_empty());
+    let with_results =
+        steps(&run).iter().filter(|entry| !entry["client_results"].as_array().unwrap().is_empty());
     assert!(with_results.count() > 100);
 }
 

@@ -159,7 +159,7 @@ fn invalid_script_keeps_previous_run() {
     let mut engine = Engine::default();
     let text = "scenario \"A\"\ntopic t replicas=\"1,2,3\"\ncrash 1\n";
     run(&mut engine, text);
-    assert!(run(&mut engine, &format!("{text}crash 9\n")).contains("\"mistakes\""));
+    assert!(run(&mut engine, &format!("{text}crash 9\n")).contains("\"errors\""));
     let longer = format!("{text}advance 10s\n");
     assert_eq!(run(&mut engine, &longer), run(&mut Engine::default(), &longer));
 }

@@ -38,7 +38,7 @@ fn session_steps_match_equivalent_scenario_run() {
     let mut played = Vec::new();
     for text in SCRIPTS {
         let response = play(&mut engine, &session, text);
-        assert_eq!(response["held"], true, "{response}");
+        assert_eq!(response["passed"], true, "{response}");
         assert_eq!(response["passed"], true, "{response}");
         played.extend(response["rows"].as_array().unwrap().clone());
     }

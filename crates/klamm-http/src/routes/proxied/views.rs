@@ -79,7 +79,6 @@ pub(super) fn topic(cluster: &RemoteBackend, topic: &MetadataResponseTopic) -> V
             "elr": [],
             "high_watermark": high_watermarks.get(&at.partition_index),
             "log_end_offset": null,
-            "log_end": null,
             "logs": [],
         })
     };

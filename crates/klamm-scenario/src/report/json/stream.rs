@@ -56,7 +56,7 @@ impl<W: Write> Stream<W> {
     pub fn finish(mut self, errors: Option<&ScenarioErrors>) -> io::Result<()> {
         let fields: Value = match errors {
             Some(errors) => diagnostics([errors]),
-            None => json!({ "held": self.passed, "passed": self.passed }),
+            None => json!({ "passed": self.passed }),
         };
         self.end_object(&fields)?;
         self.out.write_all(b"\n")?;

@@ -133,18 +133,13 @@ impl Load {
                 (true, true) => "sent without acknowledgment".to_owned(),
                 (false, _) => format!("failed with {error}"),
             };
-            (format!("{} {outcome}", count_records(*count)), format!("{count} {error}"))
+            format!("{} {outcome}", count_records(*count))
         };
-        let (parts, legacy_parts): (Vec<_>, Vec<_>) = results.iter().map(describe).unzip();
-        let line = |parts: &[String]| format!("{client}'s load: {}", parts.join(", "));
+        let summary = results.iter().map(describe).collect::<Vec<_>>().join(", ");
         let error = results.iter().map(|(error, _)| error).find(|error| !error.is_none());
-        let outcome = ClientOutcome::new(client, Operation::Load, parts.join(", "));
+        let outcome = ClientOutcome::new(client, Operation::Load, &summary);
         let outcome = Some(outcome.with_error(error.unwrap_or(&StepError::NONE)));
-        (!results.is_empty()).then(|| ClientResult {
-            text: line(&parts),
-            legacy_text: line(&legacy_parts),
-            outcome,
-        })
+        (!results.is_empty()).then(|| ClientResult { text: format!("{client}'s load: {summary}"), outcome })
     }
 
     /// Takes a line about the longest stall and the unsent records since the last call.

@@ -23,7 +23,7 @@ const READMES: [&str; 6] = [
     "packages/javascript/README.md",
     "packages/python/README.md",
 ];
-/// The page that lists the aliases for earlier releases, which are not promised.
+/// The page on which 0.6.0 lists the aliases for earlier releases, which are not promised.
 const OLD_NAMES: &str = "docs/reference/compatibility.md";
 /// With fewer documented names than this, the patterns of an interface no longer fit its sources.
 const MIN_NAMES: usize = 5;

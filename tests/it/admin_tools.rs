@@ -414,7 +414,7 @@ fn replicas_move_between_log_directories_on_disk() {
         assert!(moved("/one"), "dirs-0 must be only in /one");
         // Initially, the ISR contains only the broker that stopped last.
         let fully_replicated =
-            |world: &klamm::World| world.partition("dirs", 0).is_some_and(|it| it.isr.len() == 2);
+            |world: &klamm::state::World| world.partition("dirs", 0).is_some_and(|it| it.isr.len() == 2);
         cluster.wait_until_for(TIMEOUT, fully_replicated).unwrap();
         cluster.broker(3 - leader).unwrap().stop().unwrap();
         let mut tools = Tools::start(cluster.broker(leader).unwrap().address()).unwrap();
@@ -461,8 +461,8 @@ fn between_directories(bootstrap: &str, moved: impl Fn(&str) -> bool) -> Result<
 fn crash(cluster: &Cluster, broker: i32) {
     cluster.broker(broker).unwrap().crash().unwrap();
     cluster
-        .wait_until_for(TIMEOUT, |world| {
-            let image = world.metadata();
+        .wait_until_for(TIMEOUT, |_| {
+            let image = cluster.engine().inspect(|world| world.metadata().cloned());
             image.is_some_and(|image| {
                 image.cluster.brokers().all(|known| known.id.0 != broker || known.fenced)
             })
@@ -538,7 +538,7 @@ fn one_by_one(cluster: &Cluster) -> Result<()> {
     shows(admin, &["Replicas: 3,4", "Isr: 3,4"])?;
     let text = admin.tools.ok(Tool::Cluster, &["unregister", "--id", "1"])?;
     assert_contains_all(&text, &["Broker 1 is no longer registered."]);
-    let gone = cluster.look(|world| {
+    let gone = cluster.engine().inspect(|world| {
         world.metadata().is_some_and(|image| image.cluster.brokers().all(|known| known.id.0 != 1))
     });
     assert!(gone);

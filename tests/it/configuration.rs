@@ -161,7 +161,7 @@ fn builder_accepts_properties_file_and_any_broker_ids() {
     let cluster = build().start_blocking().unwrap();
     assert_eq!(
         cluster.broker(98).unwrap_err().to_string(),
-        "broker 98 does not exist; the highest broker id is 101"
+        "broker 98 does not exist; the brokers are 99, 100, 101"
     );
     assert!(cluster.broker(99).is_ok() && cluster.broker(101).is_ok());
     assert!(cluster.controller(102).is_ok(), "the controller id follows the broker ids");
@@ -221,9 +221,9 @@ fn command_line_configuration_reaches_tools_and_rack_aware_consumer() {
     let mut brokers = BTreeMap::new();
     let mut fetched = Vec::new();
     while let Some((_, input)) = inputs.next_input().unwrap() {
-        match input.as_basic() {
-            Some(Input::Connect { connection, broker, .. }) => drop(brokers.insert(*connection, broker.0)),
-            Some(Input::Request(request)) if request.api_key == ApiKey::Fetch => {
+        match &input {
+            Input::Connect { connection, broker, .. } => drop(brokers.insert(*connection, broker.0)),
+            Input::Request(request) if request.api_key == ApiKey::Fetch => {
                 fetched.push(brokers[&request.connection]);
             }
             _ => {}

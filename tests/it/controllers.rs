@@ -29,7 +29,7 @@ fn kafka_tools_work_with_bootstrap_controller() -> Result<()> {
         assert_contains_all(&status, &[&format!("\"endpoints\": [\"CONTROLLER://{address}\"]")]);
     }
 
-    let cluster_id = cluster.look(|world| world.cluster_id().to_string());
+    let cluster_id = cluster.engine().inspect(|world| world.cluster_id().to_string());
     assert_contains_all(&tools.ok(Tool::Cluster, &["cluster-id"])?, &[&cluster_id]);
     let endpoints = tools.ok(Tool::Cluster, &["list-endpoints"])?;
     assert_eq!(endpoints.matches("controller").count(), 3, "{endpoints}");

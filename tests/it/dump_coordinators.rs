@@ -62,7 +62,7 @@ fn kafka_dump_log_decodes_committed_offsets() {
 
     let cluster = start(dir.path());
     cluster.wait_until_for(TIMEOUT, |world| world.groups().contains_key(GROUP.as_bytes())).unwrap();
-    let group = cluster.look(|world| world.groups().remove(GROUP.as_bytes())).unwrap();
+    let group = cluster.inspect(|world| world.groups().remove(GROUP.as_bytes())).unwrap();
     let offsets: Vec<_> = group.group.offsets.iter().map(|(p, offset)| format!("{p} at {offset}")).collect();
     assert_eq!(offsets, ["orders-0 at 0", "orders-1 at 0"]);
     cluster.stop();

@@ -2,8 +2,9 @@
 //! through five leader crashes. A consumer group survives crashes of its leaders and coordinator.
 //! Transactions stay exactly-once while each broker crashes in turn.
 
+use klamm::NodeId;
 use klamm::blocking::Cluster;
-use klamm::{NodeId, World};
+use klamm::state::World;
 use klamm_tests::{TIMEOUT, clients, process, toolchain, wait_until};
 
 use crate::faults_harness::last_reported;
@@ -84,7 +85,7 @@ pub(crate) fn survives(test: &FailoverTest) {
             (acked >= count).then_some(acked)
         });
         found.unwrap_or_else(|| {
-            let state = cluster.look(|world| world.status().to_string());
+            let state = cluster.inspect(|world| world.status().to_string());
             let (output, errors) = (process::tail(&running.stdout()), process::tail(&running.stderr()));
             panic!("timed out waiting for {count} acknowledgements\n{output}\n{errors}\n{state}")
         })

@@ -21,7 +21,8 @@ fn only_the_member_that_was_never_closed_is_evicted() {
         drop(start().stay_in("g").unwrap());
         program.test("g").unwrap();
 
-        let events = cluster.inspect(|world| Vec::from_iter(world.trace().events().map(ToString::to_string)));
+        let events =
+            cluster.engine().inspect(|world| Vec::from_iter(world.trace().events().map(ToString::to_string)));
         let evicted = events.iter().filter(|event| event.contains("removed: disconnected in fast mode"));
         assert_eq!(evicted.count(), 1, "{}", variant.name);
         let findings = format!("{:?}", cluster.findings().unwrap().findings);

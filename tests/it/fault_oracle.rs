@@ -69,7 +69,7 @@ fn compare(case: &Case, version: i16) -> Vec<String> {
     let fault = case.fault(version);
     let real = run(case, version, Mode::Real);
     let mut differences = Vec::new();
-    let shows_condition = match fault.request_fault().unwrap().action {
+    let shows_condition = match fault.action {
         RequestAction::Error(error) => real.response.contains(&format!("error_code: {},", error.code())),
         _ => !real.response.contains("throttle_time_ms: 0,"),
     };
@@ -77,7 +77,8 @@ fn compare(case: &Case, version: i16) -> Vec<String> {
         let response = normalize(&mut real.response.lines(), &[]);
         return vec![format!("{fault}, v{version}: the real condition has another result: {response}")];
     }
-    let is_proxied = fault.as_basic().is_some() && case.api != ApiKey::ShareFetch;
+    let needs_klamm = fault.errors_after_handling || fault.on.names_coordinator_key();
+    let is_proxied = !needs_klamm && case.api != ApiKey::ShareFetch;
     for mode in [Mode::Injected].into_iter().chain(is_proxied.then_some(Mode::Proxy)) {
         let mut omitted = [&MAY_DIFFER, case.may_differ].concat();
         // A proxy does not know the log start offset of a partition that it has not forwarded.

@@ -34,7 +34,12 @@ fn clients_survive_lost_acknowledgements() {
     let fired = |harness: &Harness, fault, times| {
         harness
             .cluster
-            .wait_until_for(TIMEOUT, |world| world.fault(fault).is_some_and(|it| it.fired >= times))
+            .wait_until_for(TIMEOUT, |_| {
+                harness
+                    .cluster
+                    .engine()
+                    .inspect(|world| world.fault(fault).is_some_and(|it| it.fired >= times))
+            })
             .unwrap();
     };
     fired(&harness, closed, 3);
@@ -69,7 +74,7 @@ fn clients_survive_leader_crash() {
 fn clients_survive_controller_failover() {
     let started = Harness::start_with(3, 2, MIN_ISR_2, "all", Consumer::Assigned);
     let Some(mut harness) = started else { return };
-    let active = |harness: &Harness| harness.cluster.look(klamm::World::active_controller);
+    let active = |harness: &Harness| harness.cluster.inspect(klamm::state::World::active_controller);
     let old = active(&harness).expect("the cluster has an active controller");
     harness.inject_node_fault(old, NodeFault::Crash);
     harness
@@ -98,7 +103,7 @@ fn clients_survive_controller_outage() {
     harness.wait_for_progress("without a controller");
     // No leader can be elected until the controller is back.
     harness.inject_node_fault(leader, NodeFault::Crash);
-    assert_eq!(harness.cluster.look(klamm::World::active_controller), None);
+    assert_eq!(harness.cluster.inspect(klamm::state::World::active_controller), None);
     harness.inject_node_fault(CONTROLLER, NodeFault::Start);
     harness.wait_for_new_leader(0, leader);
     harness.wait_for_progress("with the controller back and a leader gone");
@@ -164,7 +169,7 @@ fn clients_survive_full_disk() {
     let full = harness.inject(Fault::Disk { node: leader, fault: DiskFault::Full { scope, after_bytes: 0 } });
     // The first failed append takes the directory offline, and the broker loses leadership of its
     // partitions.
-    let elsewhere = |world: &klamm::World, partition| {
+    let elsewhere = |world: &klamm::state::World, partition| {
         world
             .partition(TOPIC, partition)
             .is_some_and(|status| status.leader.is_some_and(|current| current != leader))
@@ -187,7 +192,7 @@ fn clients_survive_full_disk() {
 fn clients_survive_coordinator_move() {
     let Some(mut harness) = start(Consumer::Group) else { return };
     let coordinator = |harness: &Harness| {
-        harness.cluster.look(|world| world.groups().get(&group()).map(|group| group.coordinator)).unwrap()
+        harness.cluster.inspect(|world| world.groups().get(&group()).map(|group| group.coordinator)).unwrap()
     };
     let commits = |harness: &mut Harness, when: &str| {
         let before = harness.counted("COMMITTED ");

@@ -100,9 +100,9 @@ impl Harness {
     }
 
     pub(crate) fn inject(&self, fault: Fault) -> FaultId {
-        let id = self.cluster.look(|world| world.next_fault_id());
-        self.cluster.command(Command::Inject { id, fault: Box::new(fault) });
-        assert!(self.cluster.look(|world| world.fault(id)).is_some(), "the fault was rejected");
+        let id = self.cluster.engine().inspect(|world| world.next_fault_id());
+        self.cluster.engine().command(Command::Inject { id, fault: Box::new(fault) });
+        assert!(self.cluster.engine().inspect(|world| world.fault(id)).is_some(), "the fault was rejected");
         id
     }
 
@@ -112,11 +112,11 @@ impl Harness {
     }
 
     pub(crate) fn heal(&self, fault: FaultId) {
-        self.cluster.command(Command::Heal(fault));
+        self.cluster.engine().command(Command::Heal(fault));
     }
 
     pub(crate) fn fired(&self, fault: FaultId) -> u64 {
-        self.cluster.look(|world| world.fault(fault)).unwrap().fired
+        self.cluster.engine().inspect(|world| world.fault(fault)).unwrap().fired
     }
 
     pub(crate) fn leader(&self, partition: i32) -> NodeId {
@@ -135,7 +135,7 @@ impl Harness {
 
     /// Waits until every replica of every partition is in sync.
     pub(crate) fn wait_for_full_isr(&self) {
-        let partitions = self.cluster.look(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
+        let partitions = self.cluster.inspect(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
         self.cluster
             .wait_until_for(TIMEOUT, |world| {
                 (0..partitions).all(|p| world.partition(TOPIC, p).is_some_and(|it| it.isr.len() == 3))
@@ -165,7 +165,7 @@ impl Harness {
                 && more.iter().enumerate().all(|(p, n)| *n >= acked.get(p).copied().unwrap_or(0) + MORE);
             (produced && self.counted("READ ") >= read + MORE).then_some(())
         });
-        let state = || self.cluster.look(|world| world.status().to_string());
+        let state = || self.cluster.inspect(|world| world.status().to_string());
         assert!(wait_for_progress.is_some(), "{when}, the clients make no progress\n{}", state());
     }
 
@@ -175,9 +175,9 @@ impl Harness {
         std::fs::write(directory.path().join("stop"), "").unwrap();
         let finished = producer.finish(DEADLINE).unwrap();
         eprintln!("{}", clients::check_result("confluent-faults", &finished, started.elapsed()).unwrap());
-        let partitions = cluster.look(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
+        let partitions = cluster.inspect(|world| world.topics()[&StrBytes::from_static_str(TOPIC)]);
         // Records acknowledged with `acks=all` are already replicated. Wait for the rest.
-        let settled = |status: klamm::PartitionStatus| status.high_watermark() == status.log_end();
+        let settled = |status: klamm::state::PartitionStatus| status.high_watermark() == status.log_end();
         cluster
             .wait_until_for(TIMEOUT, |world| {
                 (0..partitions).all(|p| world.partition(TOPIC, p).is_some_and(settled))

@@ -21,7 +21,7 @@ fn consumer_detects_truncation_and_only_divergent_records_are_lost() {
     for other in others {
         harness.inject_node_fault(other, NodeFault::Crash);
     }
-    let alone = |world: &klamm::World| world.partition(TOPIC, 0).is_some_and(|it| it.isr == [leader]);
+    let alone = |world: &klamm::state::World| world.partition(TOPIC, 0).is_some_and(|it| it.isr == [leader]);
     harness.cluster.wait_until_for(TIMEOUT, alone).unwrap();
     harness.wait_for_progress("with a lone leader");
     // Wait until the consumer has read records that the other replicas never had.

@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use klamm::blocking::Cluster;
-use klamm::{PartitionStatus, World};
+use klamm::state::PartitionStatus;
 use klamm_common::NodeId;
 use klamm_consistency::History;
 use klamm_tests::process::Running;
 use klamm_tests::{TIMEOUT, clients, toolchain, wait_until, workspace};
+use klamm_world::World;
 use klamm_world::fault::{Fault, NodeFault};
 use klamm_world::{Command, FaultId};
 
@@ -77,17 +78,17 @@ impl Harness {
     /// Injects a fault and asserts that it is accepted.
     pub(crate) fn inject(&self, fault: impl Into<Fault>) -> FaultId {
         let fault = fault.into();
-        let id = self.cluster.look(World::next_fault_id);
-        self.cluster.command(Command::Inject { id, fault: Box::new(fault.clone()) });
-        assert!(self.cluster.look(|world| world.fault(id)).is_some(), "{fault} was rejected");
+        let id = self.cluster.engine().inspect(World::next_fault_id);
+        self.cluster.engine().command(Command::Inject { id, fault: Box::new(fault.clone()) });
+        assert!(self.cluster.engine().inspect(|world| world.fault(id)).is_some(), "{fault} was rejected");
         id
     }
 
     /// Injects a fault that may no longer apply. Returns `None` if it is rejected.
     pub(crate) fn try_inject(&self, fault: impl Into<Fault>) -> Option<FaultId> {
-        let id = self.cluster.look(World::next_fault_id);
-        self.cluster.command(Command::Inject { id, fault: Box::new(fault.into()) });
-        self.cluster.look(|world| world.fault(id)).map(|_| id)
+        let id = self.cluster.engine().inspect(World::next_fault_id);
+        self.cluster.engine().command(Command::Inject { id, fault: Box::new(fault.into()) });
+        self.cluster.engine().inspect(|world| world.fault(id)).map(|_| id)
     }
 
     /// Injects a node fault.
@@ -96,18 +97,18 @@ impl Harness {
     }
 
     pub(crate) fn heal(&self, fault: FaultId) {
-        self.cluster.command(Command::Heal(fault));
+        self.cluster.engine().command(Command::Heal(fault));
     }
 
-    pub(crate) fn wait(&self, what: &str, condition: impl FnMut(&World) -> bool) {
-        let waited = self.cluster.wait_until_for(TIMEOUT, condition);
+    pub(crate) fn wait(&self, what: &str, mut condition: impl FnMut(&World) -> bool) {
+        let waited = self.cluster.wait_until_for(TIMEOUT, |_| self.cluster.engine().inspect(&mut condition));
         assert!(waited.is_ok(), "timed out waiting for {what}: {}", waited.unwrap_err());
     }
 
     /// Waits until a fault has fired.
     pub(crate) fn fired(&self, fault: FaultId) {
         let fired = |world: &World| world.fault(fault).is_some_and(|it| it.fired > 0);
-        let what = self.cluster.look(|world| world.fault(fault).map(|it| it.to_string()));
+        let what = self.cluster.engine().inspect(|world| world.fault(fault).map(|it| it.to_string()));
         self.wait(&format!("the firing of {what:?}"), fired);
     }
 
@@ -115,7 +116,7 @@ impl Harness {
     pub(crate) fn leader(&self, partition: i32) -> NodeId {
         let leader = |world: &World| world.partition(TOPIC, partition).and_then(|it| it.leader);
         self.wait("a leader", |world| leader(world).is_some());
-        self.cluster.look(leader).unwrap_or(NodeId(1))
+        self.cluster.engine().inspect(leader).unwrap_or(NodeId(1))
     }
 
     /// Waits until every partition has a full ISR, including those of internal topics.
@@ -152,7 +153,8 @@ impl Harness {
             (now.len() == names.len() && names.into_iter().zip(&now).enumerate().all(grown)).then_some(())
         });
         if wait_for_progress.is_none() {
-            let (now, state) = (self.counted(), self.cluster.look(|world| world.status().to_string()));
+            let (now, state) =
+                (self.counted(), self.cluster.engine().inspect(|world| world.status().to_string()));
             panic!(
                 "{when}, some clients make no progress: {before:?}, {now:?}\n{}\n{state}",
                 self.program.stderr()

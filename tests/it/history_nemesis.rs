@@ -3,10 +3,10 @@
 
 use std::time::{Duration, Instant, SystemTime};
 
-use klamm::World;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 use klamm_world::FaultId;
+use klamm_world::World;
 use klamm_world::fault::{
     ClusterFault, CutMode, Fault, Link, MessageFilter, NetworkFault, NodeFault, Peer, RequestAction,
     RequestMatch,
@@ -217,7 +217,7 @@ impl Nemesis {
                 let states =
                     |world: &World| world.partition("__transaction_state", 0).and_then(|it| it.leader);
                 harness.wait("a transaction coordinator", |world| states(world).is_some());
-                let coordinator = harness.cluster.look(states).unwrap_or(broker);
+                let coordinator = harness.cluster.engine().inspect(states).unwrap_or(broker);
                 self.crash(harness, coordinator);
             }
             MajorFault::CoordinatorCrash => {
@@ -304,7 +304,7 @@ impl Nemesis {
     /// Leaves a fault in place for one to three broker session timeouts of cluster time.
     fn linger(&mut self, harness: &Harness) {
         let felt = Duration::from_millis(1000 + 100 * self.below(20) as u64);
-        let end = harness.cluster.look(World::now) + felt;
+        let end = harness.cluster.engine().inspect(World::now) + felt;
         harness.wait("time", |world| world.now() >= end);
     }
 }
@@ -319,7 +319,7 @@ fn active_controller(harness: &Harness) -> NodeId {
 fn coordinator(harness: &Harness, group: &StrBytes) -> NodeId {
     let coordinator = |world: &World| world.groups().get(group).map(|it| it.coordinator);
     harness.wait("a coordinator", |world| coordinator(world).is_some());
-    harness.cluster.look(coordinator).unwrap_or(NodeId(1))
+    harness.cluster.engine().inspect(coordinator).unwrap_or(NodeId(1))
 }
 
 fn cut(link: Link) -> NetworkFault {

@@ -1,6 +1,5 @@
 //! Runs real clients against klamm emulating several Kafka releases.
 
-use klamm::Error;
 use klamm::blocking::Cluster;
 use klamm_tests::{clients, toolchain};
 
@@ -48,7 +47,7 @@ fn client_falls_back_from_unsupported_api_versions_request() {
 #[test]
 fn unknown_release_or_legacy_behavior_fails_start() {
     let why = |builder: klamm::Builder| match builder.start_blocking() {
-        Err(Error::Start(error)) => error.to_string(),
+        Err(error) => error.to_string(),
         other => panic!("{other:?}"),
     };
     assert_eq!(
@@ -56,8 +55,11 @@ fn unknown_release_or_legacy_behavior_fails_start() {
         "unsupported Kafka version \"2.8\": klamm supports 3.3 to 4.4; the nearest is 3.3"
     );
     assert_eq!(
-        why(Cluster::builder().era("elr=perhaps")),
+        why(Cluster::builder().legacy_behavior("elr=perhaps")),
         "invalid value \"perhaps\" for legacy behavior elr; use on or off"
     );
-    assert_eq!(why(Cluster::builder().era("els=on")), "unknown legacy behavior \"els\"; did you mean elr?");
+    assert_eq!(
+        why(Cluster::builder().legacy_behavior("els=on")),
+        "unknown legacy behavior \"els\"; did you mean elr?"
+    );
 }

@@ -132,7 +132,7 @@ fn topic_creation_survives_controller_failover() {
     // From now on, the leader's records cannot reach a majority.
     let groups = vec![vec![Peer::Node(leader)], others.map(Peer::Node).collect()];
     let fault = NetworkFault::Partition { groups, fate: CutMode::Lost };
-    cluster.command(Command::Inject { id: FaultId(0), fault: Box::new(fault.into()) });
+    cluster.engine().command(Command::Inject { id: FaultId(0), fault: Box::new(fault.into()) });
     let uncommitted = |cluster: &Cluster| {
         let quorum = cluster.controller(leader).unwrap().quorum().unwrap();
         quorum.high_watermark < quorum.log_end
@@ -149,7 +149,7 @@ fn topic_creation_survives_controller_failover() {
     assert!(
         written.is_some(),
         "the topic was not written:\n{}",
-        cluster.look(|world| world.status().to_string())
+        cluster.inspect(|world| world.status().to_string())
     );
     cluster.controller(leader).unwrap().crash().unwrap();
     cluster.clock().resume();
@@ -162,7 +162,7 @@ fn topic_creation_survives_controller_failover() {
     let listed = tool(TOPICS, &["--bootstrap-server", &bootstrap, "--describe", "--topic", "orders"]);
     assert_eq!(listed.matches("Leader:").count(), 3, "{listed}");
     assert!(!listed.contains("Leader: none"), "{listed}");
-    cluster.command(Command::HealAll);
+    cluster.engine().command(Command::HealAll);
     cluster.controller(leader).unwrap().restart().unwrap();
     cluster.wait_until_for(TIMEOUT, |world| world.is_ready()).unwrap();
     let status = describe(&bootstrap, "--status");
@@ -202,6 +202,6 @@ fn kafka_dump_log_decodes_metadata_snapshots() {
     }
     // The next start loads the snapshot.
     let cluster = start(dir.path());
-    assert_eq!(cluster.look(|world| world.topics().values().copied().sum::<i32>()), 20);
+    assert_eq!(cluster.inspect(|world| world.topics().values().copied().sum::<i32>()), 20);
     cluster.stop();
 }

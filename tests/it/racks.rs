@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use klamm::ApiKey;
 use klamm::blocking::Cluster;
-use klamm::{ApiKey, FaultHandle};
+use klamm::fault::FaultHandle;
 use klamm_tests::tools::{Tool, Tools};
 use klamm_tests::{TIMEOUT, clients, java, toolchain, wait_until};
 

@@ -30,15 +30,15 @@ fn run_with_real_clients_replays_to_final_state_and_table_of_clients() {
     cluster.wait_until_for(TIMEOUT, |world| world.connections() == 0).unwrap();
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.look(|world| world.status().to_string());
+    let live = cluster.engine().inspect(|world| world.status().to_string());
     for name in names {
         assert!(live.contains(&format!("{name}-")), "the topic of {name} must still exist:\n{live}");
     }
 
-    let table = cluster.look(|world| world.client_table().clone());
+    let table = cluster.engine().inspect(|world| world.client_table().clone());
     for name in names {
         let (mut has_write, mut has_fetch, mut has_commit) = (false, false, false);
-        cluster.look(|world| {
+        cluster.engine().inspect(|world| {
             for id in table.partitions() {
                 let Some(partition) = id.name(world).filter(|partition| partition.topic.contains(name))
                 else {

@@ -30,7 +30,7 @@ fn counted(application: &mut Running) -> u64 {
 fn wait_for_progress(cluster: &Cluster, application: &mut Running, when: &str) {
     let before = counted(application);
     let more = wait_until(TIMEOUT, || (counted(application) >= before + 200).then_some(()));
-    let state = || cluster.look(|world| world.status().to_string());
+    let state = || cluster.inspect(|world| world.status().to_string());
     assert!(more.is_some(), "{when}, nothing is counted\n{}\n{}", application.stderr(), state());
 }
 
@@ -65,12 +65,13 @@ fn counts_words(guarantee: &str, protocol: &str) {
     for broker in 1..=3 {
         cluster.broker(broker).unwrap().crash().unwrap();
         // Until the controller notices the crash, the ISR looks as if the broker had rejoined it.
-        let is_noticed =
-            |world: &klamm::World| world.partition(LINES, 0).is_some_and(|status| status.isr.len() < 3);
+        let is_noticed = |world: &klamm::state::World| {
+            world.partition(LINES, 0).is_some_and(|status| status.isr.len() < 3)
+        };
         cluster.wait_until_for(TIMEOUT, is_noticed).unwrap();
         wait_for_progress(&cluster, &mut application, &format!("without broker {broker}"));
         cluster.broker(broker).unwrap().restart().unwrap();
-        let fully_replicated = |topic, world: &klamm::World| {
+        let fully_replicated = |topic, world: &klamm::state::World| {
             (0..PARTITIONS).all(|p| world.partition(topic, p).is_some_and(|status| status.isr.len() == 3))
         };
         cluster

@@ -27,7 +27,7 @@ pub(crate) struct Arguments {
 
 /// Returns how much of a recording to replay.
 pub(crate) const fn extent(allow_truncated: bool) -> Extent {
-    if allow_truncated { Extent::WhatIsWhole } else { Extent::All }
+    if allow_truncated { Extent::CompleteEntries } else { Extent::All }
 }
 
 /// Converts a recording error to a usage error, with a hint if one applies.

@@ -1,108 +1,11 @@
 //! Breakpoints: named points at which a test can pause part of a node's work.
 
-use std::fmt;
-use std::str::FromStr;
-
 use klamm_sorted::SortedSet;
+pub use klamm_types::fault::BreakpointKind;
 
 use crate::ctx::Ctx;
 use crate::effect::Effect;
 use crate::ids::TopicPartition;
-
-/// The location of a breakpoint. While a breakpoint is armed, the work after this point is paused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum BreakpointKind {
-    /// A leader has appended a produced batch but has not sent the response.
-    AfterAppendBeforeAck,
-    /// A leader's high watermark has advanced, but the delayed operations that wait for it have not
-    /// been checked.
-    AfterHwAdvanceBeforePurgatory,
-    /// A leader has sent an AlterPartition request, but the controller has not received it.
-    AlterPartitionInFlight,
-    /// The controller has handled an AlterPartition request, but the leader has not received the
-    /// response.
-    AlterPartitionAnswerInFlight,
-    /// A follower has truncated its log but has not sent its next fetch.
-    BetweenTruncateAndFetch,
-    /// A leader has handled a follower's fetch, but the follower has not received the response.
-    FollowerFetchAnswerInFlight,
-    /// A coordinator has been elected but has not loaded its partition's log.
-    CoordinatorLoading,
-    /// The active controller has appended metadata records, but no other controller has fetched
-    /// them.
-    AfterMetadataAppendBeforeReplication,
-}
-
-#[expect(non_upper_case_globals, reason = "these are used like variants")]
-impl BreakpointKind {
-    /// The standard name of [`AlterPartitionAnswerInFlight`](Self::AlterPartitionAnswerInFlight).
-    pub const AlterPartitionResponseInFlight: Self = Self::AlterPartitionAnswerInFlight;
-    /// The standard name of [`FollowerFetchAnswerInFlight`](Self::FollowerFetchAnswerInFlight).
-    pub const FollowerFetchResponseInFlight: Self = Self::FollowerFetchAnswerInFlight;
-
-    /// All breakpoint locations.
-    pub const ALL: &'static [Self] = &[
-        Self::AfterAppendBeforeAck,
-        Self::AfterHwAdvanceBeforePurgatory,
-        Self::AlterPartitionInFlight,
-        Self::AlterPartitionResponseInFlight,
-        Self::BetweenTruncateAndFetch,
-        Self::FollowerFetchResponseInFlight,
-        Self::CoordinatorLoading,
-        Self::AfterMetadataAppendBeforeReplication,
-    ];
-
-    /// Returns the name that recordings, traces and plan files contain.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::AfterAppendBeforeAck => "after_append_before_ack",
-            Self::AfterHwAdvanceBeforePurgatory => "after_hw_advance_before_purgatory",
-            Self::AlterPartitionInFlight => "alterpartition_inflight",
-            Self::AlterPartitionResponseInFlight => "alterpartition_answer_inflight",
-            Self::BetweenTruncateAndFetch => "between_truncate_and_fetch",
-            Self::FollowerFetchResponseInFlight => "follower_fetch_answer_inflight",
-            Self::CoordinatorLoading => "coordinator_loading",
-            Self::AfterMetadataAppendBeforeReplication => "after_metadata_append_before_replication",
-        }
-    }
-
-    /// Returns the documented name. Tests and scenarios can use this or [`name`](Self::name).
-    const fn standard_name(self) -> &'static str {
-        match self {
-            Self::AlterPartitionResponseInFlight => "alterpartition_response_inflight",
-            Self::FollowerFetchResponseInFlight => "follower_fetch_response_inflight",
-            _ => self.name(),
-        }
-    }
-}
-
-impl fmt::Display for BreakpointKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-/// An unknown breakpoint name.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown breakpoint {name:?}; expected one of: {}", names())]
-pub struct UnknownBreakpointKind {
-    /// The name that was given.
-    pub name: String,
-}
-
-fn names() -> String {
-    let names: Vec<_> = BreakpointKind::ALL.iter().map(|point| point.standard_name()).collect();
-    names.join(", ")
-}
-
-impl FromStr for BreakpointKind {
-    type Err = UnknownBreakpointKind;
-
-    fn from_str(name: &str) -> Result<Self, Self::Err> {
-        let point = Self::ALL.iter().find(|point| point.standard_name() == name || point.name() == name);
-        point.copied().ok_or_else(|| UnknownBreakpointKind { name: name.to_owned() })
-    }
-}
 
 /// The armed breakpoints of one node. If there are none, checking a location costs one branch.
 #[derive(Debug, Clone, Default)]

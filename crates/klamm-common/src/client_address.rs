@@ -4,7 +4,7 @@ use std::fmt::{self, Display};
 
 use klamm_wire::StrBytes;
 
-use crate::address::host_port;
+use crate::host_port;
 
 /// The address that a client connects from, and the listener that it connects to.
 #[derive(Debug, Clone, PartialEq, Eq)]

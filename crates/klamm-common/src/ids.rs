@@ -1,63 +1,7 @@
 //! Identifiers of nodes, connections and partitions.
 
-use std::fmt;
-
+pub use klamm_types::{ConnectionId, NodeId, TopicPartition};
 use klamm_wire::{StrBytes, Uuid};
-
-/// A broker's or controller's `node.id`. It converts to and from `i32`, and can be compared with
-/// it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct NodeId(pub i32);
-
-impl fmt::Display for NodeId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl From<i32> for NodeId {
-    fn from(id: i32) -> Self {
-        Self(id)
-    }
-}
-
-impl From<NodeId> for i32 {
-    fn from(id: NodeId) -> Self {
-        id.0
-    }
-}
-
-impl PartialEq<i32> for NodeId {
-    fn eq(&self, id: &i32) -> bool {
-        self.0 == *id
-    }
-}
-
-/// Identifies a client's connection to a broker. Unique within a world and never reused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ConnectionId(pub u64);
-
-/// A partition, identified by topic name and index.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct TopicPartition {
-    /// The topic name.
-    pub topic: StrBytes,
-    /// The partition index.
-    pub partition: i32,
-}
-
-impl TopicPartition {
-    /// Creates an identifier for partition `partition` of `topic`.
-    pub fn new(topic: impl Into<StrBytes>, partition: i32) -> Self {
-        Self { topic: topic.into(), partition }
-    }
-}
-
-impl fmt::Display for TopicPartition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.topic, self.partition)
-    }
-}
 
 /// A partition, identified by topic id and index. Unlike a name, the id changes when a topic is
 /// deleted and recreated.

@@ -5,7 +5,6 @@
 //! number generator and a trace, and acts on the outside world only by pushing an [`Effect`] to
 //! that context. It has no clock, sockets, threads or files of its own.
 
-mod address;
 pub mod breakpoint;
 mod client_address;
 mod client_identity;
@@ -33,13 +32,11 @@ pub mod sasl_outcome;
 pub mod scram;
 pub mod secrets;
 mod sensor;
-pub mod state;
 pub mod time;
 pub mod timer;
 pub mod trace;
 mod wait_reason;
 
-pub use address::{Address, host_port};
 pub use breakpoint::BreakpointKind;
 pub use client_address::ClientAddress;
 pub use client_identity::{ClientIdentity, IN_PROCESS_HOST};
@@ -48,10 +45,10 @@ pub use difference::{Accepted, Difference};
 pub use effect::{CallId, Effect, Incoming, Origin, ReplyTo, SendError};
 pub use ids::{ConnectionId, NodeId, TopicIdPartition, TopicPartition, is_internal_topic, uuid_text};
 pub use java_hash::java_hash_code;
+pub use klamm_types::{Address, host_port, state};
 pub use legacy_behavior::{LegacyBehavior, LegacyBehaviors};
 pub use nearest::{describe_unknown_name, nearest};
 pub use principal::Principal;
-#[doc(hidden)]
 pub use printable::{printable, printable_lines};
 pub use rate::Rate;
 pub use request::RequestContext;
@@ -65,10 +62,3 @@ pub use trace::{
     TraceKind, TracePattern, TransactionEvent, UnknownKind, narrate,
 };
 pub use wait_reason::WaitReason;
-
-// Old names, which keep working.
-#[doc(hidden)]
-pub use {
-    BreakpointKind as PausePoint, ClientTraceEvent as ClientDid, LegacyBehavior as Era,
-    LegacyBehaviors as Eras, legacy_behavior as era,
-};

@@ -34,7 +34,7 @@ pub(crate) fn trace_delta(
         }
         if before.is_some_and(|before| before.fenced != now.fenced) {
             ctx.trace(if now.fenced {
-                TraceKind::BrokerFenced { broker: *id, cause: cause.as_str() }
+                TraceKind::BrokerFenced { broker: *id, cause }
             } else {
                 TraceKind::BrokerUnfenced { broker: *id }
             });
@@ -124,7 +124,7 @@ fn trace_partition(
             from,
             to: now.isr.clone(),
             partition_epoch: now.partition_epoch,
-            cause: cause.as_str(),
+            cause,
         });
     }
     let assignment = |p: &PartitionRegistration| {
@@ -133,21 +133,10 @@ fn trace_partition(
     if before.is_some_and(|before| assignment(before) != assignment(now)) {
         let (replicas, adding, removing) = assignment(now);
         let partition = partition.clone();
-        ctx.trace(TraceKind::ReplicasChanged {
-            partition,
-            replicas,
-            adding,
-            removing,
-            cause: cause.as_str(),
-        });
+        ctx.trace(TraceKind::ReplicasChanged { partition, replicas, adding, removing, cause });
     }
     if before.is_none_or(|before| before.leader_epoch != now.leader_epoch) {
-        ctx.trace(TraceKind::LeaderElected {
-            partition,
-            leader: now.leader,
-            epoch: now.leader_epoch,
-            cause: cause.as_str(),
-        });
+        ctx.trace(TraceKind::LeaderElected { partition, leader: now.leader, epoch: now.leader_epoch, cause });
         if let Some(before) = before {
             let basis = election_basis(before, now, cause);
             ctx.trace.add_detail(EventDetail::Election { former: before.leader, basis });

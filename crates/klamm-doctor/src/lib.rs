@@ -14,7 +14,6 @@ pub mod thresholds;
 
 pub use collect::{CollectOptions, collect, collect_availability, collect_groups};
 pub use findings::{Finding, Severity, findings};
-#[doc(hidden)]
 pub use klamm_net_client::client;
 pub use observed::Observed;
 pub use report::report;

@@ -18,7 +18,8 @@ use crate::{discovery, explanation, traffic};
 pub struct Replay {
     pub run: Run,
     /// 0 if the run would pass an exploration without any further run, and 1 if not. It is 2
-    /// instead of 0 if a service's output cannot be compared, or a scenario or a recording is incomplete.
+    /// instead of 0 if a service's output cannot be compared, or a scenario or a recording is
+    /// incomplete.
     pub exit_code: u8,
     /// Sentences that lead from the faults to the run's ending.
     pub explanation: Vec<Sentence>,

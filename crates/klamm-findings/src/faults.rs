@@ -7,6 +7,7 @@ use klamm_common::trace::cause::StopCause;
 use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
 use klamm_sorted::{DynSort as _, SortedMap};
+use klamm_world::fault::LinkExt as _;
 use klamm_world::fault::{NetworkFault, NodeFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 
@@ -43,7 +44,6 @@ struct NodeStop {
 impl FiredFault {
     /// Returns `true` if both faults stopped a node of the same role in the same way. This is for
     /// comparing the findings of two runs, and is not serialized.
-    #[doc(hidden)]
     pub fn is_same_stop(&self, other: &Self) -> bool {
         self.stop.is_some() && self.stop == other.stop
     }
@@ -115,7 +115,7 @@ impl Faults {
             TraceKind::NodeStopped { cause } => {
                 let node = event.node?;
                 let is_controller = world.settings().controllers.contains(&node);
-                let stop = NodeStop { is_controller, cause: StopCause::from_text(cause)? };
+                let stop = NodeStop { is_controller, cause: *cause };
                 let role = if is_controller { "controller" } else { "broker" };
                 let verb = match stop.cause {
                     StopCause::Crash => "crashed",
@@ -138,7 +138,7 @@ impl Faults {
         if let Some(known) = self.injected.get(&id) {
             return *known;
         }
-        let description = world.fault_info(FaultId(id)).map(|info| info.spec.describe());
+        let description = world.fault(FaultId(id)).map(|info| info.fault.to_string());
         let added = self.add(Some(id), None, &description.unwrap_or_default());
         self.injected.insert(id, added);
         added

@@ -22,7 +22,6 @@ macro_rules! fixes {
         }
 
         /// The text of every fix, for the test that each has a case.
-        #[doc(hidden)]
         pub const FIXES: &[&str] = &[$($text,)*];
     };
 }

@@ -444,15 +444,15 @@ impl Logs {
         &mut self,
         replica: (&TopicPartition, NodeId),
         start: i64,
-        cause: &'static str,
+        cause: DeletionCause,
         at: Moment,
     ) {
         if let Some(log) = self.led_by(replica).map(|log| &mut self.logs[log.0]) {
-            let is_retention = match DeletionCause::from_text(cause) {
-                Some(DeletionCause::RetentionBytes | DeletionCause::RetentionMs) => true,
-                Some(DeletionCause::BelowLogStart) | None => false,
+            let is_retention = match cause {
+                DeletionCause::RetentionBytes | DeletionCause::RetentionMs => true,
+                DeletionCause::BelowLogStart => false,
             };
-            (log.start, log.expiry) = (start, is_retention.then_some((at, cause)));
+            (log.start, log.expiry) = (start, is_retention.then_some((at, cause.as_str())));
         }
     }
 

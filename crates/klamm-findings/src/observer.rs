@@ -11,7 +11,7 @@ use klamm_common::{
 use klamm_sorted::DynSort as _;
 use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
-use klamm_world::{Command, FaultId, FaultSpec, Input, Output, ResponseCorruption, World, WorldSettings};
+use klamm_world::{Command, Fault, FaultId, Input, Output, ResponseCorruption, World, WorldSettings};
 
 use crate::analysis::Analysis;
 use crate::connections::{ClosedBy, Connections, Sent};
@@ -190,9 +190,7 @@ impl Observer {
         let model = &mut self.model;
         match (&event.kind, event.node, fault) {
             (TraceKind::FaultFired { fault: id, .. }, _, Some(fault)) => {
-                if let Some(FaultSpec::Redeliver { group, .. }) =
-                    world.fault_info(FaultId(*id)).map(|it| it.spec)
-                {
+                if let Some(Fault::Redeliver { group, .. }) = world.fault(FaultId(*id)).map(|it| it.fault) {
                     self.consumers.on_rewind(model, &group, fault);
                 }
                 if let Some(fired) = world.fired_request(event.id)
@@ -223,7 +221,7 @@ impl Observer {
                 model.logs.on_high_watermark((partition, broker), *from..*to, model.now);
             }
             (TraceKind::SegmentsDeleted { partition, log_start, cause, .. }, Some(broker), _) => {
-                model.logs.on_deletion((partition, broker), *log_start, cause, model.now);
+                model.logs.on_deletion((partition, broker), *log_start, *cause, model.now);
             }
             (TraceKind::Appended { partition, from, to }, Some(broker), _) => {
                 let sent = || self.producers.pending((partition, broker), to - from);

@@ -57,9 +57,7 @@ impl Transactions {
         let Some(state) = self.0.get_mut(transactional_id) else { return };
         if TransactionState::from_name(to) == Some(TransactionState::Ongoing) {
             state.open_since.get_or_insert(model.now);
-        } else if state.open_since.take().is_some()
-            && TransactionCause::from_text(cause) == Some(TransactionCause::TimedOut)
-        {
+        } else if state.open_since.take().is_some() && *cause == TransactionCause::TimedOut {
             state.timeouts.push((model.now, fault));
             state.has_timed_out = true;
         }

@@ -149,7 +149,7 @@ impl Log {
         self.maybe_roll(disk, bytes, first_offset, last_offset, max_timestamp, now_ms)?;
         let interval = self.config.index_interval_bytes;
         let appended = batches.iter().map(|b| appended_batch(&b.header));
-        if first.start == 0 && bytes == records.iter().map(Bytes::len).sum() {
+        if first.start == 0 && bytes == records.iter().map(Bytes::len).sum::<usize>() {
             self.active_mut().append(disk, records, appended, interval, now_ms)?;
         } else {
             let subslices = subslices(records, first.start, bytes);

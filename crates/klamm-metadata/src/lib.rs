@@ -16,7 +16,6 @@ pub mod handlers;
 pub mod image;
 pub mod publisher;
 pub mod record;
-mod released_names;
 pub mod snapshot;
 pub mod tokens;
 pub mod topic_name;

@@ -1,27 +1,33 @@
 //! The HTTP client for one cluster's control API.
 
+use std::cell::Cell;
 use std::panic::Location;
 use std::path::Path;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use klamm_test_support::{CallError as _, Monitor};
+use klamm_test_support::Monitor;
 use minreq::{Method, Request, Response};
 use tinyjson::JsonValue;
 
-use crate::error::Error;
 use crate::json::Json as _;
 use crate::line::time;
 use crate::process::{Process, lock};
+use crate::rejection::{Rejection, message_of};
 use crate::spawn_blocking::spawn_blocking;
-use crate::status::World;
-use crate::timeout;
+use crate::state::World;
+use crate::{Error, ErrorKind, timeout};
 
 /// The requests whose duration the caller chooses. They run for as long as the cluster responds.
 const LONG_REQUESTS: [&str; 3] = ["/v1/steps", "/v1/steps/play", "/v1/clock/advance"];
 /// The maximum length of a source line in a request.
 const MAX_CODE_CHARS: usize = 500;
+
+thread_local! {
+    /// The line of the test for which this thread sends requests.
+    static CALLER: Cell<Option<&'static Location<'static>>> = const { Cell::new(None) };
+}
 
 /// A control API client, and the process that serves the API.
 #[derive(Debug)]
@@ -73,28 +79,31 @@ impl Api {
         path: String,
         timeout: Duration,
     ) -> Result<JsonValue, Error> {
-        let api = Arc::clone(self);
-        self.monitor.wait(name, spawn_blocking(move || api.send_wait(&path, timeout))).await
+        self.monitor.wait(name, self.spawn(move |api| api.send_wait(&path, timeout))).await
     }
 
-    /// Like [`Api::wait`], but blocks.
-    pub(crate) fn wait_blocking(
-        &self,
-        name: String,
-        path: &str,
-        timeout: Duration,
-    ) -> Result<JsonValue, Error> {
-        self.monitor.call_blocking(name, || self.send_wait(path, timeout))
+    /// Sends requests from another thread, on behalf of the caller.
+    #[track_caller]
+    pub(crate) fn spawn<T, F>(self: &Arc<Self>, send: F) -> impl Future<Output = T> + use<T, F>
+    where
+        T: Send + 'static,
+        F: FnOnce(&Self) -> T + Send + 'static,
+    {
+        let (api, caller) = (Arc::clone(self), Location::caller());
+        spawn_blocking(move || {
+            CALLER.set(Some(caller));
+            send(&api)
+        })
     }
 
     fn send_wait(&self, path: &str, timeout: Duration) -> Result<JsonValue, Error> {
         let separator = if path.contains('?') { '&' } else { '?' };
-        match self.get(&format!("{path}{separator}timeout={}", time(timeout))) {
-            Err(Error::Refused { name, message }) if name == "TIMEOUT" => {
-                Err(self.record_error(Error::Timeout { after: timeout, state: message }))
+        self.get(&format!("{path}{separator}timeout={}", time(timeout))).map_err(|error| {
+            match message_of(&error, "TIMEOUT") {
+                Some(state) => self.record_error(Error::Timeout { after: timeout, state }),
+                None => error,
             }
-            result => result,
-        }
+        })
     }
 
     #[track_caller]
@@ -141,13 +150,9 @@ impl Api {
         self.post(&format!("/v1/nodes/{node}/{action}")).map(drop)
     }
 
-    pub(crate) fn delete_topic(&self, topic: &str) -> Result<(), Error> {
-        self.delete(&format!("/v1/topics/{}", path_segment(topic))).map(drop)
-    }
-
     /// Heals a fault.
     #[track_caller]
-    pub(crate) fn heal(&self, id: u32) -> Result<(), Error> {
+    pub(crate) fn heal_fault(&self, id: u32) -> Result<(), Error> {
         self.delete(&format!("/v1/faults/{id}")).map(drop)
     }
 
@@ -166,11 +171,11 @@ impl Api {
     }
 
     fn check_outcome(&self, outcome: &JsonValue) -> Result<(), Error> {
-        if outcome.at("held").is_true() {
+        if outcome.at("passed").is_true() {
             return Ok(());
         }
         let message = outcome.at("message").as_text().unwrap_or("a step failed").trim();
-        Err(self.record_error(Error::Failed(message.to_owned())))
+        Err(self.record_error(Error::new(ErrorKind::ExpectationFailed, message.to_owned())))
     }
 
     /// Fetches a snapshot of the cluster.
@@ -182,7 +187,7 @@ impl Api {
     fn request(&self, method: Method, path: &str) -> Request {
         let is_action = method != Method::Get && self.has_report;
         let request = Request::new(method, format!("{}{path}", self.address));
-        let caller = Location::caller();
+        let caller = CALLER.get().unwrap_or(Location::caller());
         // An async method runs on another thread, and its caller is not known.
         let is_known =
             Path::new(file!()).parent().is_some_and(|own| !Path::new(caller.file()).starts_with(own));
@@ -191,7 +196,8 @@ impl Api {
 
     fn json(&self, path: &str, request: Request) -> Result<JsonValue, Error> {
         let response = String::from_utf8(self.execute(path, request)?).unwrap_or_default();
-        let invalid_json = |error| Error::Dead(format!("the control API returned invalid JSON: {error}"));
+        let invalid_json =
+            |error| Error::new(ErrorKind::Stopped, format!("the control API returned invalid JSON: {error}"));
         response.trim_end().parse().map_err(invalid_json)
     }
 
@@ -200,8 +206,9 @@ impl Api {
         let (sender, receiver) = mpsc::channel();
         let is_long = LONG_REQUESTS.contains(&path) || path.contains("timeout=");
         let on_failure = sender.clone();
-        let interrupt =
-            move |failure: &str| drop(on_failure.send(Err(Error::service_failed(failure.to_owned()))));
+        let interrupt = move |failure: &str| {
+            drop(on_failure.send(Err(Error::new(ErrorKind::ExpectationFailed, failure.to_owned()))))
+        };
         let _listener = is_long.then(|| self.monitor.on_failure(interrupt));
         std::thread::spawn(move || sender.send(Ok(request.send().ok())).is_ok());
         loop {
@@ -209,7 +216,7 @@ impl Api {
                 Ok(Ok(Some(response))) => return Ok(response),
                 Ok(Err(service_failure)) => return Err(service_failure),
                 Ok(Ok(None)) | Err(RecvTimeoutError::Disconnected) => {
-                    return Err(Error::Dead(self.process.failure_reason()));
+                    return Err(Error::new(ErrorKind::Stopped, self.process.failure_reason()));
                 }
                 Err(RecvTimeoutError::Timeout) if is_long => {
                     self.get("/v1/cluster")?;
@@ -226,10 +233,11 @@ impl Api {
         }
         let text = String::from_utf8_lossy(response.as_bytes());
         let error_body = text.trim_end().parse().unwrap_or(JsonValue::Null);
-        Err(self.record_error(Error::Refused {
+        let rejection = Rejection {
             name: error_body.at("error").as_text().unwrap_or("UNKNOWN_SERVER_ERROR").to_owned(),
             message: error_body.at("message").as_text().unwrap_or(&text).to_owned(),
-        }))
+        };
+        Err(self.record_error(rejection.into_error(response.status_code, self.timeout)))
     }
 }
 

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Once;
 
-use crate::error::Error;
 use crate::platform::is_executable;
+use crate::{Error, ErrorKind};
 
 /// The version of this crate, which the binary's version should match.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -30,14 +30,17 @@ fn find_in(named: Option<OsString>, path: Option<OsString>) -> Result<PathBuf, E
         dirs.find_map(|dir| executable(dir.join(name)))
     };
     found.ok_or_else(|| {
-        Error::NoBinary(match &named {
-            Some(named) => format!(
-                "the environment variable KLAMM is set to {}, which is not an executable file; \
+        Error::new(
+            ErrorKind::StartFailed,
+            match &named {
+                Some(named) => format!(
+                    "the environment variable KLAMM is set to {}, which is not an executable file; \
                  {INSTALL_HINT}",
-                named.display()
-            ),
-            None => format!("klamm was not found on the PATH; {INSTALL_HINT}"),
-        })
+                    named.display()
+                ),
+                None => format!("klamm was not found on the PATH; {INSTALL_HINT}"),
+            },
+        )
     })
 }
 
@@ -61,7 +64,7 @@ pub(crate) fn add_version_hint(program: &Path, error: Error) -> Error {
     let output =
         output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     match output.trim().strip_prefix("klamm ").and_then(warning) {
-        Some(warning) => Error::Start(format!("{error}\n{warning}")),
+        Some(warning) => Error::new(ErrorKind::StartFailed, format!("{error}\n{warning}")),
         None => error,
     }
 }
@@ -110,7 +113,7 @@ mod tests {
             ),
         ] {
             let error = find_in(named, Some("/nowhere".into())).unwrap_err();
-            assert_eq!(error.name(), "BINARY_NOT_FOUND");
+            assert_eq!(error.kind(), crate::ErrorKind::StartFailed);
             assert!(error.to_string().contains(expected), "{error}");
         }
     }

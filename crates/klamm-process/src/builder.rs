@@ -9,16 +9,13 @@ use klamm_test_support::ReportMode;
 use tinyjson::JsonValue;
 
 use crate::api::Api;
-use crate::binary;
-use crate::blocking;
 use crate::cluster::Cluster;
 use crate::cluster_handle::ClusterHandle;
-use crate::error::Error;
 use crate::json::Json as _;
 use crate::process::Process;
+use crate::security::SecurityProtocol;
 use crate::spawn_blocking::spawn_blocking;
-use crate::timeout;
-use crate::topic::TopicSpec;
+use crate::{Error, TopicSpec, binary, blocking, timeout};
 
 /// A builder that configures and starts a cluster. Options that are not set have the defaults of
 /// `klamm serve`.
@@ -52,18 +49,6 @@ impl Default for Builder {
             start_timeout: Duration::from_secs(30),
         }
     }
-}
-
-/// The security protocol between clients and brokers, for a cluster with authentication or
-/// encryption.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SecurityProtocol {
-    /// SASL authentication without encryption.
-    SaslPlaintext,
-    /// TLS, with users authenticated by client certificates.
-    Ssl,
-    /// TLS, with SASL authentication.
-    SaslSsl,
 }
 
 impl Builder {
@@ -277,19 +262,7 @@ impl Builder {
     /// For TLS, the cluster generates its own certificate authority. [`Cluster::client_config`]
     /// returns the matching client configuration.
     pub fn secure(self, protocol: SecurityProtocol) -> Self {
-        self.with_flag(
-            "secure",
-            match protocol {
-                SecurityProtocol::SaslPlaintext => "sasl_plaintext",
-                SecurityProtocol::Ssl => "ssl",
-                SecurityProtocol::SaslSsl => "sasl_ssl",
-            },
-        )
-    }
-
-    #[doc(hidden)]
-    pub fn era(self, switch: impl Into<String>) -> Self {
-        self.legacy_behavior(switch)
+        self.with_flag("secure", protocol.name().to_ascii_lowercase())
     }
 
     /// Enables or disables the failure report.
@@ -369,7 +342,7 @@ impl Builder {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoBinary`] if the klamm binary is not found. Returns [`Error::Start`] if
+    /// Returns an error if the klamm binary is not found. Returns an error if
     /// the configuration is invalid, a port is in use, or the cluster does not become ready.
     pub async fn start(self) -> Result<Cluster, Error> {
         let (report, faults_must_fire) = (self.report_mode(), !self.faults_may_not_fire);
@@ -383,15 +356,7 @@ impl Builder {
     ///
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
-        let (report, faults_must_fire) = (self.report_mode(), !self.faults_may_not_fire);
-        let (api, ready, topics) = self.spawn()?;
-        Ok(blocking::Cluster::new(Cluster::new(ClusterHandle::new(
-            api,
-            ready,
-            topics,
-            report,
-            faults_must_fire,
-        ))))
+        Ok(blocking::Cluster { inner: klamm_test_support::api::block_on(self.start())? })
     }
 
     fn with_flag(mut self, name: &str, value: impl Display) -> Self {
@@ -414,7 +379,7 @@ impl Builder {
     fn spawn(mut self) -> Result<(Api, JsonValue, Vec<TopicSpec>), Error> {
         let (program, call_timeout) = (binary::find()?, timeout::from_environment()?);
         let (plain, with_configs): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut self.topics).into_iter().partition(TopicSpec::fits_cli_argument);
+            std::mem::take(&mut self.topics).into_iter().partition(crate::topic::fits_cli_argument);
         for TopicSpec { name, partitions, replication, .. } in plain {
             self = self.with_flag("topic", format_args!("{name}:{partitions}:{replication}"));
         }
@@ -430,7 +395,7 @@ impl Builder {
         let api = Api::new(ready.at("http").string_or_empty(), process, call_timeout);
         let cluster_info = api.get("/v1/cluster")?;
         binary::warn_on_version_mismatch(&cluster_info.at("klamm_version").string_or_empty());
-        with_configs.iter().try_for_each(|topic| topic.create(&api))?;
+        with_configs.iter().try_for_each(|topic| api.create_topic(topic))?;
         Ok((api, ready, with_configs))
     }
 }

@@ -1,5 +1,6 @@
 //! The async API of a running cluster.
 
+use klamm_test_support::{unknown_node, unknown_user};
 use std::collections::BTreeMap;
 
 use tinyjson::JsonValue;
@@ -7,11 +8,10 @@ use tinyjson::JsonValue;
 use crate::builder::Builder;
 use crate::clock::Clock;
 use crate::cluster_handle::ClusterHandle;
-use crate::error::Error;
-use crate::ids::{BrokerId, NodeId};
 use crate::json::{Json as _, collect_map};
 use crate::node::{Broker, Controller};
-use crate::status::{NodeRole, World};
+use crate::state::{NodeRole, World};
+use crate::{BrokerId, Error, ErrorKind, NodeId};
 
 /// A running cluster with async methods. Dropping it stops the klamm process.
 #[derive(Debug)]
@@ -73,13 +73,14 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoUser`] if the user does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
-        let no_user = || Error::NoUser { user: user.to_owned() };
+        let no_user = || unknown_user(user);
         let stem = self.handle.startup_info.at("client_files").at(user).as_text().ok_or_else(no_user)?;
         let file = format!("{stem}-librdkafka.json");
-        let unreadable =
-            |reason: &dyn std::fmt::Display| Error::Dead(format!("cannot read {file}: {reason}"));
+        let unreadable = |reason: &dyn std::fmt::Display| {
+            Error::new(ErrorKind::Stopped, format!("cannot read {file}: {reason}"))
+        };
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(&error))?;
         let config: JsonValue = text.trim().parse().map_err(|error| unreadable(&error))?;
         let JsonValue::Object(config) = config else { return Err(unreadable(&"expected a JSON object")) };
@@ -91,7 +92,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoUser`] if the cluster is secured and has no user.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the cluster is secured and
+    /// has no user.
     pub fn default_client_config(&self) -> Result<BTreeMap<String, String>, Error> {
         let info = &self.handle.startup_info;
         if info.at("client").is_null() {
@@ -110,13 +112,13 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoBroker`] if the broker does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
-        let BrokerId(id) = id.into();
+        let NodeId(id) = id.into().node();
         let brokers = self.handle.brokers();
         match brokers.iter().find(|(broker, _)| *broker == id) {
             Some((_, address)) => Ok(Broker { handle: &self.handle, id, address: address.clone() }),
-            None => Err(Error::NoBroker { broker: id, all: brokers.into_iter().map(|(id, _)| id).collect() }),
+            None => Err(unknown_node("broker", id, brokers.iter().map(|(id, _)| *id))),
         }
     }
 
@@ -130,16 +132,17 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoController`] if the controller does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the controller does not
+    /// exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
-        let BrokerId(id) = id.into();
+        let NodeId(id) = id.into().node();
         let nodes = self.handle.api.world()?.nodes().into_iter();
         let all = nodes.filter(|node| node.role == NodeRole::Controller).map(|node| node.node.0);
         let all: Vec<_> = all.collect();
         if all.contains(&id) {
             Ok(Controller { handle: &self.handle, id })
         } else {
-            Err(Error::NoController { controller: id, all })
+            Err(unknown_node("controller", id, all.into_iter()))
         }
     }
 
@@ -155,7 +158,6 @@ impl Cluster {
     }
 
     /// Stops the cluster. This is the same as dropping it.
-    #[doc(hidden)]
     pub async fn stop(self) {
         drop(self);
     }

@@ -8,14 +8,10 @@ use klamm_test_support::{MAY_NOT_FIRE_HINT, Monitor, ReportMode, Reporter, TestL
 use tinyjson::JsonValue;
 
 use crate::api::Api;
-use crate::error::Error;
 use crate::fault::FaultStatus;
 use crate::json::Json as _;
 use crate::process::lock;
-use crate::topic::TopicSpec;
-
-/// The keywords of network faults.
-const NETWORK_KEYWORDS: [&str; 4] = ["cut", "partition-network", "delay-link", "reset"];
+use crate::{Error, ErrorKind, TopicSpec};
 
 /// A fault that was injected through this crate's methods.
 #[derive(Debug, Clone, Copy)]
@@ -87,27 +83,19 @@ impl ClusterHandle {
         let next = self.faults()?.iter().map(|fault| fault.id.0 + 1).max();
         self.first_fault.store(next.unwrap_or(0), Ordering::Relaxed);
         match checked {
-            Err(Error::Failed(unfired)) => panic!("{unfired}"),
+            Err(unfired) if unfired.kind() == ErrorKind::ExpectationFailed => panic!("{unfired}"),
             // Any other error means that the cluster was dead, and it has been replaced since.
             _ => Ok(()),
         }
     }
 
-    /// Injects a fault given as a line of the scenario language, and returns its id.
-    #[track_caller]
-    pub(crate) fn inject(&self, line: &str) -> Result<u32, Error> {
-        let ids = self.inject_all(line)?;
-        ids.first().copied().ok_or_else(|| Error::Failed(format!("the step `{line}` did not inject a fault")))
-    }
-
     /// Runs a fault step, and returns the ids of its faults. A step such as `rolling-restart` has
     /// none.
     #[track_caller]
-    pub(crate) fn inject_all(&self, line: &str) -> Result<Vec<u32>, Error> {
+    pub(crate) fn run_fault_step(&self, line: &str, is_network_fault: bool) -> Result<Vec<u32>, Error> {
         let location = Location::caller();
-        let is_network_fault = NETWORK_KEYWORDS.contains(&line.split_whitespace().next().unwrap_or_default());
         let faults = self.api.post_steps("/v1/faults", line)?;
-        let ids: Vec<_> = faults.elements().iter().map(|fault| FaultStatus::read(fault).id.0).collect();
+        let ids: Vec<_> = faults.elements().iter().map(|fault| crate::status::fault(fault).id.0).collect();
         lock(&self.injected).extend(ids.iter().map(|id| InjectedFault {
             id: *id,
             location,
@@ -119,7 +107,7 @@ impl ClusterHandle {
     }
 
     /// Exempts a fault, and the others of its step, from the check at the end of the test.
-    pub(crate) fn make_optional(&self, id: u32) {
+    pub(crate) fn make_step_optional(&self, id: u32) {
         for fault in lock(&self.injected).iter_mut().filter(|fault| fault.first_of_step == id) {
             fault.may_not_fire = true;
         }
@@ -148,19 +136,22 @@ impl ClusterHandle {
     }
 
     /// Heals the network faults.
-    pub(crate) fn heal_network(&self) -> Result<(), Error> {
+    pub(crate) fn heal_network_faults(&self) -> Result<(), Error> {
         let injected = lock(&self.injected).clone();
-        injected.iter().filter(|fault| fault.is_network_fault).try_for_each(|fault| self.api.heal(fault.id))
+        injected
+            .iter()
+            .filter(|fault| fault.is_network_fault)
+            .try_for_each(|fault| self.api.heal_fault(fault.id))
     }
 
     /// Returns all injected faults.
     pub(crate) fn faults(&self) -> Result<Vec<FaultStatus>, Error> {
         let faults = self.api.get("/v1/faults")?;
-        Ok(faults.elements().iter().map(FaultStatus::read).collect())
+        Ok(faults.elements().iter().map(crate::status::fault).collect())
     }
 
     /// Returns the current test's faults that never fired.
-    pub(crate) fn unfired(&self) -> Result<Vec<FaultStatus>, Error> {
+    pub(crate) fn unfired_statuses(&self) -> Result<Vec<FaultStatus>, Error> {
         let (mut faults, first) = (self.faults()?, self.first_fault.load(Ordering::Relaxed));
         faults.retain(|fault| fault.fired == 0 && fault.id.0 >= first);
         Ok(faults)
@@ -168,7 +159,7 @@ impl ClusterHandle {
 
     /// Describes each fault that never fired, with the source line that injected it.
     pub(crate) fn unfired_faults(&self) -> Result<Vec<String>, Error> {
-        Ok(self.unfired()?.iter().map(|fault| self.describe(fault)).collect())
+        Ok(self.unfired_statuses()?.iter().map(|fault| self.describe(fault)).collect())
     }
 
     fn describe(&self, fault: &FaultStatus) -> String {
@@ -183,7 +174,7 @@ impl ClusterHandle {
         // A process that has exited is reported by the call that needs it.
         let Ok(faults) = self.api.get("/v1/faults") else { return };
         let first = self.first_fault.load(Ordering::Relaxed);
-        for fault in faults.elements().iter().filter(|fault| FaultStatus::read(fault).id.0 >= first) {
+        for fault in faults.elements().iter().filter(|fault| crate::status::fault(fault).id.0 >= first) {
             if let Some(warning) = fault.at("warning").as_text() {
                 klamm_test_support::warn_about_test(warning);
             }
@@ -197,7 +188,7 @@ impl ClusterHandle {
             return Ok(());
         }
         // Read the faults first, because ending the session heals them all.
-        let faults = self.unfired()?;
+        let faults = self.unfired_statuses()?;
         let ended = self.api.post("/v1/steps/end")?;
         let mut failures = Vec::from_iter(ended.at("failures").elements());
         failures.retain(|failure| !self.is_optional(failure.at("fault_id").int_or_minus_one()));
@@ -222,7 +213,10 @@ impl ClusterHandle {
             Some(error) => format!(" The last error that klamm returned was:\n{error}"),
             None => String::new(),
         };
-        Err(Error::Failed(format!("{count} never fired:{unfired}\n{MAY_NOT_FIRE_HINT}{hint}")))
+        Err(Error::new(
+            ErrorKind::ExpectationFailed,
+            format!("{count} never fired:{unfired}\n{MAY_NOT_FIRE_HINT}{hint}"),
+        ))
     }
 
     /// Reports on a test when it drops the cluster or its guard. Returns the message for its failed

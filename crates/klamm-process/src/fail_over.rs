@@ -2,11 +2,8 @@
 
 use crate::api::Api;
 use crate::cluster::Cluster;
-use crate::error::Error;
-use crate::ids::NodeId;
-use crate::inspect::{no_partition, partition_path};
-use crate::spawn_blocking::spawn_blocking;
-use crate::status::PartitionStatus;
+use crate::inspect::partition_path;
+use crate::{Error, ErrorKind, NodeId};
 
 /// # Failover
 impl Cluster {
@@ -18,21 +15,29 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist. Returns [`Error::Refused`],
-    /// without crashing a broker, if there is no active controller, the partition has no leader or
-    /// no running replica can take over. Also returns [`Error::Refused`] if no replica has taken
-    /// over after 30 seconds.
-    pub async fn fail_over(&self, topic: &str, partition: i32) -> Result<NodeId, Error> {
-        let (api, topic) = (self.handle().api.clone(), topic.to_owned());
-        spawn_blocking(move || fail_over(&api, &topic, partition)).await
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns an error, without crashing a broker, if there is no active controller, the partition
+    /// has no leader or no running replica can take over. Also returns an error if no replica has
+    /// taken over after 30 seconds.
+    #[track_caller]
+    pub fn fail_over(
+        &self,
+        topic: &str,
+        partition: i32,
+    ) -> impl Future<Output = Result<NodeId, Error>> + use<> {
+        let topic = topic.to_owned();
+        self.handle().api.spawn(move |api| fail_over(api, &topic, partition))
     }
 }
 
-/// The blocking counterpart of [`Cluster::fail_over`].
-#[track_caller]
-pub(crate) fn fail_over(api: &Api, topic: &str, partition: i32) -> Result<NodeId, Error> {
+fn fail_over(api: &Api, topic: &str, partition: i32) -> Result<NodeId, Error> {
     let response = api.post(&format!("{}/fail-over", partition_path(topic, partition)));
-    let status = PartitionStatus::read(&response.map_err(|error| no_partition(error, topic, partition))?);
-    let lost = || Error::Failed(format!("{topic}-{partition} lost its new leader right after the failover"));
+    let status = crate::status::partition(&response?);
+    let lost = || {
+        Error::new(
+            ErrorKind::ExpectationFailed,
+            format!("{topic}-{partition} lost its new leader right after the failover"),
+        )
+    };
     status.leader.ok_or_else(|| api.record_error(lost()))
 }

@@ -2,80 +2,13 @@
 
 use std::fmt;
 
+use klamm_types::findings::UnknownName;
+pub use klamm_types::findings::{FindingKind, Guarantee, Severity};
 use tinyjson::JsonValue;
 
 use crate::cluster::Cluster;
-use crate::error::Error;
 use crate::json::Json as _;
-use crate::or_panic;
-
-/// Defines an enum whose variants have the names that the control API uses.
-macro_rules! named_enum {
-    ($(#[$meta:meta])* $type:ident { $($variant:ident $name:literal,)* }) => {
-        $(#[$meta])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub enum $type {
-            $(#[doc = concat!("`", $name, "`")] $variant,)*
-        }
-
-        impl $type {
-            /// All values.
-            pub const ALL: &'static [Self] = &[$(Self::$variant,)*];
-
-            /// Returns the stable name.
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$variant => $name,)*
-                }
-            }
-
-            fn read(value: &JsonValue) -> Result<Self, Error> {
-                let name = value.string_or_empty();
-                let found = Self::ALL.iter().copied().find(|known| known.name() == name);
-                found.ok_or_else(|| Error::Failed(format!("a finding has the unknown value {name:?}; update klamm-process")))
-            }
-        }
-
-        impl fmt::Display for $type {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(self.name())
-            }
-        }
-    };
-}
-
-named_enum! {
-    /// The severity of a finding, in ascending order.
-    Severity { Note "note", Warning "warning", Error "error", }
-}
-
-named_enum! {
-    /// A delivery guarantee, from the weakest to the strongest.
-    Guarantee { AtLeastOnce "at-least-once", ExactlyOnce "exactly-once", }
-}
-
-named_enum! {
-    /// The kind of a finding. Later releases may add kinds.
-    #[non_exhaustive]
-    FindingKind {
-        RecordLost "record-lost",
-        RecordDuplicated "record-duplicated",
-        RecordsReordered "records-reordered",
-        RecordNotRetried "record-not-retried",
-        RecordsRedelivered "records-redelivered",
-        RecordsSkipped "records-skipped",
-        CommitRejected "commit-rejected",
-        MemberEvicted "member-evicted",
-        LagLeft "lag-left",
-        ConsumerStuck "consumer-stuck",
-        TransactionLeftOpen "transaction-left-open",
-        ProducerFenced "producer-fenced",
-        AbortedRecordsRead "aborted-records-read",
-        WeakAcks "weak-acks",
-        NoIdempotence "no-idempotence",
-        PartitionNotFetched "partition-not-fetched",
-    }
-}
+use crate::{Error, ErrorKind, or_panic};
 
 /// The findings of a run, and the faults that fired in it. `Display` formats all of them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -168,26 +101,29 @@ fn text(value: &JsonValue, field: &str) -> Option<String> {
     value.at(field).as_text().map(str::to_owned)
 }
 
-fn number<T: TryFrom<i64>>(value: &JsonValue, field: &str) -> Option<T> {
-    value.at(field).number()?.try_into().ok()
+fn named<T: std::str::FromStr<Err = UnknownName>>(value: &JsonValue) -> Result<T, Error> {
+    let unknown = |error| {
+        Error::new(ErrorKind::InvalidInput, format!("update klamm-process, because a finding has an {error}"))
+    };
+    value.string_or_empty().parse().map_err(unknown)
 }
 
 impl Finding {
     fn read(value: &JsonValue) -> Result<Self, Error> {
         let optional = |field| Some(value.at(field)).filter(|value| !value.is_null());
         Ok(Self {
-            kind: FindingKind::read(value.at("kind"))?,
-            severity: Severity::read(value.at("severity"))?,
-            breaks: optional("breaks").map(Guarantee::read).transpose()?,
+            kind: named(value.at("kind"))?,
+            severity: named(value.at("severity"))?,
+            breaks: optional("breaks").map(named).transpose()?,
             client: text(value, "client"),
             group: text(value, "group"),
             transactional_id: text(value, "transactional_id"),
             topic: text(value, "topic"),
-            partition: number(value, "partition"),
+            partition: value.at("partition").integer(),
             offsets: value.at("offsets").elements().iter().filter_map(|offset| offset.number()).collect(),
-            count: number(value, "count").unwrap_or_default(),
-            at_ms: number(value, "at_ms").unwrap_or_default(),
-            event: number(value, "event").unwrap_or_default(),
+            count: value.at("count").integer().unwrap_or_default(),
+            at_ms: value.at("at_ms").integer().unwrap_or_default(),
+            event: value.at("event").integer().unwrap_or_default(),
             record: text(value, "record"),
             message: value.at("message").string_or_empty(),
             cause: text(value, "cause"),
@@ -200,11 +136,11 @@ impl Finding {
 impl FiredFault {
     fn read(value: &JsonValue) -> Self {
         Self {
-            id: number(value, "id"),
+            id: value.at("id").integer(),
             description: value.at("description").string_or_empty(),
-            fired: number(value, "fired").unwrap_or_default(),
-            at_ms: number(value, "at_ms").unwrap_or_default(),
-            event: number(value, "event").unwrap_or_default(),
+            fired: value.at("fired").integer().unwrap_or_default(),
+            at_ms: value.at("at_ms").integer().unwrap_or_default(),
+            event: value.at("event").integer().unwrap_or_default(),
         }
     }
 }
@@ -216,7 +152,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if there is no recording, because reports are explicitly
+    /// Returns an error if there is no recording, because reports are explicitly
     /// disabled, the clients sent more than 32 MiB, or the data directory was not empty.
     pub fn findings(&self) -> Result<Analysis, Error> {
         let response = self.handle().api.get("/v1/findings")?;

@@ -2,11 +2,9 @@
 
 use crate::api::path_segment;
 use crate::cluster::Cluster;
-use crate::error::Error;
-use crate::ids::NodeId;
 use crate::json::Json as _;
-use crate::or_panic;
-use crate::status::{GroupStatus, NodeRole, PartitionStatus, World};
+use crate::state::{GroupStatus, NodeRole, PartitionStatus, World};
+use crate::{Error, ErrorKind, NodeId, or_panic};
 
 /// Kafka's internal topics (`Topic.isInternal`).
 const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__share_group_state", "__transaction_state"];
@@ -17,7 +15,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if no controller is running.
+    /// Returns an error if no controller is running.
     pub fn topics(&self) -> Result<Vec<String>, Error> {
         let world = self.handle().api.world()?;
         let controllers: Vec<_> =
@@ -25,7 +23,7 @@ impl Cluster {
         // A proxy does not know the controllers.
         if !controllers.is_empty() && controllers.iter().all(|controller| !controller.up) {
             let message = "there is no active controller, so nothing can be listed".to_owned();
-            return Err(Error::Refused { name: "NODE_DOWN".to_owned(), message });
+            return Err(Error::new(ErrorKind::Unavailable, message));
         }
         Ok(world.topics().into_keys().filter(|name| !INTERNAL_TOPICS.contains(&name.as_str())).collect())
     }
@@ -35,19 +33,19 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
         let found = self.handle().api.get(&partition_path(topic, partition));
-        Ok(PartitionStatus::read(&found.map_err(|error| no_partition(error, topic, partition))?))
+        Ok(crate::status::partition(&found?))
     }
 
     /// Returns a group's state, members, assignments and committed offsets.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if no running broker has loaded the group.
+    /// Returns an error if no running broker has loaded the group.
     pub fn group(&self, group: &str) -> Result<GroupStatus, Error> {
-        Ok(GroupStatus::read(&self.handle().api.get(&format!("/v1/groups/{}", path_segment(group)))?))
+        Ok(crate::status::group(&self.handle().api.get(&format!("/v1/groups/{}", path_segment(group)))?))
     }
 
     /// Returns the broker that coordinates a group. As in Kafka, this depends only on the group's
@@ -55,7 +53,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if no client has used any group yet, or the group's partition of
+    /// Returns an error if no client has used any group yet, or the group's partition of
     /// `__consumer_offsets` has no leader.
     pub fn group_coordinator(&self, group: &str) -> Result<NodeId, Error> {
         self.coordinator("groups", group)
@@ -94,7 +92,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if the name or a tag is unknown. The message suggests a similar
+    /// Returns an error if the name or a tag is unknown. The message suggests a similar
     /// name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
         let metric = self.handle().api.get(&format!("/v1/metrics/{}", path_segment(name)))?;
@@ -107,13 +105,6 @@ impl Cluster {
         f(&self.snapshot())
     }
 
-    /// The old name of [`Self::inspect`].
-    #[doc(hidden)]
-    #[track_caller]
-    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
-        self.inspect(f)
-    }
-
     /// Returns a snapshot of the cluster.
     #[track_caller]
     pub fn snapshot(&self) -> World {
@@ -123,13 +114,4 @@ impl Cluster {
 
 pub(crate) fn partition_path(topic: &str, partition: i32) -> String {
     format!("/v1/topics/{}/partitions/{partition}", path_segment(topic))
-}
-
-pub(crate) fn no_partition(error: Error, topic: &str, partition: i32) -> Error {
-    match error {
-        Error::Refused { name, message } if name == "UNKNOWN_TOPIC_OR_PARTITION" => {
-            Error::NoPartition { topic: topic.to_owned(), partition, hint: message }
-        }
-        other => other,
-    }
 }

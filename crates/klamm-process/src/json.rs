@@ -26,7 +26,12 @@ pub(crate) trait Json {
 
     /// Returns the number as an `i32`, or Kafka's sentinel -1 if it is missing or out of range.
     fn int_or_minus_one(&self) -> i32 {
-        self.number().and_then(|number| number.try_into().ok()).unwrap_or(-1)
+        self.integer().unwrap_or(-1)
+    }
+
+    /// Returns the number if it is in the range of `T`.
+    fn integer<T: TryFrom<i64>>(&self) -> Option<T> {
+        self.number()?.try_into().ok()
     }
 }
 

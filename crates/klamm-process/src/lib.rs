@@ -66,7 +66,6 @@
 #![warn(missing_docs)]
 
 mod api;
-mod attribute;
 mod base64;
 mod binary;
 pub mod blocking;
@@ -74,74 +73,67 @@ mod builder;
 mod clock;
 mod cluster;
 mod cluster_handle;
-mod error;
 mod fail_over;
-pub mod fault;
+mod fault_step;
+mod fault_target;
 pub mod findings;
-mod ids;
 mod inspect;
 mod json;
+mod lifecycle;
 mod line;
 mod node;
 mod platform;
 mod process;
-mod recipes;
 mod records;
+mod rejection;
 mod replay_fault;
 mod report;
 mod reset;
 mod scenario;
-mod server_waits;
-#[cfg(feature = "services")]
-mod services;
-mod shared;
 mod spawn_blocking;
 mod status;
 mod steps;
 mod timeout;
 mod topic;
 mod wait;
+mod world;
 
 pub use builder::Builder;
 pub use clock::Clock;
 pub use cluster::Cluster;
-pub use error::Error;
-#[doc(inline)]
-pub use fault::names_generated::{ApiKey, ErrorCode};
-pub use ids::{BrokerId, NodeId, TopicPartition};
 #[cfg(feature = "macros")]
 pub use klamm_macros::test;
-pub use klamm_test_support::{ErrorKind, ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
+pub use klamm_test_support::{ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
 #[cfg(feature = "services")]
 pub use klamm_test_support::{Service, ServiceOutcome};
+pub use klamm_types::{ApiKey, BrokerId, Error, ErrorCode, ErrorKind, NodeId, TopicPartition, TopicSpec};
 pub use node::{Broker, Controller};
 pub use scenario::run_scenario;
-pub use topic::TopicSpec;
+
+/// Fault injection: the builders that inject faults, and the types that define them.
+pub mod fault {
+    pub use klamm_test_support::fault::{
+        ArmedBreakpoint, BreakpointBuilder, FaultHandle, Faults, Network, Node, OwnedFaultHandle,
+        RequestRule, SchemaRegistryRule,
+    };
+    pub use klamm_types::fault::*;
+}
 
 /// Security protocols. See [`Builder::secure`].
 pub mod security {
-    pub use crate::builder::SecurityProtocol;
+    pub use klamm_types::SecurityProtocol;
 }
 
 /// The state of a cluster: its nodes, partitions, records and groups.
 pub mod state {
-    pub use crate::status::{
-        GroupStatus, GroupView, NodeRole, NodeState, NodeStatus, PartitionStatus, RecordHeader,
-        ReplicaStatus, StoredRecord, StoredRecord as LogRecord, World,
+    pub use klamm_types::StrBytes;
+    pub use klamm_types::state::{
+        GroupStatus, GroupView, LeaderRecoveryState, LogRecord, NodeRole, NodeState, NodeStatus,
+        PartitionStatus, RecordHeader, ReplicaStatus,
     };
-}
 
-// The paths that the modules' items had in earlier releases, which keep working.
-#[doc(hidden)]
-pub use {
-    fault::{
-        ArmedBreakpoint, BreakpointBuilder, FaultHandle, FaultId, FaultStatus, Faults, Network, Node, Peer,
-        RequestRule, SchemaRegistryRule, WrongCertificate,
-    },
-    findings::*,
-    security::*,
-    state::*,
-};
+    pub use crate::world::World;
+}
 
 /// Unwraps a result for the methods that panic instead of returning an error.
 #[track_caller]

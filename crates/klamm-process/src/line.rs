@@ -3,7 +3,7 @@
 use std::fmt::{Display, Write as _};
 use std::time::Duration;
 
-use crate::ids::Peer;
+use crate::NodeId;
 
 /// A keyword with its arguments and properties.
 #[derive(Debug, Clone)]
@@ -27,6 +27,24 @@ impl Line {
         self
     }
 
+    /// Appends a property if it has a value.
+    pub(crate) fn optional(self, name: &str, value: Option<impl Display>) -> Self {
+        match value {
+            Some(value) => self.prop(name, &value),
+            None => self,
+        }
+    }
+
+    /// Like [`Line::optional`], for a string.
+    pub(crate) fn text_prop(self, name: &str, value: Option<&str>) -> Self {
+        self.optional(name, value.map(quoted))
+    }
+
+    /// Appends a property with the value `#true` if it is set.
+    pub(crate) fn flag(self, name: &str, is_set: bool) -> Self {
+        self.optional(name, is_set.then_some("#true"))
+    }
+
     pub(crate) fn text(&self) -> &str {
         &self.0
     }
@@ -35,32 +53,6 @@ impl Line {
 /// Quotes and escapes a string.
 pub(crate) fn quoted(text: &str) -> String {
     format!("{text:?}")
-}
-
-/// Reverses [`quoted`]. Any other value is unchanged.
-pub(crate) fn unquoted(value: &str) -> String {
-    let Some(escaped) = value.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) else {
-        return value.to_owned();
-    };
-    let (mut text, mut chars) = (String::new(), escaped.chars());
-    while let Some(next) = chars.next() {
-        if next != '\\' {
-            text.push(next);
-            continue;
-        }
-        text.extend(match chars.next() {
-            Some('0') => Some('\0'),
-            Some('n') => Some('\n'),
-            Some('r') => Some('\r'),
-            Some('t') => Some('\t'),
-            Some('u') => {
-                let digits: String = chars.by_ref().skip(1).take_while(char::is_ascii_hexdigit).collect();
-                u32::from_str_radix(&digits, 16).ok().and_then(char::from_u32)
-            }
-            other => other,
-        });
-    }
-    text
 }
 
 /// Formats a duration with its unit.
@@ -72,26 +64,12 @@ pub(crate) fn time(time: Duration) -> String {
     }
 }
 
-/// Formats a partition as `"topic-index"`.
-pub(crate) fn named(topic: &str, partition: i32) -> String {
-    quoted(&format!("{topic}-{partition}"))
-}
-
 /// Formats a list of node ids.
-pub(crate) fn nodes(ids: &[i32]) -> String {
+pub(crate) fn nodes(ids: &[NodeId]) -> String {
     match ids {
         [] => "none".to_owned(),
         [one] => one.to_string(),
         _ => quoted(&ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")),
-    }
-}
-
-/// Formats one end of a link.
-pub(crate) fn peer(peer: Peer) -> String {
-    match peer {
-        Peer::Node(id) => id.to_string(),
-        Peer::Clients => "clients".to_owned(),
-        Peer::Anyone => "anyone".to_owned(),
     }
 }
 
@@ -100,16 +78,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn unquoting_restores_the_string() {
-        let text = "a \"b\" \\n\0\n\r\t\u{301}ö";
-        assert_eq!(unquoted(&quoted(text)), text);
-    }
-
-    #[test]
     fn strings_and_node_lists_are_quoted() {
         let line = Line::new("fault").arg(&"Produce").prop("topic", &quoted("a \"b\"")).prop("nth", &1);
         assert_eq!(line.text(), r#"fault Produce topic="a \"b\"" nth=1"#);
-        assert_eq!([nodes(&[]), nodes(&[2]), nodes(&[1, 2])], ["none", "2", "\"1,2\""]);
+        assert_eq!(
+            [nodes(&[]), nodes(&[NodeId(2)]), nodes(&[NodeId(1), NodeId(2)])],
+            ["none", "2", "\"1,2\""]
+        );
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! Brokers and controllers, and the methods that control their processes.
 
+use klamm_test_support::api::NodeAction;
+
 use crate::cluster_handle::ClusterHandle;
-use crate::error::Error;
 use crate::json::Json as _;
-use crate::or_panic;
-use crate::spawn_blocking::spawn_blocking;
+use crate::{Error, or_panic};
 
 /// A broker of a running cluster.
 #[derive(Debug, Clone)]
@@ -26,77 +26,45 @@ impl Broker<'_> {
     pub fn address(&self) -> &str {
         &self.address
     }
+
+    /// Returns `true` if the broker's process is running.
+    #[track_caller]
+    pub fn is_up(&self) -> bool {
+        self.handle.is_up(self.id)
+    }
 }
 
-/// Implements the methods that brokers and controllers share.
-macro_rules! node {
-    ($node:ident) => {
-        impl $node<'_> {
-            /// Returns the node id.
-            pub const fn id(&self) -> i32 {
-                self.id
-            }
-
-            /// Returns `true` if the node's process is running.
-            #[track_caller]
-            pub fn is_up(&self) -> bool {
-                or_panic(self.handle.api.get(&format!("/v1/nodes/{}", self.id))).at("up").is_true()
-            }
-
-            /// Shuts the node down gracefully. It hands over its leaderships first.
-            ///
-            /// # Errors
-            ///
-            /// Returns an error if the cluster is no longer running.
-            pub async fn stop(&self) -> Result<(), Error> {
-                self.act("stop").await
-            }
-
-            /// Kills the node's process without a leadership handover. All written data survives.
-            ///
-            /// # Errors
-            ///
-            /// Returns an error if the cluster is no longer running.
-            pub async fn crash(&self) -> Result<(), Error> {
-                self.act("crash").await
-            }
-
-            /// Simulates a power loss on the node. Only flushed data is guaranteed to survive.
-            ///
-            /// # Errors
-            ///
-            /// Returns an error if the cluster is no longer running.
-            pub async fn power_loss(&self) -> Result<(), Error> {
-                self.act("power-loss").await
-            }
-
-            /// Simulates a power loss after which nothing responds. Connections stay open and
-            /// new ones time out, until the node is started.
-            ///
-            /// # Errors
-            ///
-            /// Returns an error if the cluster is no longer running.
-            pub async fn silent_power_loss(&self) -> Result<(), Error> {
-                self.act("silent-power-loss").await
-            }
-
-            /// Restarts the node with its existing disk and port. A running node is shut down
-            /// gracefully first.
-            ///
-            /// # Errors
-            ///
-            /// Returns an error if the node fails to start.
-            pub async fn restart(&self) -> Result<(), Error> {
-                self.act("restart").await
-            }
-
-            async fn act(&self, what: &'static str) -> Result<(), Error> {
-                let (api, id) = (self.handle.api.clone(), self.id);
-                spawn_blocking(move || api.act(id, what)).await
-            }
-        }
-    };
+impl Controller<'_> {
+    /// Returns `true` if the controller's process is running.
+    #[track_caller]
+    pub fn is_up(&self) -> bool {
+        self.handle.is_up(self.id)
+    }
 }
 
-node!(Broker);
-node!(Controller);
+klamm_test_support::node_methods!(Broker, "broker");
+klamm_test_support::node_methods!(Controller, "controller");
+
+impl ClusterHandle {
+    #[track_caller]
+    fn is_up(&self, id: i32) -> bool {
+        or_panic(self.api.get(&format!("/v1/nodes/{id}"))).at("up").is_true()
+    }
+
+    #[track_caller]
+    fn act_on_node(
+        &self,
+        _role: &str,
+        id: i32,
+        action: NodeAction,
+    ) -> impl Future<Output = Result<(), Error>> + use<> {
+        let action = match action {
+            NodeAction::Stop => "stop",
+            NodeAction::Crash => "crash",
+            NodeAction::PowerLoss => "power-loss",
+            NodeAction::SilentPowerLoss => "silent-power-loss",
+            NodeAction::Restart => "restart",
+        };
+        self.api.spawn(move |api| api.act(id, action))
+    }
+}

@@ -10,9 +10,8 @@ use std::time::{Duration, Instant};
 
 use tinyjson::JsonValue;
 
-use crate::error::Error;
 use crate::json::Json as _;
-use crate::platform;
+use crate::{Error, ErrorKind, platform};
 
 /// The timeout for a graceful shutdown, after which the process is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -49,9 +48,9 @@ impl Process {
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         command.envs(seed.map(|seed| ("KLAMM_SEED", seed.to_string())));
         platform::prepare(&mut command);
-        let mut child = command
-            .spawn()
-            .map_err(|error| Error::Start(format!("cannot start {}: {error}", program.display())))?;
+        let mut child = command.spawn().map_err(|error| {
+            Error::new(ErrorKind::StartFailed, format!("cannot start {}: {error}", program.display()))
+        })?;
         let (stdout, stderr) = (child.stdout.take().map(BufReader::new), child.stderr.take());
         let output = Arc::default();
         let reader_output = Arc::clone(&output);
@@ -73,10 +72,10 @@ impl Process {
         });
         if !poll_until(timeout, || line.is_finished()) {
             process.stop();
-            return Err(Error::Start(format!(
-                "klamm did not become ready within {timeout:?}. {}",
-                process.final_output()
-            )));
+            return Err(Error::new(
+                ErrorKind::StartFailed,
+                format!("klamm did not become ready within {timeout:?}. {}", process.final_output()),
+            ));
         }
         let (line, stdout) = line.join().unwrap_or_default();
         process._stdout = stdout;
@@ -92,11 +91,10 @@ impl Process {
             Err(_) => {
                 process.stop();
                 let output = [line.trim(), &process.final_output()].join(" ");
-                Err(Error::Start(format!(
-                    "{} failed to start a cluster: {}",
-                    program.display(),
-                    output.trim()
-                )))
+                Err(Error::new(
+                    ErrorKind::StartFailed,
+                    format!("{} failed to start a cluster: {}", program.display(), output.trim()),
+                ))
             }
         }
     }

@@ -2,18 +2,16 @@
 
 use std::time::Duration;
 
+use klamm_test_support::api::{DEFAULT_TIMEOUT, block_on};
 use klamm_test_support::{ProducerRecord, RecordMetadata};
 use tinyjson::JsonValue;
 
 use crate::api::{Api, path_segment};
-use crate::base64;
 use crate::cluster::Cluster;
-use crate::error::Error;
-use crate::inspect::{no_partition, partition_path};
+use crate::inspect::partition_path;
 use crate::json::{Json as _, object};
-use crate::spawn_blocking::spawn_blocking;
-use crate::status::StoredRecord;
-use crate::wait::DEFAULT_TIMEOUT;
+use crate::state::LogRecord;
+use crate::{Error, base64};
 
 /// The number of records to fetch per request.
 const PAGE_SIZE: usize = 1_000;
@@ -25,15 +23,16 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Refused`] if it
-    /// has no running leader or the leader rejects the record.
-    pub async fn produce(
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist,
+    /// or an error if it has no running leader or the leader rejects the record.
+    #[track_caller]
+    pub fn produce(
         &self,
         topic: &str,
         record: impl Into<ProducerRecord>,
-    ) -> Result<RecordMetadata, Error> {
-        let (api, topic, record) = (self.handle().api.clone(), topic.to_owned(), record.into());
-        spawn_blocking(move || produce(&api, &topic, &record)).await
+    ) -> impl Future<Output = Result<RecordMetadata, Error>> {
+        let (topic, record) = (topic.to_owned(), record.into());
+        self.handle().api.spawn(move |api| produce(api, &topic, &record))
     }
 
     /// Reads one partition, where [`Cluster::wait_for_records`] waits for a whole topic.
@@ -48,7 +47,7 @@ impl Cluster {
     ///
     /// Returns [`Error::Timeout`], with what blocks the replication, after 30 seconds. See also
     /// [`Cluster::records`], which never waits.
-    pub fn committed_records(&self, topic: &str, partition: i32) -> Result<Vec<StoredRecord>, Error> {
+    pub fn committed_records(&self, topic: &str, partition: i32) -> Result<Vec<LogRecord>, Error> {
         self.committed_records_for(DEFAULT_TIMEOUT, topic, partition)
     }
 
@@ -62,10 +61,10 @@ impl Cluster {
         timeout: Duration,
         topic: &str,
         partition: i32,
-    ) -> Result<Vec<StoredRecord>, Error> {
+    ) -> Result<Vec<LogRecord>, Error> {
         let name = format!("committed_records({topic:?}, {partition})");
         let records = self.read_pages(topic, partition, |path| {
-            self.handle().api.wait_blocking(name.clone(), &format!("{path}&read_committed=true"), timeout)
+            block_on(self.handle().api.wait(name.clone(), format!("{path}&read_committed=true"), timeout))
         });
         records.map_err(|error| match error {
             Error::Timeout { after, state } => {
@@ -81,9 +80,9 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Refused`] if it
-    /// has no leader.
-    pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<StoredRecord>, Error> {
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist,
+    /// or an error if it has no leader.
+    pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<LogRecord>, Error> {
         self.read_pages(topic, partition, |path| self.handle().api.get(path))
     }
 
@@ -92,15 +91,15 @@ impl Cluster {
         topic: &str,
         partition: i32,
         get: impl Fn(&str) -> Result<JsonValue, Error>,
-    ) -> Result<Vec<StoredRecord>, Error> {
+    ) -> Result<Vec<LogRecord>, Error> {
         self.handle().reporter.track_current_test();
-        let (path, mut all) = (partition_path(topic, partition), Vec::<StoredRecord>::new());
+        let (path, mut all) = (partition_path(topic, partition), Vec::<LogRecord>::new());
         loop {
             let from = all.last().map_or(0, |last| last.offset + 1);
             let page = get(&format!("{path}/records?from={from}&limit={PAGE_SIZE}"));
-            let page = page.map_err(|error| no_partition(error, topic, partition))?;
+            let page = page?;
             let page = page.elements();
-            all.extend(page.iter().map(StoredRecord::read));
+            all.extend(page.iter().map(crate::status::record));
             if page.len() < PAGE_SIZE {
                 return Ok(all);
             }
@@ -108,8 +107,7 @@ impl Cluster {
     }
 }
 
-#[track_caller]
-pub(crate) fn produce(api: &Api, topic: &str, record: &ProducerRecord) -> Result<RecordMetadata, Error> {
+fn produce(api: &Api, topic: &str, record: &ProducerRecord) -> Result<RecordMetadata, Error> {
     let encoded = |bytes: Option<&[u8]>| bytes.map_or(JsonValue::Null, |bytes| base64::encode(bytes).into());
     let mut headers = Vec::new();
     for (key, value) in &record.headers {
@@ -123,8 +121,7 @@ pub(crate) fn produce(api: &Api, topic: &str, record: &ProducerRecord) -> Result
         ("headers", headers.into()),
         ("partition", record.partition.map_or(JsonValue::Null, |partition| f64::from(partition).into())),
     ]);
-    let response = api.post_json(&format!("/v1/topics/{}/records", path_segment(topic)), body);
-    let response = response.map_err(|error| no_partition(error, topic, record.partition.unwrap_or(0)))?;
+    let response = api.post_json(&format!("/v1/topics/{}/records", path_segment(topic)), body)?;
     let position = String::from_utf8_lossy(&response).trim_end().parse().unwrap_or(JsonValue::Null);
     let offset = position.at("offset").number().unwrap_or(-1);
     Ok(RecordMetadata::new(position.at("partition").int_or_minus_one(), offset))

@@ -1,7 +1,7 @@
 //! Replay of a fault that an exploration has found.
 
+use crate::Error;
 use crate::cluster::Cluster;
-use crate::error::Error;
 
 /// # Explorations
 impl Cluster {
@@ -10,7 +10,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if the token is invalid.
+    /// Returns an error if the token is invalid.
     pub fn replay_fault(&self, token: &str) -> Result<(), Error> {
         self.handle().api.post_steps("/v1/exploration/replay", token).map(drop)
     }

@@ -9,8 +9,8 @@ use tinyjson::JsonValue;
 
 use crate::api::Api;
 use crate::binary;
-use crate::error::Error;
 use crate::json::{Json as _, object};
+use crate::rejection::message_of;
 
 /// The maximum length of the failure message, in characters. Some assertions print whole data sets.
 const MAX_MESSAGE_CHARS: usize = 20_000;
@@ -19,9 +19,8 @@ impl Evidence for Api {
     fn summary(&self, _is_speculative: bool) -> String {
         match self.get("/v1/findings") {
             Ok(response) => response.at("explanation").string_or_empty(),
-            Err(Error::Refused { name, message }) if name == "FINDINGS_UNAVAILABLE" => message,
-            // The process has exited.
-            Err(_) => String::new(),
+            // Without a response, the process has exited.
+            Err(error) => message_of(&error, "FINDINGS_UNAVAILABLE").unwrap_or_default(),
         }
     }
 
@@ -29,12 +28,14 @@ impl Evidence for Api {
         let command: Vec<JsonValue> = report.rerun_command().iter().cloned().map(JsonValue::from).collect();
         let body = object([
             ("name", report.test_name().to_owned().into()),
-            ("said", shorten(failure_message).into()),
+            ("message", shorten(failure_message).into()),
             ("command", command.into()),
         ]);
         let written = match self.report(body, klamm_test_support::panic_location(failure_message)) {
             Ok(page) => report.write_file("html", &page),
-            Err(error) if error.name() == "PAGE_MISSING" => report.write_file("klamm", &recording(self)?),
+            Err(error) if message_of(&error, "PAGE_MISSING").is_some() => {
+                report.write_file("klamm", &recording(self)?)
+            }
             Err(error) => return Err(error.to_string()),
         };
         written.map_err(|error| error.to_string())

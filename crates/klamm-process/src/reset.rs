@@ -2,10 +2,8 @@
 
 use crate::api::Api;
 use crate::cluster::Cluster;
-use crate::error::Error;
 use crate::process::lock;
-use crate::spawn_blocking::spawn_blocking;
-use crate::topic::TopicSpec;
+use crate::{Error, TopicSpec};
 
 /// # Cleaning up
 ///
@@ -20,7 +18,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if the cluster has a data directory, is being recorded to a file
+    /// Returns an error if the cluster has a data directory, is being recorded to a file
     /// or is behind a proxy.
     ///
     /// # Panics
@@ -29,8 +27,8 @@ impl Cluster {
     pub async fn reset(&mut self) -> Result<(), Error> {
         let checked = self.handle().check_faults();
         self.handle().reporter.set_evidence(self.handle().api.clone());
-        let (api, topics) = (self.handle().api.clone(), self.handle().created_topics.clone());
-        spawn_blocking(move || reset(&api, &topics)).await?;
+        let topics = self.handle().created_topics.clone();
+        self.handle().api.spawn(move |api| reset(api, &topics)).await?;
         self.handle().start_next_test(checked)
     }
 
@@ -43,24 +41,24 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if a node does not start, or if the cluster has not recovered
+    /// Returns an error if a node does not start, or if the cluster has not recovered
     /// after 30 seconds.
     ///
     /// # Panics
     ///
     /// Panics afterwards if a fault that [must fire](crate::Builder::faults_must_fire) never did.
     pub async fn restore(&self) -> Result<(), Error> {
-        let (checked, api) = (self.handle().check_faults(), self.handle().api.clone());
-        spawn_blocking(move || restore(&api)).await?;
+        let checked = self.handle().check_faults();
+        self.handle().api.spawn(restore).await?;
         self.handle().start_next_test(checked)
     }
 }
 
 /// Resets the cluster, and creates the startup topics that klamm was not given as arguments.
-pub(crate) fn reset(api: &Api, topics: &[TopicSpec]) -> Result<(), Error> {
+fn reset(api: &Api, topics: &[TopicSpec]) -> Result<(), Error> {
     api.post("/v1/reset")?;
     *lock(&api.paused_at_zero_scale) = None;
-    topics.iter().try_for_each(|topic| topic.create(api))
+    topics.iter().try_for_each(|topic| api.create_topic(topic))
 }
 
 /// Restores the cluster's faults, nodes and clock.

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
+use crate::api::path_segment;
 use crate::cluster::Cluster;
-use crate::error::Error;
 use crate::line::{quoted, time};
-use crate::spawn_blocking::spawn_blocking;
-use crate::topic::TopicSpec;
+use crate::{Error, TopicSpec};
 
 /// # Topics, users and steps
 impl Cluster {
@@ -15,7 +14,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if the topic is invalid by Kafka's rules.
+    /// Returns an error if the topic is invalid by Kafka's rules.
     pub async fn create_topic(
         &self,
         name: impl Into<String>,
@@ -31,18 +30,17 @@ impl Cluster {
     ///
     /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
-        let api = self.handle().api.clone();
-        spawn_blocking(move || topic.create(&api)).await
+        self.handle().api.spawn(move |api| api.create_topic(&topic)).await
     }
 
     /// Deletes a topic. Returns once it is gone from every broker's metadata.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if the topic does not exist.
+    /// Returns an error if the topic does not exist.
     pub async fn delete_topic(&self, topic: &str) -> Result<(), Error> {
-        let (api, topic) = (self.handle().api.clone(), topic.to_owned());
-        spawn_blocking(move || api.delete_topic(&topic)).await
+        let path = format!("/v1/topics/{}", path_segment(topic));
+        self.handle().api.spawn(move |api| api.delete(&path).map(drop)).await
     }
 
     /// Changes a user's SCRAM password.
@@ -58,7 +56,7 @@ impl Cluster {
         name: impl Into<String>,
         password: impl Into<String>,
     ) -> Result<(), Error> {
-        self.run(&alter_user_step(&name.into(), &password.into())).await
+        self.run(&format!("alter-user {} password={}", quoted(&name.into()), quoted(&password.into()))).await
     }
 
     /// Deletes a user's SCRAM credentials. Authenticated connections are not affected until their
@@ -68,7 +66,7 @@ impl Cluster {
     ///
     /// Returns an error if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
-        self.run(&delete_user_step(name)).await
+        self.run(&format!("delete-user {}", quoted(name))).await
     }
 
     /// Runs steps of the scenario language, such as `crash 1`. Give one step per line. The run
@@ -76,11 +74,11 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Refused`] if a line is invalid, in which case no step is run. Returns
-    /// [`Error::Failed`] if a step fails.
-    pub async fn run(&self, steps: &str) -> Result<(), Error> {
-        let (api, steps) = (self.handle().api.clone(), steps.to_owned());
-        spawn_blocking(move || api.run(&steps)).await
+    /// Returns an error if a line is invalid, in which case no step is run, or if a step fails.
+    #[track_caller]
+    pub fn run(&self, steps: &str) -> impl Future<Output = Result<(), Error>> + use<> {
+        let steps = steps.to_owned();
+        self.handle().api.spawn(move |api| api.run(&steps))
     }
 
     /// Checks expectations of the scenario language against the current state. Give one per line,
@@ -88,9 +86,10 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Failed`], with the actual state, if an expectation is not met.
-    pub async fn expect(&self, expectations: &str) -> Result<(), Error> {
-        self.run(&expect_step(expectations)).await
+    /// Returns an error, with the actual state, if an expectation is not met.
+    #[track_caller]
+    pub fn expect(&self, expectations: &str) -> impl Future<Output = Result<(), Error>> + use<> {
+        self.run(&format!("expect {{\n{expectations}\n}}"))
     }
 
     /// Waits until all expectations are met at the same time, for at most `within` of cluster time.
@@ -98,23 +97,12 @@ impl Cluster {
     /// # Errors
     ///
     /// See [`Cluster::expect`].
-    pub async fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
-        self.run(&expect_eventually_step(within, expectations)).await
+    #[track_caller]
+    pub fn expect_within(
+        &self,
+        within: Duration,
+        expectations: &str,
+    ) -> impl Future<Output = Result<(), Error>> + use<> {
+        self.run(&format!("expect-eventually within={} {{\n{expectations}\n}}", time(within)))
     }
-}
-
-pub(crate) fn alter_user_step(user: &str, password: &str) -> String {
-    format!("alter-user {} password={}", quoted(user), quoted(password))
-}
-
-pub(crate) fn delete_user_step(user: &str) -> String {
-    format!("delete-user {}", quoted(user))
-}
-
-pub(crate) fn expect_step(expectations: &str) -> String {
-    format!("expect {{\n{expectations}\n}}")
-}
-
-pub(crate) fn expect_eventually_step(within: Duration, expectations: &str) -> String {
-    format!("expect-eventually within={} {{\n{expectations}\n}}", time(within))
 }

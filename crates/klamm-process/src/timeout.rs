@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::error::Error;
+use crate::{Error, ErrorKind};
 
 const VARIABLE: &str = "KLAMM_TIMEOUT_SECONDS";
 const DEFAULT: Duration = Duration::from_secs(60);
@@ -16,14 +16,18 @@ pub(crate) fn from_environment() -> Result<Duration, Error> {
     let given = given.to_string_lossy();
     let seconds = given.parse().ok().filter(|seconds| (1..=MAX_SECONDS).contains(seconds));
     seconds.map(Duration::from_secs).ok_or_else(|| {
-        Error::Start(format!(
-            "{VARIABLE} is set to \"{given}\"; expected a whole number from 1 to {MAX_SECONDS}"
-        ))
+        Error::new(
+            ErrorKind::StartFailed,
+            format!("{VARIABLE} is set to \"{given}\"; expected a whole number from 1 to {MAX_SECONDS}"),
+        )
     })
 }
 
 /// Returns the error for a call that timed out.
 pub(crate) fn error(timeout: Duration) -> Error {
     let seconds = timeout.as_secs();
-    Error::Dead(format!("the cluster did not respond within {seconds} s (set {VARIABLE} to wait longer)"))
+    Error::new(
+        ErrorKind::Stopped,
+        format!("the cluster did not respond within {seconds} s (set {VARIABLE} to wait longer)"),
+    )
 }

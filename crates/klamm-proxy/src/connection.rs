@@ -341,7 +341,7 @@ impl Connection {
             action => {
                 self.shared.faults.record_fired(id);
                 match action {
-                    RequestAction::DelayAnswer(by) => self.wait(sleep(by)).await?,
+                    RequestAction::DelayResponse(by) => self.wait(sleep(by)).await?,
                     RequestAction::HoldResponse => self.hold(id).await?,
                     RequestAction::DropResponse => return self.blackhole().await,
                     _ => return Err(Disconnect::Closed),

@@ -82,7 +82,7 @@ impl Faults {
         let mut state = self.state.lock();
         let entry = state.faults.get_mut(&id).ok_or(FaultError::NoFault(id))?;
         if !entry.status.armed {
-            return Err(FaultError::Over(id));
+            return Err(FaultError::Ended(id));
         }
         entry.status.armed = false;
         entry.is_healed = true;
@@ -237,7 +237,7 @@ impl Drop for Held<'_> {
 
 /// Checks that a proxy in front of these brokers can inject the fault.
 pub(crate) fn validate_fault(fault: &Fault, brokers: &[NodeId]) -> Result<(), FaultError> {
-    let invalid = |reason: String| Err(FaultError::Senseless(reason));
+    let invalid = |reason: String| Err(FaultError::Invalid(reason));
     let known = |node: NodeId| {
         if brokers.contains(&node) {
             return Ok(());
@@ -247,6 +247,9 @@ pub(crate) fn validate_fault(fault: &Fault, brokers: &[NodeId]) -> Result<(), Fa
     };
     match fault {
         Fault::Request(fault) => {
+            if fault.on.names_coordinator_key() || fault.errors_after_handling {
+                return invalid("this fault requires a klamm cluster".to_owned());
+            }
             if fault.on.count == Some(0) {
                 return invalid("the fault's request count must be at least 1".to_owned());
             }
@@ -283,6 +286,6 @@ pub(crate) fn validate_fault(fault: &Fault, brokers: &[NodeId]) -> Result<(), Fa
                 _ => invalid(format!("{link} does not pass through this proxy; {PROXY_LIMITS}")),
             }
         }
-        _ => invalid(format!("`{}` requires klamm's own brokers; {PROXY_LIMITS}", fault.describe())),
+        _ => invalid(format!("`{fault}` requires klamm's own brokers; {PROXY_LIMITS}")),
     }
 }

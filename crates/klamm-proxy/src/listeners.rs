@@ -11,6 +11,7 @@ use klamm_server::{BrokerEndpoint, StartError, resolve_bind_and_advertised};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 use klamm_wire::addresses::Address;
+use klamm_world::fault::LinkExt as _;
 use klamm_world::fault::{Link, OUTSIDE};
 use parking_lot::Mutex;
 use tokio::runtime::Handle;

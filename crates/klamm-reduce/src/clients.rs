@@ -9,6 +9,7 @@ use klamm_findings::{Finding, FindingKind};
 use klamm_scenario::Line;
 use klamm_sorted::DynSort as _;
 use klamm_world::fault::RequestAction;
+use klamm_world::fault::{Fault, RequestFault};
 
 use crate::cluster::{Cluster, TimedStep};
 use crate::draft::{ADMIN, Draft, OptionalProp as _, Step};
@@ -288,9 +289,9 @@ impl Translator<'_> {
         let fault = operation.faults.first().and_then(|id| Some((*id, self.cluster.aimed.get(id)?)));
         let mut heal = None;
         if let Some((id, spec)) = fault
-            && let Some(fault) = spec.request_fault()
+            && let Fault::Request(fault) = spec
         {
-            let line = with_action(Line::new("fault").arg("OffsetCommit"), spec, fault.action);
+            let line = with_action(Line::new("fault").arg("OffsetCommit"), fault);
             self.push(at, Step { fault: Some(id), ..line.prop("as", name_of(id)).into() });
             heal = Some(Line::new("heal").arg(name_of(id)));
         }
@@ -400,16 +401,20 @@ impl Translator<'_> {
         for same in operation.faults.chunk_by(|a, b| a == b) {
             let id = same[0];
             let Some(spec) = aimed.get(&id) else { continue };
-            let line = match spec.request_fault().map(|fault| fault.action) {
-                None if self.steps.iter().any(|timed| timed.step.fault == Some(id)) => None,
-                None => scope.fault(id, spec),
-                Some(_) if scope.group.is_some() && api == "Produce" => None,
-                Some(RequestAction::Error(_)) if !scope.is_selected(spec) => None,
-                Some(action) => {
+            let line = match spec {
+                Fault::Request(_) if scope.group.is_some() && api == "Produce" => None,
+                Fault::Request(RequestFault { action: RequestAction::Error(_), .. })
+                    if !scope.is_selected(spec) =>
+                {
+                    None
+                }
+                Fault::Request(fault) => {
                     let line =
                         Line::new("fault").arg(api).prop("first", i64::try_from(same.len()).unwrap_or(1));
-                    Some(with_action(line, spec, action).optional("as", action.holds().then(|| name_of(id))))
+                    Some(with_action(line, fault).optional("as", fault.action.holds().then(|| name_of(id))))
                 }
+                _ if self.steps.iter().any(|timed| timed.step.fault == Some(id)) => None,
+                _ => scope.fault(id, spec),
             };
             if let Some(line) = line {
                 self.push(operation.at, Step { fault: Some(id), ..line.into() });

@@ -15,7 +15,7 @@ use klamm_wire::api::api_of;
 use klamm_wire::{ApiKey, KafkaVersion, Request, StrBytes};
 use klamm_world::fault::{DiskFault, DiskScope, NodeFault, PowerLossPolicy};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};
-use klamm_world::{Command, Fault, FaultId, FaultSpec, Input, World, WorldSettings};
+use klamm_world::{Command, Fault, FaultId, Input, World, WorldSettings};
 
 use crate::clients::SETTLE_TIME;
 use crate::draft::{OptionalProp as _, Step};
@@ -52,7 +52,7 @@ pub(crate) struct Cluster {
     pub(crate) end: Timestamp,
     /// The faults that get their step before the operation that they affected, because the
     /// scenario has fewer requests to count.
-    pub(crate) aimed: SortedMap<u32, FaultSpec>,
+    pub(crate) aimed: SortedMap<u32, Fault>,
     /// The faults that count other requests. They may hit different ones in the scenario.
     pub(crate) incidental: SortedSet<u32>,
     pub(crate) membership: Option<Membership>,
@@ -328,42 +328,44 @@ impl Cluster {
             }
             _ => return,
         };
-        let Some(spec) = world.fault_info(FaultId(id)).map(|info| info.spec) else { return };
-        match (&event.kind, spec.as_basic()) {
+        let Some(spec) = world.fault(FaultId(id)).map(|info| info.fault) else { return };
+        match (&event.kind, &spec) {
             (TraceKind::FaultArmed { .. }, _) => self.on_armed(id, spec),
             (TraceKind::FaultFired { .. }, _) => self.on_fired(id, &spec, event, operations),
-            (_, Some(Fault::Node { node, fault: NodeFault::Pause })) => {
+            (_, Fault::Node { node, fault: NodeFault::Pause }) => {
                 self.push(Some(self.scope.on_node("resume", *node)), None)
             }
             _ if self.aimed.contains_key(&id)
-                && !spec.request_fault().is_some_and(|fault| fault.action.holds()) => {}
+                && !matches!(&spec, Fault::Request(fault) if fault.action.holds()) => {}
             _ => self.push(Some(Line::new("heal").arg(name_of(id))), None),
         }
     }
 
-    fn on_armed(&mut self, id: u32, spec: FaultSpec) {
-        if matches!(spec, FaultSpec::EndBrokerRole { .. }) {
+    fn on_armed(&mut self, id: u32, spec: Fault) {
+        if matches!(spec, Fault::EndBrokerRole { .. }) {
             // Only with dedicated controllers does `crash` leave the quorum alone.
             for line in self.header.iter_mut().filter(|line| line.keyword == "cluster") {
                 line.props.retain(|(name, _)| name != "combined" && name != "controllers");
             }
         }
-        let is_aimed = spec.request_fault().is_some_and(|fault| {
+        let is_aimed = if let Fault::Request(fault) = &spec {
             let is_counted = fault.on.count.is_some() || fault.on.skip > 0 || fault.on.chance.is_some();
             is_counted || fault.on.connection.is_some() || !self.scope.is_selected(&spec)
-        });
+        } else {
+            false
+        };
         match &spec {
             _ if is_aimed || spec.trigger().is_some() => drop(self.aimed.insert(id, spec)),
-            FaultSpec::Basic(Fault::Disk { node, fault: DiskFault::AtPowerLoss { scope, keep } }) => {
+            Fault::Disk { node, fault: DiskFault::AtPowerLoss { scope, keep } } => {
                 if *scope == DiskScope::Everything
                     || *scope == DiskScope::Partition(self.scope.partition.clone())
                 {
                     self.power_loss_policies.entry(*node).or_insert(*keep);
                 }
             }
-            FaultSpec::Basic(Fault::Node { node, fault: NodeFault::PowerLoss }) => self.power_loss(*node),
+            Fault::Node { node, fault: NodeFault::PowerLoss } => self.power_loss(*node),
             _ => {
-                if let FaultSpec::AddBroker { node, .. } = spec {
+                if let Fault::AddBroker { node, .. } = spec {
                     self.scope.brokers.push(node);
                 }
                 let line = self.scope.fault(id, &spec);
@@ -371,7 +373,7 @@ impl Cluster {
                     self.omitted.insert(format!(
                         "fault {} ({})",
                         FaultId(id),
-                        spec.describe().escape_debug()
+                        spec.to_string().escape_debug()
                     ));
                 }
                 self.push(line, Some(id));
@@ -379,13 +381,13 @@ impl Cluster {
         }
     }
 
-    fn on_fired(&mut self, id: u32, spec: &FaultSpec, event: &TraceEvent, operations: &mut [Operation]) {
+    fn on_fired(&mut self, id: u32, spec: &Fault, event: &TraceEvent, operations: &mut [Operation]) {
         if !self.aimed.contains_key(&id) {
             return;
         }
         let line = self.scope.fault(id, spec);
-        let is_send = matches!(spec, FaultSpec::LoseUnreplicatedRecords { .. });
-        if let Some(fault) = spec.request_fault() {
+        let is_send = matches!(spec, Fault::LoseUnreplicatedRecords { .. });
+        if let Fault::Request(fault) = spec {
             // The operations already name the faults of their own requests.
             let is_operation = matches!(fault.on.api, None | Some(ApiKey::Produce | ApiKey::OffsetCommit));
             let is_first = self.steps.iter().all(|timed| timed.step.fault != Some(id));
@@ -437,7 +439,7 @@ fn header(finding: &Finding, settings: &WorldSettings) -> Vec<Line> {
     };
     lines.push(cluster.prop("latency", settings.link.latency).prop("jitter", settings.link.jitter));
     for behavior in LegacyBehavior::ALL {
-        let is_on = settings.eras.on(behavior.era);
+        let is_on = settings.legacy_behaviors.on(behavior.era);
         if is_on != LegacyBehaviors::of(settings.kafka_version).on(behavior.era) {
             lines.push(Line::new("legacy-behavior").arg(format!(
                 "{}={}",

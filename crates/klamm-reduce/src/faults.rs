@@ -10,7 +10,7 @@ use klamm_world::fault::{
     ClusterFault, CutMode, DiskFault, DiskLocation, DiskScope, Link, LogWork, MessageFilter, NetworkFault,
     NodeFault, Peer, PowerLossPolicy, RequestAction, RequestFault, RequestOrigin,
 };
-use klamm_world::{Fault, FaultSpec, WorldSettings};
+use klamm_world::{Fault, WorldSettings};
 
 use crate::draft::OptionalProp as _;
 
@@ -79,53 +79,47 @@ impl Scope {
     }
 
     /// Returns the step for a fault, unless it has none or applies to something else.
-    pub(crate) fn fault(&self, id: u32, spec: &FaultSpec) -> Option<Line> {
+    pub(crate) fn fault(&self, id: u32, spec: &Fault) -> Option<Line> {
         let line = match spec {
-            FaultSpec::Basic(Fault::Node { node, fault }) => self.node_fault(*node, *fault)?,
-            FaultSpec::Basic(Fault::Network(fault)) => self.network_fault(fault)?,
-            FaultSpec::Basic(Fault::Disk { node, fault }) => self.disk_fault(*node, fault)?,
-            FaultSpec::Basic(Fault::Cluster(fault)) => self.cluster_fault(fault)?,
-            FaultSpec::Basic(Fault::Breakpoint(point))
-                if point.partition.as_ref().is_none_or(|it| *it == self.partition) =>
-            {
+            Fault::Node { node, fault } => self.node_fault(*node, *fault)?,
+            Fault::Network(fault) => self.network_fault(fault)?,
+            Fault::Disk { node, fault } => self.disk_fault(*node, fault)?,
+            Fault::Cluster(fault) => self.cluster_fault(fault)?,
+            Fault::Breakpoint(point) if point.partition.as_ref().is_none_or(|it| *it == self.partition) => {
                 Line::new("breakpoint")
                     .arg(name_of(id))
                     .arg(point.at.name())
                     .optional("node", point.node.map(|node| self.node(node)))
             }
-            FaultSpec::LoseUnreplicatedRecords { partition, .. } => {
+            Fault::LoseUnreplicatedRecords { partition, .. } => {
                 self.on_partition("lose-unreplicated-records", partition)?
             }
-            FaultSpec::RebalanceMidBatch { group, .. } => self.on_group("rebalance-mid-batch", group)?,
-            FaultSpec::Redeliver { group, records, .. } => {
+            Fault::RebalanceMidBatch { group, .. } => self.on_group("rebalance-mid-batch", group)?,
+            Fault::Redeliver { group, records, .. } => {
                 self.on_group("redeliver", group)?.prop("records", i64::from(*records))
             }
-            FaultSpec::RestartAtNewAddress { node, .. } => self.on_node("restart-at-new-address", *node),
-            FaultSpec::AddBroker { node, .. } => self.on_node("add-broker", *node),
-            FaultSpec::EndBrokerRole { broker, is_graceful, .. } => {
+            Fault::RestartAtNewAddress { node, .. } => self.on_node("restart-at-new-address", *node),
+            Fault::AddBroker { node, .. } => self.on_node("add-broker", *node),
+            Fault::EndBrokerRole { broker, is_graceful, .. } => {
                 self.on_node(if *is_graceful { "begin-stop" } else { "crash" }, *broker)
             }
-            FaultSpec::ReplaceDisk { broker, .. } => self.on_node("replace-disk", *broker),
-            FaultSpec::BrokersDown => Line::new("brokers-down"),
-            FaultSpec::NotEnoughReplicas { topic, .. } if *topic == self.partition.topic => {
+            Fault::ReplaceDisk { broker, .. } => self.on_node("replace-disk", *broker),
+            Fault::BrokersDown => Line::new("brokers-down"),
+            Fault::NotEnoughReplicas { topic, .. } if *topic == self.partition.topic => {
                 Line::new("not-enough-replicas").arg(&**topic)
             }
-            FaultSpec::RemoveLeader { partition, .. } => self.on_partition("remove-leader", partition)?,
-            FaultSpec::StaleMetadata { broker, .. } => self.on_node("stale-metadata", *broker),
-            _ => self.request_fault(spec, spec.request_fault().filter(|_| self.is_selected(spec))?),
+            Fault::RemoveLeader { partition, .. } => self.on_partition("remove-leader", partition)?,
+            Fault::StaleMetadata { broker, .. } => self.on_node("stale-metadata", *broker),
+            Fault::Request(fault) if self.is_selected(spec) => self.request_fault(fault),
+            _ => return None,
         };
         let can_be_healed = grammar::keyword(grammar::Scope::Step, &line.keyword)?.prop("as").is_some();
         Some(line.optional("as", can_be_healed.then(|| name_of(id))))
     }
 
     /// Returns `true` if the filters of a request fault admit the scenario's requests.
-    pub(crate) fn is_selected(&self, spec: &FaultSpec) -> bool {
-        let Some(RequestFault { on, .. }) = spec.request_fault() else { return false };
-        let group = match spec {
-            FaultSpec::GroupRequest { group, .. } => Some(group),
-            FaultSpec::Request { options, .. } => options.group.as_ref(),
-            _ => None,
-        };
+    pub(crate) fn is_selected(&self, spec: &Fault) -> bool {
+        let Fault::Request(RequestFault { on, .. }) = spec else { return false };
         // For a group's finding, the scenario sends only the records that were written.
         let is_of_producer = on.client_id.as_ref().is_some_and(|client| !self.consumers.contains(client));
         let is_omitted_send = self.group.is_some() && (on.api == Some(ApiKey::Produce) || is_of_producer);
@@ -133,15 +127,19 @@ impl Scope {
             && on.topic.as_ref().is_none_or(|topic| *topic == self.partition.topic)
             && on.partition.is_none_or(|index| index == self.partition.partition)
             && on.client_id.as_ref().is_none_or(|client| self.clients.contains(client))
-            && group.is_none_or(|group| self.group.as_deref() == Some(group))
+            && on.group.as_ref().is_none_or(|group| self.group.as_deref() == Some(group))
     }
 
-    fn request_fault(&self, spec: &FaultSpec, RequestFault { on, action }: &RequestFault) -> Line {
+    fn request_fault(&self, fault: &RequestFault) -> Line {
+        let on = &fault.on;
         let mut line = Line::new("fault");
         if let Some(api) = on.api {
             line = line.arg(format!("{api:?}"));
         }
-        let names_client = on.client_id.is_some() || on.connection.is_some() || spec.as_basic().is_none();
+        let names_client = on.client_id.is_some()
+            || on.connection.is_some()
+            || on.names_coordinator_key()
+            || fault.errors_after_handling;
         let consumer = on.client_id.as_ref().and_then(|client| self.consumer(client));
         line = match on.from {
             Some(RequestOrigin::Node(node)) => line.prop("from", self.node(node)),
@@ -153,7 +151,7 @@ impl Scope {
             None | Some(RequestOrigin::Any) => line.prop("from", "any"),
         };
         line = line.optional("to", on.to.map(|node| self.node(node))).optional("topic", on.topic.as_deref());
-        with_action(line, spec, *action)
+        with_action(line, fault)
     }
 
     fn node_fault(&self, node: NodeId, fault: NodeFault) -> Option<Line> {
@@ -292,14 +290,13 @@ impl Scope {
 }
 
 /// Adds the action of a request fault to its step.
-pub(crate) fn with_action(line: Line, spec: &FaultSpec, action: RequestAction) -> Line {
-    let is_handled = matches!(spec, FaultSpec::Request { options, .. } if options.errors_after_handling);
-    match action {
+pub(crate) fn with_action(line: Line, fault: &RequestFault) -> Line {
+    match fault.action {
         RequestAction::Error(error) => {
-            line.prop(if is_handled { "error-after" } else { "error" }, error.name())
+            line.prop(if fault.errors_after_handling { "error-after" } else { "error" }, error.name())
         }
         RequestAction::Delay(by) => line.prop("delay", by),
-        RequestAction::DelayAnswer(by) => line.prop("delay-response", by),
+        RequestAction::DelayResponse(by) => line.prop("delay-response", by),
         RequestAction::Drop => line.prop("do", "drop"),
         RequestAction::DropResponse => line.prop("do", "drop-response"),
         RequestAction::Hold => line.prop("do", "hold"),

@@ -123,7 +123,6 @@ impl Page {
     /// # Errors
     ///
     /// Returns the error of the reader or the writer.
-    #[doc(hidden)]
     pub fn write_reports(&self, reports: impl io::Read, out: &mut impl io::Write) -> io::Result<()> {
         let (before, after) = self.0.split_once(&start_element("null")).unwrap_or((&self.0, ""));
         write!(out, r#"{before}{START_TAG}{{"engine":"reports","reports":"#)?;

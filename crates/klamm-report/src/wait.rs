@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_world::FaultInfo;
+use klamm_world::FaultStatus;
 
 use crate::history::{RequestFilter, RequestListError, SentRequest, check_list_len, list_requests};
 
@@ -63,7 +63,7 @@ impl Wait {
     /// Returns a message after the timeout.
     pub fn poll_fault(
         self,
-        fault: &FaultInfo,
+        fault: &FaultStatus,
         unfired_reason: Option<&str>,
         elapsed: Duration,
     ) -> Result<bool, String> {
@@ -79,7 +79,7 @@ impl Wait {
         Err(format!(
             "expected fault {} ({}) to fire {} within {:?}, but it {actual}{}",
             fault.id.0,
-            fault.spec.describe(),
+            fault.fault,
             counted(self.count, "time"),
             self.timeout,
             if fault.armed { "" } else { "; the fault is no longer armed" }

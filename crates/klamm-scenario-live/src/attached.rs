@@ -18,7 +18,7 @@ use klamm_server::{BrokerEndpoint, Changes, ClientCertificates, Server, block_on
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request};
 use klamm_world::sasl::{Credentials, Mechanism};
-use klamm_world::{Command, FaultId, FaultInfo, FaultSpec, World};
+use klamm_world::{Command, FaultId, FaultStatus, World};
 
 use crate::admin_clients::AdminClients;
 use crate::own_requests::OwnRequests;
@@ -327,7 +327,13 @@ impl Backend for AttachedBackend {
 
     fn command(&mut self, command: Command) {
         let done = match command {
-            Command::Inject { id, fault } => return self.inject_spec(id, FaultSpec::Basic(*fault)),
+            Command::Inject { id, fault } => {
+                match self.server.inject(*fault) {
+                    Ok(actual_id) => drop(self.faults.insert(id, actual_id)),
+                    Err(error) => self.rejected_faults.push(error.to_string()),
+                }
+                return;
+            }
             Command::Heal(id) => {
                 // The only possible errors mean that there is nothing to heal.
                 let _ = self.server.heal(self.actual_id(id));
@@ -343,13 +349,6 @@ impl Backend for AttachedBackend {
         };
         if let Err(error) = done {
             self.problems.push(error.to_string());
-        }
-    }
-
-    fn inject_spec(&mut self, id: FaultId, spec: FaultSpec) {
-        match self.server.inject_spec(spec) {
-            Ok(actual_id) => drop(self.faults.insert(id, actual_id)),
-            Err(error) => self.rejected_faults.push(error.to_string()),
         }
     }
 
@@ -412,8 +411,8 @@ impl Backend for AttachedBackend {
         self.scaled(TOLERANCE)
     }
 
-    fn fault(&self, id: FaultId) -> Option<FaultInfo> {
-        self.server.inspect(|world| world.fault_info(self.actual_id(id)))
+    fn fault(&self, id: FaultId) -> Option<FaultStatus> {
+        self.server.inspect(|world| world.fault(self.actual_id(id)))
     }
 
     fn propagation_delay(&self) -> Duration {

@@ -15,9 +15,7 @@ use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{Mirror, MirrorMessage, RemoteControlClient, Server, ServerSettings};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{
-    BrokerSpec, Command, DriverInput, FaultId, FaultSpec, Input, LinkSettings, World, WorldSettings,
-};
+use klamm_world::{BrokerSpec, Command, Input, LinkSettings, World, WorldSettings};
 
 use crate::lockstep_admin::LockstepAdmin;
 use crate::observed::Observed;
@@ -76,7 +74,7 @@ fn settings(setup: &RunSetup<'_>) -> WorldSettings {
         wall_epoch: WallTime(WALL_EPOCH),
         trace_capacity: TRACE_CAPACITY,
         kafka_version: cluster.release,
-        eras: cluster.legacy,
+        legacy_behaviors: cluster.legacy,
         ..WorldSettings::default()
     }
 }
@@ -106,8 +104,10 @@ impl LockstepBackend {
             .map(|broker| broker.rack.as_deref().unwrap_or_default().to_owned())
             .collect();
         let sasl_addresses = setup.cluster.sasl_listener.then(|| SASL_LISTENER.parse()).transpose()?;
-        let legacy =
-            world.eras.old().map(|(behavior, on)| format!("{behavior}={}", if on { "on" } else { "off" }));
+        let legacy = world
+            .legacy_behaviors
+            .old()
+            .map(|(behavior, on)| format!("{behavior}={}", if on { "on" } else { "off" }));
         let server = Server::start(ServerSettings {
             brokers: u16::try_from(world.brokers.len()).map_err(|error| error.to_string())?,
             controllers: u16::try_from(world.controllers.len()).map_err(|error| error.to_string())?,
@@ -184,7 +184,7 @@ impl LockstepBackend {
         match message {
             MirrorMessage::Inputs(bytes) => {
                 let fed = self.mirror.feed(bytes, |input, outputs| {
-                    self.observed.observe(input.as_basic(), outputs);
+                    self.observed.observe(input, outputs);
                     self.admin.observe(outputs);
                 });
                 if let Err(error) = fed {
@@ -216,8 +216,8 @@ impl LockstepBackend {
     }
 
     /// Advances the cluster to `at`, applies `input`, and waits for the mirror to catch up.
-    fn advance_to(&mut self, at: Timestamp, input: impl Into<DriverInput>) {
-        let input = input.into();
+    fn advance_to(&mut self, at: Timestamp, input: Input) {
+        let input = input;
         match &mut self.control {
             ClusterControl::InProcess { server, .. } => server.play(at, input),
             ClusterControl::Remote(client) => {
@@ -457,11 +457,6 @@ impl Backend for LockstepBackend {
     fn command(&mut self, command: Command) {
         let now = self.now();
         self.advance_to(now, Input::Command(command));
-    }
-
-    fn inject_spec(&mut self, id: FaultId, spec: FaultSpec) {
-        let now = self.now();
-        self.advance_to(now, DriverInput::inject(id, spec));
     }
 
     fn use_sasl_listener(&mut self, client: u32) -> bool {

@@ -28,15 +28,15 @@ pub(super) struct Observed {
 }
 
 impl Observed {
-    pub(super) fn observe(&mut self, input: Option<&Input>, outputs: &[Output]) {
+    pub(super) fn observe(&mut self, input: &Input, outputs: &[Output]) {
         match input {
-            Some(Input::Request(request)) => {
+            Input::Request(request) => {
                 if self.expected.take_if(|expected| *expected == request.correlation_id).is_some() {
                     self.last_connection = Some(request.connection);
                 }
                 self.received.insert(request.correlation_id, request.connection);
             }
-            Some(Input::Disconnect { connection }) => {
+            Input::Disconnect { connection } => {
                 self.disconnected.insert(*connection);
             }
             _ => {}

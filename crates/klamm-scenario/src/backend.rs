@@ -13,8 +13,8 @@ use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::sasl::Credentials;
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{
-    ClientId, ClientSpec, Command, Fault, FaultId, FaultInfo, FaultSpec, GroupStatus, NodeState,
-    PartitionStatus, QuorumView, StoredLog, World,
+    ClientId, ClientSpec, Command, Fault, FaultId, FaultStatus, GroupStatus, NodeState, PartitionStatus,
+    QuorumView, StoredLog, World,
 };
 
 /// A handle to a sent request, used to get its response.
@@ -124,9 +124,6 @@ pub trait Backend: Transport {
     fn disconnect_all(&mut self) {}
     /// Applies a command to the cluster.
     fn command(&mut self, command: Command);
-    /// Injects a fault that [`Command::Inject`] cannot carry. It is called only on a backend that
-    /// has a world, which must implement it.
-    fn inject_spec(&mut self, _id: FaultId, _spec: FaultSpec) {}
     /// Routes a client to a SASL listener. Returns `false` if there is none.
     fn use_sasl_listener(&mut self, _client: u32) -> bool {
         false
@@ -233,8 +230,8 @@ pub trait Backend: Transport {
     }
 
     /// Returns the status of a fault.
-    fn fault(&self, id: FaultId) -> Option<FaultInfo> {
-        self.with_world(|world| world.fault_info(id)).flatten()
+    fn fault(&self, id: FaultId) -> Option<FaultStatus> {
+        self.with_world(|world| world.fault(id)).flatten()
     }
 
     /// Adds a simulated client that behaves like Kafka's own. Clients are numbered with a

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use klamm_common::state::{GroupState, QuorumState};
-use klamm_common::{NodeId, TopicPartition, TracePattern};
+use klamm_common::{NodeId, TopicPartition};
+
+use crate::event_pattern::EventPattern;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Expectation {
@@ -107,15 +109,15 @@ pub(crate) enum Expectation {
         times: Option<i64>,
     },
     Happened {
-        event: TracePattern,
+        event: EventPattern,
         times: Option<i64>,
     },
     HappenedBefore {
-        first: TracePattern,
-        second: TracePattern,
+        first: EventPattern,
+        second: EventPattern,
     },
     Never {
-        event: TracePattern,
+        event: EventPattern,
     },
 }
 

@@ -8,6 +8,7 @@
 mod application;
 pub mod backend;
 mod error;
+mod event_pattern;
 mod expect;
 mod line;
 mod plan;
@@ -25,10 +26,8 @@ pub use error::{ScenarioError, ScenarioErrors};
 pub use line::{Line, Scenario, Span, Spanned, Value};
 pub use plan::{ApplicationSpec, ClusterSpec};
 pub use report::Report;
-#[doc(hidden)]
 pub use run::Progress;
 pub use run::analyzed::{AnalyzedRun, FailedStep, run_analyzed};
-#[doc(hidden)]
 pub use run::step_error::error_names;
 pub use run::{
     Ending, IncrementalRunner, OpenError, OpenOptions, Options, PartialReports, Played, Requirement,
@@ -79,7 +78,6 @@ pub fn run_in<T: backend::Backend>(
 /// # Errors
 ///
 /// Returns the errors of [`run_in`].
-#[doc(hidden)]
 pub fn run_with_progress<T: backend::Backend>(
     name: &str,
     text: &str,

@@ -6,7 +6,7 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::KafkaVersion;
 
 use klamm_metadata::Acl;
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 use klamm_world::sasl::Credentials;
 use klamm_world::scripted::{ConsumerOp, GroupSettings, OffsetReset};
 
@@ -104,7 +104,7 @@ pub(crate) enum Step {
 pub(crate) struct Inject {
     /// The name that `heal` and `fired` refer to.
     pub(crate) name: Option<String>,
-    pub(crate) fault: FaultSpec,
+    pub(crate) fault: Fault,
     /// Whether the fault is allowed to never fire.
     pub(crate) may_not_fire: bool,
 }

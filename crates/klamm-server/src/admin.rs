@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use klamm_common::scram::ScramMechanism;
 use klamm_metadata::{Acl, MetadataImage};
+use klamm_types::{Error, ErrorKind};
 use klamm_wire::messages::alter_user_scram_credentials_request::ScramCredentialDeletion;
 use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest, ResponseKind,
 };
-use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::World;
 use tokio::time::timeout;
 
+use crate::change::{Change, error_code};
 use crate::config::sasl_config::User;
-use crate::config::settings::StartError;
 use crate::driver::Driver;
-use crate::error_phrase::{FailedChange, FailureReason};
 use crate::net::local_request::send_request;
 use crate::topics::live_broker;
 
@@ -24,19 +24,19 @@ use crate::topics::live_broker;
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Creates or updates a user's SCRAM credentials.
-pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), StartError> {
+pub(crate) async fn alter_user(driver: &Arc<Driver>, user: &User) -> Result<(), Error> {
     let seed = driver.inspect("users", |state| state.world.cluster_id().clone());
     for mechanism in ScramMechanism::ALL {
         let upsertion = mechanism.upsertion(&user.name, &user.password, seed.as_bytes());
         let request = AlterUserScramCredentialsRequest::default().with_upsertions(vec![upsertion]);
-        let context = format!("{} {}", FailedChange::SetCredentials, user.name);
+        let context = format!("cannot set the SCRAM credentials of user {}", user.name);
         change_metadata(driver, context, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
 }
 
 /// Deletes a user's SCRAM credentials.
-pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), StartError> {
+pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), Error> {
     // A user that was created with another tool may have only one mechanism.
     let exists = |mechanism: &ScramMechanism| {
         let has_credential = |image: &MetadataImage| image.scram.get(user, *mechanism).is_some();
@@ -52,25 +52,25 @@ pub(crate) async fn delete_user(driver: &Arc<Driver>, user: &str) -> Result<(), 
             .with_name(StrBytes::from(user.to_owned()))
             .with_mechanism(mechanism.id());
         let request = AlterUserScramCredentialsRequest::default().with_deletions(vec![deletion]);
-        let context = format!("{} {user}", FailedChange::DeleteUser);
+        let context = format!("cannot delete user {user}");
         change_metadata(driver, context, Request::AlterUserScramCredentials(request)).await?;
     }
     Ok(())
 }
 
-pub(crate) async fn create_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
+pub(crate) async fn create_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), Error> {
     let request = CreateAclsRequest::default().with_creations(vec![acl.creation()]);
-    change_metadata(driver, FailedChange::CreateAcl.to_string(), Request::CreateAcls(request)).await
+    change_metadata(driver, "cannot create the ACL".to_owned(), Request::CreateAcls(request)).await
 }
 
-pub(crate) async fn delete_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), StartError> {
+pub(crate) async fn delete_acl(driver: &Arc<Driver>, acl: &Acl) -> Result<(), Error> {
     let request = DeleteAclsRequest::default().with_filters(vec![acl.deletion()]);
-    change_metadata(driver, FailedChange::DeleteAcl.to_string(), Request::DeleteAcls(request)).await
+    change_metadata(driver, "cannot delete the ACL".to_owned(), Request::DeleteAcls(request)).await
 }
 
 /// Sends a request that changes metadata, and waits until every broker has applied the change.
-async fn change_metadata(driver: &Arc<Driver>, context: String, request: Request) -> Result<(), StartError> {
-    let failed = |reason: &str| StartError::Settings(format!("{context}: {reason}"));
+async fn change_metadata(driver: &Arc<Driver>, context: String, request: Request) -> Result<(), Error> {
+    let change = Change::new(context, TIMEOUT);
     let (key, version) = match &request {
         Request::AlterUserScramCredentials(_) => (ApiKey::AlterUserScramCredentials, 0),
         Request::CreateAcls(_) => (ApiKey::CreateAcls, 3),
@@ -79,19 +79,21 @@ async fn change_metadata(driver: &Arc<Driver>, context: String, request: Request
     let changed = async {
         let broker = driver.wait_for("rights", |state| live_broker(&state.world)).await;
         let response = send_request(driver, broker, key, version, request).await;
-        check_response(response).map_err(|reason| failed(&reason))?;
+        check_response(&change, response)?;
         let known = |world: &World| world.metadata().map(|image| image.provenance.last_contained_offset);
         let changed = driver.inspect("rights", |state| known(&state.world)).unwrap_or_default();
         let is_known = |world: &World| (world.metadata_known() >= changed).then_some(());
         driver.wait_for("rights", |state| is_known(&state.world)).await;
         Ok(())
     };
-    timeout(TIMEOUT, changed).await.unwrap_or_else(|_| Err(failed(&FailureReason::TimedOut.to_string())))
+    timeout(TIMEOUT, changed)
+        .await
+        .unwrap_or_else(|_| Err(change.timeout("the cluster did not apply the change")))
 }
 
 /// Returns Kafka's error message if the change was rejected.
-pub(crate) fn check_response(response: Option<Response>) -> Result<(), String> {
-    let Some(Response::Other(response)) = response else { return Err("the broker went down".to_owned()) };
+pub(crate) fn check_response(change: &Change, response: Option<Response>) -> Result<(), Error> {
+    let Some(Response::Other(response)) = response else { return Err(change.no_response()) };
     let first = match *response {
         ResponseKind::AlterUserScramCredentials(body) => {
             body.results.into_iter().next().map(|user| (user.error_code, user.error_message))
@@ -102,11 +104,12 @@ pub(crate) fn check_response(response: Option<Response>) -> Result<(), String> {
         ResponseKind::CreatePartitions(body) => {
             body.results.into_iter().next().map(|topic| (topic.error_code, topic.error_message))
         }
+        ResponseKind::DeleteTopics(body) => body.responses.first().map(|topic| (topic.error_code, None)),
         ResponseKind::DeleteAcls(body) => {
             let filter = body.filter_results.into_iter().next();
             if filter.as_ref().is_some_and(|filter| filter.error_code == 0 && filter.matching_acls.is_empty())
             {
-                return Err(FailureReason::NoAcl.to_string());
+                return Err(change.error(ErrorKind::NotFound, "no matching ACL exists"));
             }
             filter.map(|filter| (filter.error_code, filter.error_message))
         }
@@ -115,9 +118,12 @@ pub(crate) fn check_response(response: Option<Response>) -> Result<(), String> {
     match first {
         Some((0, _)) => Ok(()),
         Some((code, message)) => {
-            let error = ErrorCode::from_code(code).unwrap_or(ErrorCode::UnknownServerError);
-            Err(message.map_or_else(|| error.to_string(), |message| format!("{message} ({error})")))
+            let error = error_code(code);
+            Err(change.rejected(
+                error,
+                message.map_or_else(|| error.to_string(), |message| format!("{message} ({error})")),
+            ))
         }
-        None => Err("unexpected response from the broker".to_owned()),
+        None => Err(change.no_response()),
     }
 }

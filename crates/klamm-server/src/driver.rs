@@ -21,7 +21,7 @@ use klamm_sorted::SortedMap;
 use klamm_world::clients::Sequence;
 use klamm_world::fault::NodeFault;
 use klamm_world::recording::mask_plugin_secrets;
-use klamm_world::{Command, DriverInput, Fault, FaultError, FaultId, FaultSpec, Input, Output, World};
+use klamm_world::{Command, Fault, FaultError, FaultId, Input, Output, World};
 use parking_lot::{Mutex, ReentrantMutex, ReentrantMutexGuard};
 use rustc_hash::FxHashMap;
 use tokio::sync::{Notify, broadcast, mpsc, watch};
@@ -314,7 +314,7 @@ impl Driver {
                 let idle = state.world.idle_until(from + remaining).since(from);
                 let step = remaining.min(idle.max(ADVANCE_STEP));
                 state.clock.advance(step);
-                state.input_at(state.clock.now(), Input::Pass { from }.into());
+                state.input_at(state.clock.now(), Input::Pass { from });
                 step
             });
             self.clock_changed.notify_waiters();
@@ -323,12 +323,12 @@ impl Driver {
     }
 
     /// Advances the clock to `at`, applies `input`, and sends a checkpoint to the mirror.
-    pub(crate) fn play(&self, at: Timestamp, input: DriverInput) {
+    pub(crate) fn play(&self, at: Timestamp, input: Input) {
         let mut input = Some(input);
         while input.is_some() {
             self.with("play", |state| {
                 let remaining = at.since(state.clock.now());
-                let is_jump = matches!(input, Some(DriverInput::Basic(Input::Pass { .. })));
+                let is_jump = matches!(input, Some(Input::Pass { .. }));
                 state.clock.advance(if is_jump { remaining } else { remaining.min(ADVANCE_STEP) });
                 if remaining > ADVANCE_STEP && !is_jump {
                     return state.input(Input::Tick);
@@ -481,9 +481,9 @@ impl State {
     }
 
     /// Applies `input` at the current time and routes its outputs.
-    pub(crate) fn input(&mut self, input: impl Into<DriverInput>) {
+    pub(crate) fn input(&mut self, input: Input) {
         let now = self.current_time();
-        self.input_at(now, input.into());
+        self.input_at(now, input);
     }
 
     /// Returns the current cluster time.
@@ -497,24 +497,24 @@ impl State {
             return now;
         }
         let now = now.min(self.world.idle_until(now).max(from + ADVANCE_STEP));
-        self.input_at(now, Input::Pass { from }.into());
+        self.input_at(now, Input::Pass { from });
         self.clock.set(now);
         now
     }
 
-    fn input_at(&mut self, now: Timestamp, mut input: DriverInput) {
+    fn input_at(&mut self, now: Timestamp, mut input: Input) {
         if self.dead.is_some() {
             return;
         }
         mask_plugin_secrets(&mut input);
         self.record_input(now, &input);
-        let is_command = matches!(input.as_basic(), Some(Input::Command(_)));
-        if let Some(Input::Command(Command::Inject { fault, .. })) = input.as_basic() {
+        let is_command = matches!(input, Input::Command(_));
+        if let Input::Command(Command::Inject { fault, .. }) = &input {
             self.mark_reset_connections(fault);
         }
         let mut outputs = std::mem::take(&mut self.outputs);
         let logged = self.world.fault_warnings().len();
-        self.world.drive(now, input, &mut outputs);
+        self.world.handle(now, input, &mut outputs);
         for warning in &self.world.fault_warnings()[logged..] {
             tracing::warn!("{warning}");
         }
@@ -536,13 +536,10 @@ impl State {
     }
 
     /// Injects a fault.
-    pub(crate) fn inject(&mut self, fault: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
+    pub(crate) fn inject(&mut self, fault: impl Into<Fault>) -> Result<FaultId, FaultError> {
         let id = self.world.next_fault_id();
         self.fault_error = None;
-        match DriverInput::inject(id, fault.into()) {
-            DriverInput::Basic(Input::Command(command)) => self.command(command),
-            input => self.input(input),
-        }
+        self.command(Command::Inject { id, fault: Box::new(fault.into()) });
         self.fault_error.take().map_or(Ok(id), Err)
     }
 

@@ -5,10 +5,10 @@
 //! cluster, and a blocked cluster does not block another.
 
 mod admin;
+mod change;
 mod clock;
 mod config;
 mod driver;
-mod error_phrase;
 mod explore;
 mod fast;
 #[cfg(feature = "oauth")]
@@ -45,7 +45,6 @@ pub use config::secure_mode::{ClientCertificates, ClientSettings, SecurityProtoc
 pub use config::settings::{ListenerSpec, ServerSettings, StartError, TopicSpec};
 pub use config::topology::TopologyOverrides;
 pub use driver::is_in_virtual_time;
-pub use error_phrase::{FailedChange, StartErrorKind};
 pub use memory::{available_memory, monitor_memory};
 pub use net::bind::resolve_bind_and_advertised;
 pub use net::endpoint::{BrokerEndpoint, Listener};

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use klamm_common::{ConnectionId, Timestamp};
 use klamm_world::recording::{RecordingReader, RecordingWriter};
-use klamm_world::{ClientRequest, DriverInput, Input, WorldSettings};
+use klamm_world::{ClientRequest, Input, WorldSettings};
 use parking_lot::Mutex;
 
 use crate::config::sasl_config::SASL_PLAINTEXT;
@@ -134,7 +134,7 @@ impl State {
             config: requested.config.clone(),
             kafka_version: Some(requested.kafka_version.to_string()),
             legacy_behaviors: requested
-                .eras
+                .legacy_behaviors
                 .old()
                 .map(|(behavior, on)| format!("{behavior}={}", if on { "on" } else { "off" }))
                 .collect(),
@@ -224,10 +224,7 @@ fn restore(state: &Mutex<State>) -> Result<(), String> {
 /// Applies the client's inputs until its recording ends.
 fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -> Result<(), String> {
     while let Ok(Some((at, input))) = reader.next_input() {
-        if !input.as_basic().map_or(
-            matches!(input, DriverInput::Inject { .. } | DriverInput::InjectUncorrected { .. }),
-            is_accepted,
-        ) {
+        if !is_accepted(&input) {
             return Err(
                 "the scenario port accepts only commands, clock inputs and administrative requests; \
                  send other Kafka requests to the brokers' listeners"
@@ -245,7 +242,7 @@ fn apply_inputs(reader: &mut RecordingReader<impl Read>, state: &Mutex<State>) -
 /// Returns `true` unless an input would interfere with the server's own connections or disks.
 fn is_accepted(input: &Input) -> bool {
     match input {
-        Input::Tick | Input::Pass { .. } | Input::Command(_) => true,
+        Input::Tick | Input::Pass { .. } | Input::Command(_) | Input::InjectUncorrected { .. } => true,
         Input::Connect { connection, .. }
         | Input::Request(ClientRequest { connection, .. })
         | Input::Disconnect { connection } => *connection >= RemoteControlClient::FIRST_ADMIN_CONNECTION,
@@ -391,8 +388,8 @@ impl RemoteControlClient {
     /// # Errors
     ///
     /// Returns an error if the connection is closed.
-    pub fn play(&mut self, at: Timestamp, input: &DriverInput) -> io::Result<()> {
-        self.writer.driver_input(at, input)?;
+    pub fn play(&mut self, at: Timestamp, input: &Input) -> io::Result<()> {
+        self.writer.input(at, input)?;
         self.writer.flush()
     }
 

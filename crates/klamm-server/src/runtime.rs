@@ -8,9 +8,7 @@
 
 use std::io;
 use std::pin::pin;
-use std::sync::{Arc, LazyLock, OnceLock, mpsc};
-use std::task::{Context, Poll, Wake, Waker};
-use std::thread::Thread;
+use std::sync::{LazyLock, OnceLock, mpsc};
 use std::time::Duration;
 
 use klamm_common::NodeId;
@@ -179,23 +177,8 @@ pub(crate) async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + S
 ///
 /// `Runtime::block_on` cannot be nested, and a test's `Drop` may run anywhere.
 pub fn block_on<F: Future>(future: F) -> F::Output {
-    struct Unpark(Thread);
-    impl Wake for Unpark {
-        fn wake(self: Arc<Self>) {
-            self.0.unpark();
-        }
-    }
-
-    let waker = Waker::from(Arc::new(Unpark(std::thread::current())));
-    let mut context = Context::from_waker(&waker);
     // If the caller's task had used up its budget, tokio would wait for that task to yield.
-    let mut future = pin!(tokio::task::unconstrained(enter(future)));
-    loop {
-        match future.as_mut().poll(&mut context) {
-            Poll::Ready(output) => return output,
-            Poll::Pending => std::thread::park(),
-        }
-    }
+    pollster::block_on(tokio::task::unconstrained(enter(future)))
 }
 
 /// Wraps a future that needs the shared runtime's timers, so that it can run on any executor.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use klamm_common::NodeId;
 use klamm_common::config::{suggest_key, topic_key};
 use klamm_metadata::PartitionRegistration;
+use klamm_types::{Error, ErrorKind};
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
@@ -21,9 +22,9 @@ use klamm_world::{NodeRole, NodeState, World};
 use tokio::time::timeout;
 
 use crate::admin::check_response;
-use crate::config::settings::{StartError, TopicSpec};
+use crate::change::{Change, error_code};
+use crate::config::settings::TopicSpec;
 use crate::driver::Driver;
-use crate::error_phrase::{FailureReason, deletion_error};
 use crate::net::local_request::send_request;
 
 /// The CreateTopics version to use: the first whose response describes the created topics.
@@ -35,9 +36,12 @@ const DELETE_VERSION: i16 = 6;
 /// The CreatePartitions version to use.
 const CREATE_PARTITIONS_VERSION: i16 = 3;
 
+/// The `timeout_ms` of the requests.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// Creates topics through the admin API, and waits until every broker has them and each partition
 /// has a leader. A topic that already exists in the data directory is left unchanged.
-pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result<(), StartError> {
+pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result<(), Error> {
     if topics.is_empty() {
         return Ok(());
     }
@@ -56,11 +60,7 @@ pub(crate) async fn create(driver: &Arc<Driver>, topics: &[TopicSpec]) -> Result
 }
 
 /// Creates a topic through the admin API, and waits until each partition has a leader.
-pub(crate) async fn add(
-    driver: &Arc<Driver>,
-    topic: &TopicSpec,
-    deadline: Duration,
-) -> Result<(), StartError> {
+pub(crate) async fn add(driver: &Arc<Driver>, topic: &TopicSpec, deadline: Duration) -> Result<(), Error> {
     let created = async {
         for result in send_to_live_broker(driver, creatable(topic)).await? {
             check_created(std::slice::from_ref(topic), &result)?;
@@ -75,7 +75,7 @@ pub(crate) async fn restore(
     driver: &Arc<Driver>,
     layout: &TopicLayout,
     deadline: Duration,
-) -> Result<(), StartError> {
+) -> Result<(), Error> {
     let topic = &layout.spec;
     let created = async {
         let mut stage = RecreationStage::Create;
@@ -103,26 +103,26 @@ pub(crate) async fn restore(
 async fn wait_until_ready(
     driver: &Arc<Driver>,
     topic: &TopicSpec,
-    created: impl Future<Output = Result<(), StartError>>,
+    created: impl Future<Output = Result<(), Error>>,
     deadline: Duration,
-) -> Result<(), StartError> {
+) -> Result<(), Error> {
+    let change = creation(&topic.name, deadline);
     let ready = async {
         created.await?;
         driver.wait_for("topics", |state| state.world.is_topic_ready(&topic.name).then_some(())).await;
         Ok(())
     };
-    timeout(deadline, unless_cluster_stops(driver, &topic.name, ready)).await.unwrap_or_else(|_| {
+    timeout(deadline, unless_cluster_stops(driver, &change, ready)).await.unwrap_or_else(|_| {
         let mut status = driver.inspect("topics", |state| state.world.status());
         status.partitions.retain(|partition, _| *partition.topic == *topic.name);
         status.groups.clear();
-        let message = format!("{} {deadline:?}; cluster state:\n{status}", FailureReason::TopicNotReady);
-        Err(StartError::Topic { topic: topic.name.clone(), message })
+        Err(change.timeout(format!("not ready after {deadline:?}; cluster state:\n{status}")))
     })
 }
 
 /// Deletes a topic through the admin API, and waits until it is gone from the metadata.
-pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration) -> Result<(), StartError> {
-    let failed = |message: String| StartError::Topic { topic: topic.to_owned(), message };
+pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration) -> Result<(), Error> {
+    let change = Change::new(format!("cannot delete topic {topic}"), deadline);
     let gone = async {
         let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
         let name = TopicName(StrBytes::from(topic.to_owned()));
@@ -130,25 +130,13 @@ pub(crate) async fn delete(driver: &Arc<Driver>, topic: &str, deadline: Duration
         let request = DeleteTopicsRequest::default().with_topics(vec![state]).with_timeout_ms(30_000);
         let request = Request::DeleteTopics(request);
         let response = send_request(driver, broker, ApiKey::DeleteTopics, DELETE_VERSION, request).await;
-        let Some(Response::Other(response)) = response else {
-            return Err(failed("the broker went down".to_owned()));
-        };
-        let ResponseKind::DeleteTopics(response) = *response else {
-            return Err(failed("unexpected response from the broker".to_owned()));
-        };
-        for result in response.responses {
-            let error = ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError);
-            if error != ErrorCode::None {
-                return Err(failed(error.to_string()));
-            }
-        }
+        check_response(&change, response)?;
         let is_gone = |world: &World| world.topics().keys().all(|known| **known != *topic);
         driver.wait_for("topics", |state| is_gone(&state.world).then_some(())).await;
         Ok(())
     };
-    let timed_out = |_| Err(failed(format!("{} {deadline:?}", FailureReason::TopicNotDeleted)));
-    let result = timeout(deadline, unless_cluster_stops(driver, topic, gone)).await.unwrap_or_else(timed_out);
-    result.map_err(deletion_error)
+    let timed_out = |_| Err(change.timeout(format!("the topic still exists after {deadline:?}")));
+    timeout(deadline, unless_cluster_stops(driver, &change, gone)).await.unwrap_or_else(timed_out)
 }
 
 /// Adds a partition to a topic, and waits until it has a leader.
@@ -156,29 +144,28 @@ pub(crate) async fn add_partition(
     driver: &Arc<Driver>,
     topic: &str,
     deadline: Duration,
-) -> Result<(), StartError> {
-    let failed =
-        |reason: String| StartError::Settings(format!("cannot add a partition to {topic}: {reason}"));
+) -> Result<(), Error> {
+    let change = Change::new(format!("cannot add a partition to {topic}"), deadline);
     let added = async {
         let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
         let index = driver
             .inspect("topics", |state| describe(&state.world, topic))
             .map_or(0, |layout| layout.spec.partitions);
         let name = TopicName(StrBytes::from(topic.to_owned()));
-        let change =
+        let new =
             CreatePartitionsTopic::default().with_name(name).with_count(index + 1).with_assignments(None);
-        let request = CreatePartitionsRequest::default().with_topics(vec![change]).with_timeout_ms(30_000);
+        let request = CreatePartitionsRequest::default().with_topics(vec![new]).with_timeout_ms(30_000);
         let request = Request::CreatePartitions(request);
         let response =
             send_request(driver, broker, ApiKey::CreatePartitions, CREATE_PARTITIONS_VERSION, request).await;
-        check_response(response).map_err(failed)?;
+        check_response(&change, response)?;
         let is_ready = |world: &World| world.partition(topic, index).is_some() && world.is_topic_ready(topic);
         driver.wait_for("topics", |state| is_ready(&state.world).then_some(())).await;
         Ok(())
     };
     timeout(deadline, added)
         .await
-        .unwrap_or_else(|_| Err(failed(format!("{} {deadline:?}", FailureReason::TopicNotReady))))
+        .unwrap_or_else(|_| Err(change.timeout(format!("not ready after {deadline:?}"))))
 }
 
 /// A [`TopicDefinition`] in the terms of a CreateTopics request.
@@ -214,16 +201,15 @@ pub(crate) fn describe(world: &World, name: &str) -> Option<TopicLayout> {
 /// Awaits `request`, or fails if the cluster stops first.
 async fn unless_cluster_stops(
     driver: &Arc<Driver>,
-    topic: &str,
-    request: impl Future<Output = Result<(), StartError>>,
-) -> Result<(), StartError> {
+    change: &Change,
+    request: impl Future<Output = Result<(), Error>>,
+) -> Result<(), Error> {
     let died = driver.wait_for("topics", |state| state.dead().map(str::to_owned));
     tokio::select! {
         biased;
         result = request => result,
         reason = died => {
-            let message = format!("{}: {reason}", FailureReason::Stopped);
-            Err(StartError::Topic { topic: topic.to_owned(), message })
+            Err(change.error(ErrorKind::Stopped, format!("the cluster is no longer running: {reason}")))
         }
     }
 }
@@ -239,7 +225,7 @@ pub(crate) fn live_broker(world: &World) -> Option<NodeId> {
 async fn send_to_live_broker(
     driver: &Arc<Driver>,
     topic: CreatableTopic,
-) -> Result<Vec<CreatableTopicResult>, StartError> {
+) -> Result<Vec<CreatableTopicResult>, Error> {
     let broker = driver.wait_for("topics", |state| live_broker(&state.world)).await;
     send_create_topics(driver, broker, vec![topic]).await
 }
@@ -249,26 +235,29 @@ async fn send_create_topics(
     driver: &Arc<Driver>,
     broker: NodeId,
     topics: Vec<CreatableTopic>,
-) -> Result<Vec<CreatableTopicResult>, StartError> {
-    let first = topics[0].name.to_string();
+) -> Result<Vec<CreatableTopicResult>, Error> {
+    let change = creation(&topics[0].name, REQUEST_TIMEOUT);
     let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(30_000);
     let response =
         send_request(driver, broker, ApiKey::CreateTopics, CREATE_VERSION, Request::CreateTopics(request))
             .await;
-    let failed = |message: &str| Err(StartError::Topic { topic: first.clone(), message: message.to_owned() });
-    let Some(Response::Other(response)) = response else { return failed("the broker went down") };
+    let Some(Response::Other(response)) = response else { return Err(change.no_response()) };
     match *response {
         ResponseKind::CreateTopics(response) => Ok(response.topics),
-        _ => failed("unexpected response from the broker"),
+        _ => Err(change.no_response()),
     }
 }
 
 fn error_of(result: &CreatableTopicResult) -> ErrorCode {
-    ErrorCode::from_code(result.error_code).unwrap_or(ErrorCode::UnknownServerError)
+    error_code(result.error_code)
+}
+
+fn creation(topic: &str, deadline: Duration) -> Change {
+    Change::new(format!("cannot create topic {topic}"), deadline)
 }
 
 /// Converts one topic's result to an error with Kafka's message and a hint, unless it was created.
-fn check_created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), StartError> {
+fn check_created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<(), Error> {
     let error = error_of(result);
     if error == ErrorCode::None {
         return Ok(());
@@ -282,7 +271,7 @@ fn check_created(topics: &[TopicSpec], result: &CreatableTopicResult) -> Result<
     if let Some(hint) = topic.and_then(|topic| hint(topic, error)) {
         message = format!("{message}; {hint}");
     }
-    Err(StartError::Topic { topic: name, message })
+    Err(creation(&name, REQUEST_TIMEOUT).rejected(error, message))
 }
 
 /// Returns a hint for errors whose Kafka message does not include the fix.

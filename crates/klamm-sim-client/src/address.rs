@@ -3,10 +3,7 @@
 
 use klamm_common::{ConnectionId, NodeId};
 use klamm_sorted::SortedMap;
-
-/// The id of a simulated client.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ClientId(pub u32);
+pub use klamm_types::ClientId;
 
 /// Set in the connection ids of simulated clients. A driver's connection ids must not have this
 /// bit.

@@ -15,8 +15,8 @@ use crate::load::{
     Transactional, TransactionalReport, TransactionalSpec, WatcherSpec,
 };
 use crate::scripted::{
-    AdminSpec, ClientError, ClientOp, ClientSettings, KnownLeader, MemberStatus, OpId, OpRecord, Ops,
-    ScriptedClient, ScriptedConsumerSpec, ScriptedProducerSpec,
+    AdminSpec, ClientError, ClientOp, ClientSettings, MemberStatus, OpId, OpRecord, Ops, ScriptedClient,
+    ScriptedConsumerSpec, ScriptedProducerSpec,
 };
 
 /// The kind and configuration of a simulated client.
@@ -396,16 +396,6 @@ impl Client {
     /// Returns the id that the next operation will get.
     pub const fn next_op(&self) -> OpId {
         OpId(self.ops.submitted())
-    }
-
-    /// Returns `true` if all operations have completed.
-    pub fn is_idle(&self) -> bool {
-        self.ops.is_idle()
-    }
-
-    /// Returns the leader of a partition according to the client's metadata.
-    pub fn known_leader(&self, partition: &TopicPartition) -> Option<KnownLeader> {
-        self.scripted()?.known_leader(partition)
     }
 
     /// Returns a consumer's assigned partitions with their positions, where known.

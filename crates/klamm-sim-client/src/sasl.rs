@@ -17,10 +17,6 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
-// Old names, which keep working.
-#[doc(hidden)]
-pub use self::{Authenticator as Login, VersionedRequest as Asked};
-
 /// A client's SASL credentials.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {

@@ -33,6 +33,4 @@ pub use request::{RequestEffect, RequestFaultSpec};
 pub use run::{Outcome, run, run_until_recovered, run_with_full_trace, run_with_invariants};
 pub use sensitivity::{Sensitivity, first_violation, first_violation_without, sensitivity, sensitivity_in};
 pub use shrink::{ShrinkResult, remove_chunks, shrink};
-pub use transactions::{
-    first_violation_at_version, invariants_violated_by_version, version_sensitivity, version_sensitivity_in,
-};
+pub use transactions::{first_violation_at_version, invariants_violated_by_version, version_sensitivity_in};

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use kdl::{KdlDocument, KdlNode, KdlValue};
-use klamm_common::breakpoint::{BreakpointKind, UnknownBreakpointKind};
+use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::legacy_behavior::LegacyBehaviors;
 use klamm_common::{NodeId, Timestamp};
 use klamm_world::{LinkSettings, ProducerSpec, TransactionalSpec, WatcherSpec};
@@ -452,10 +452,9 @@ impl<'a> Node<'a> {
                 Action::Request(RequestFaultSpec { api, to, percent: self.number("percent")?, action })
             }
             "breakpoint" => {
-                let at: BreakpointKind = self
-                    .string_argument(1)?
-                    .parse()
-                    .map_err(|error: UnknownBreakpointKind| self.invalid(&error.to_string()))?;
+                let at: BreakpointKind = self.string_argument(1)?.parse().map_err(
+                    |error: <BreakpointKind as std::str::FromStr>::Err| self.invalid(&error.to_string()),
+                )?;
                 Action::Breakpoint(node()?, at)
             }
             "coordinator" => Action::Coordinator {

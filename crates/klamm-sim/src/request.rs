@@ -140,7 +140,7 @@ impl RequestFaultSpec {
         let error = APIS.iter().find(|(api, _)| *api == self.api).map(|(_, error)| *error);
         on.then(match self.action {
             RequestEffect::Delay(by) => RequestAction::Delay(by),
-            RequestEffect::DelayResponse(by) => RequestAction::DelayAnswer(by),
+            RequestEffect::DelayResponse(by) => RequestAction::DelayResponse(by),
             RequestEffect::Drop => RequestAction::Drop,
             RequestEffect::DropResponse => RequestAction::DropResponse,
             RequestEffect::Hold => RequestAction::Hold,

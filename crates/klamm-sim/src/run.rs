@@ -157,7 +157,7 @@ impl<'a> Runner<'a> {
             wall_epoch: WallTime(1_700_000_000_000),
             trace_capacity,
             client_history: CLIENT_HISTORY_CAPACITY,
-            eras: options.legacy,
+            legacy_behaviors: options.legacy,
             ..WorldSettings::default()
         };
         let mut world = World::new(settings, SortedMap::new());
@@ -199,7 +199,7 @@ impl<'a> Runner<'a> {
 
     fn should_continue(&self) -> bool {
         let is_fatal = self.checker.violations().iter().any(|violation| self.is_fatal(violation));
-        !is_fatal && self.world.stall().is_none() && self.events < MAX_EVENTS
+        !is_fatal && self.world.livelock().is_none() && self.events < MAX_EVENTS
     }
 
     /// Updates the hash and runs the checker after a step.

@@ -164,11 +164,6 @@ pub fn first_violation_at_version(version: u8, seed: u64) -> Option<&'static str
         .violated_invariant()
 }
 
-/// Like [`version_sensitivity_in`], for the seeds from 1 to `seeds`.
-pub fn version_sensitivity(version: u8, seeds: u64, max_runs: u32) -> Option<(u64, ShrinkResult)> {
-    version_sensitivity_in(version, SeedRange { first: 1, last: seeds }, max_runs)
-}
-
 /// Runs the seeds in order at a `transaction.version`, until a run violates an invariant that the
 /// version is known to violate. Returns that seed and its plan, shrunk in at most `max_runs` runs.
 pub fn version_sensitivity_in(version: u8, seeds: SeedRange, max_runs: u32) -> Option<(u64, ShrinkResult)> {

@@ -159,7 +159,7 @@ impl Engine {
                 let recorded = recorded
                     .ok_or_else(|| ErrorResponse::new("no recording is loaded; load one with `replay`"))?;
                 let mut world = recorded.world_at(step, messages).map_err(ErrorResponse::new)?;
-                let flights = world.take_flights();
+                let flights = world.take_captured_messages();
                 let mut interactive = InteractiveSession::fork(world)?;
                 let mut outcome = interactive.outcome(&[], false);
                 if messages {

@@ -1,12 +1,12 @@
 //! Notices that a test's runtime could not run its tasks, which is then the likely cause of a
 //! timeout.
 
+use klamm_types::Error;
 use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
 use std::time::{Duration, Instant};
 
 use crate::lock;
-use crate::monitor::CallError;
 
 /// The time for which a runtime must leave a ready task waiting to count as blocked.
 pub(crate) const BLOCKED_AFTER: Duration = Duration::from_secs(1);
@@ -21,7 +21,7 @@ pub(crate) const ADVICE: &str = "Run the service with cluster.spawn(service), wh
 /// # Errors
 ///
 /// Returns the error of `call`.
-pub fn blocking_call<T, E: CallError>(call: impl FnOnce() -> Result<T, E>) -> Result<T, E> {
+pub(crate) fn blocking_call<T>(call: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
     let stops_tasks = has_tasks_on_this_thread();
     let mut result = call();
     if stops_tasks {
@@ -50,8 +50,8 @@ const fn has_tasks_on_this_thread() -> bool {
     false
 }
 
-fn add_cause<T, E: CallError>(result: &mut Result<T, E>, cause: &str) {
-    if let Some(message) = result.as_mut().err().and_then(E::timeout_message) {
+fn add_cause<T>(result: &mut Result<T, Error>, cause: &str) {
+    if let Err(Error::Timeout { state: message, .. }) = result {
         *message = format!("{}\n{cause} {ADVICE}", message.trim_end());
     }
 }
@@ -85,7 +85,7 @@ impl PollDelay {
     }
 
     /// Adds the longest delay to a timeout, if the runtime was blocked.
-    pub(crate) fn explain<T, E: CallError>(&self, result: &mut Result<T, E>) {
+    pub(crate) fn explain<T>(&self, result: &mut Result<T, Error>) {
         if self.longest >= BLOCKED_AFTER {
             let seconds = self.longest.as_secs_f64();
             let cause = format!("The test's runtime was blocked for at least {seconds:.1} s of this wait.");

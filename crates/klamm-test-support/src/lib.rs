@@ -1,14 +1,16 @@
 //! What `klamm` and `klamm-process` share. Most of it supports the report that a failed test
 //! writes: whether it is enabled, the test's panic or error, and the file's location. The crate
 //! that owns the cluster provides the content. [`TestRunner`] runs the tests of `#[klamm::test]`,
-//! and [`Monitor`] has a test's services and pending calls.
+//! and [`Monitor`] has a test's services and pending calls. [`fault`] has the builders of faults.
 
+pub mod api;
 mod blocked_runtime;
-mod error_kind;
 mod exit_failures;
+pub mod fault;
 mod harness;
 mod monitor;
 mod name;
+mod not_found;
 mod panic_hook;
 mod platform;
 mod producer_record;
@@ -26,11 +28,10 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{env, fs, io};
 
-pub use self::blocked_runtime::blocking_call;
-pub use self::error_kind::ErrorKind;
 pub use self::harness::warn_about_test;
-pub use self::monitor::{CallError, Monitor, Registration};
+pub use self::monitor::{Monitor, Registration};
 use self::name::Name;
+pub use self::not_found::{unknown_node, unknown_user};
 pub use self::producer_record::{ProducerRecord, RecordMetadata};
 pub use self::reporter::Reporter;
 pub use self::runner::{TestOutcome, TestRunner, TestedCluster};

@@ -1,5 +1,6 @@
 //! What a test is doing with its cluster: the calls that are pending, and the services that run.
 
+use klamm_types::{Error, ErrorKind};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::future::poll_fn;
@@ -7,19 +8,10 @@ use std::pin::pin;
 use std::sync::Mutex;
 use std::task::{Context, Poll};
 
-use crate::blocked_runtime::{PollDelay, blocking_call};
+use crate::blocked_runtime::PollDelay;
 use crate::lock;
 #[cfg(feature = "tokio")]
 use crate::service::ServiceThread;
-
-/// The error of a cluster's calls.
-pub trait CallError {
-    /// Creates the error of a wait that a service's failure has ended.
-    fn service_failed(message: String) -> Self;
-
-    /// Returns the message of a timeout, or `None` for any other error.
-    fn timeout_message(&mut self) -> Option<&mut String>;
-}
 
 /// The pending calls and the services of the test that uses a cluster.
 #[derive(Default)]
@@ -83,11 +75,11 @@ impl Monitor {
     /// # Errors
     ///
     /// Returns the error of `wait`, or a service's failure as soon as there is one.
-    pub async fn wait<T, E: CallError>(
+    pub async fn wait<T>(
         &self,
         name: impl Into<String>,
-        wait: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, E> {
+        wait: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
         let mut wait = pin!(self.call(name, wait));
         let mut delay = PollDelay::default();
         let mut _listener = None;
@@ -95,27 +87,13 @@ impl Monitor {
             let task = context.waker().clone();
             _listener = Some(self.on_failure(move |_| task.wake()));
             if let Some(failure) = self.failure() {
-                return Poll::Ready(Err(E::service_failed(failure)));
+                return Poll::Ready(Err(Error::new(ErrorKind::ExpectationFailed, failure)));
             }
             wait.as_mut().poll(&mut Context::from_waker(&delay.start_poll(context.waker())))
         })
         .await;
         delay.explain(&mut result);
         result
-    }
-
-    /// Runs a blocking call under a name, which a test's timeout shows.
-    ///
-    /// # Errors
-    ///
-    /// Returns the error of `call`.
-    pub fn call_blocking<T, E: CallError>(
-        &self,
-        name: impl Into<String>,
-        call: impl FnOnce() -> Result<T, E>,
-    ) -> Result<T, E> {
-        let _pending = self.add_pending_call(name.into());
-        blocking_call(call)
     }
 
     /// Names a call until the result is dropped.

@@ -63,7 +63,6 @@ pub struct RecordMetadata {
 }
 
 impl RecordMetadata {
-    #[doc(hidden)]
     pub const fn new(partition: i32, offset: i64) -> Self {
         Self { partition, offset }
     }

@@ -20,6 +20,8 @@ pub struct Group {
     protocol: Option<String>,
     /// The node id of the group's coordinator.
     coordinator: i32,
+    /// The leader epoch of the group's partition of `__consumer_offsets`.
+    coordinator_epoch: i32,
     members: Vec<Member>,
     /// The committed offsets.
     offsets: Vec<Offset>,
@@ -92,6 +94,7 @@ fn group(id: &StrBytes, status: GroupStatus) -> Group {
         generation: status.group.generation,
         protocol: status.group.protocol.map(|protocol| protocol.to_string()),
         coordinator: status.coordinator.0,
+        coordinator_epoch: status.group.coordinator_epoch,
         members: (status.group.members.iter())
             .map(|(id, client)| Member {
                 id: id.to_string(),

@@ -19,6 +19,10 @@ pub struct Node {
     state: State,
     /// Whether the node's process is running.
     pub up: bool,
+    /// Whether the node is ready, even if it is paused.
+    ready: bool,
+    /// The number of times the node has been started, or null behind a proxy.
+    incarnation: Option<u32>,
     /// Whether the broker is fenced or unregistered. Null for a controller, and while no controller
     /// is running.
     fenced: Option<bool>,
@@ -69,6 +73,8 @@ impl Node {
                 _ => State::NotReady,
             },
             up: status.up,
+            ready: status.ready,
+            incarnation: Some(status.incarnation),
             fenced: is_broker.then(fenced).flatten(),
         }
     }

@@ -2,6 +2,7 @@
 
 use klamm_common::NodeId;
 use klamm_common::is_internal_topic;
+use klamm_common::state::LeaderRecoveryState;
 use klamm_world::{PartitionStatus, ReplicaStatus, World};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -31,6 +32,14 @@ pub struct Partition {
     isr: Vec<i32>,
     /// The eligible leader replicas.
     elr: Vec<i32>,
+    /// The last known leader, while there is no leader and no eligible replica.
+    last_known_elr: Vec<i32>,
+    /// The replicas that a reassignment is adding.
+    adding_replicas: Vec<i32>,
+    /// The replicas that a reassignment is removing.
+    removing_replicas: Vec<i32>,
+    /// Whether the leader was elected uncleanly, and has not yet reported that it recovered.
+    recovering: bool,
     /// The leader's high watermark, or null if there is no leader.
     high_watermark: Option<i64>,
     /// The leader's log end offset, or null if there is no leader.
@@ -75,6 +84,10 @@ impl Partition {
             replicas: ids(&status.replicas),
             isr: ids(&status.isr),
             elr: ids(&status.elr),
+            last_known_elr: ids(&status.last_known_elr),
+            adding_replicas: ids(&status.adding_replicas),
+            removing_replicas: ids(&status.removing_replicas),
+            recovering: status.leader_recovery_state == LeaderRecoveryState::Recovering,
             high_watermark: status.high_watermark(),
             log_end_offset: status.log_end(),
             logs: status.logs.iter().map(log).collect(),

@@ -306,7 +306,7 @@ mod tests {
                 .with_request_api_version(version)
                 .with_correlation_id(77)
                 .with_client_id(Some("me".to_owned().into()))
-                .encode(&mut theirs, ApiKey::Metadata.request_header_version(version))
+                .encode(&mut theirs, crate::messages::request_header_version(ApiKey::Metadata, version))
                 .unwrap();
             request.encode(&mut theirs, version).unwrap();
             assert_eq!(ours[4..], theirs[..], "v{version}");

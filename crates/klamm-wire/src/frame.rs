@@ -5,9 +5,6 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use crate::api::table::Api;
 use crate::messages::ApiKey;
 
-/// The default maximum request size in bytes (`socket.request.max.bytes`).
-pub const DEFAULT_MAX_FRAME: usize = 100 * 1024 * 1024;
-
 /// The size of a frame's length prefix in bytes.
 pub const PREFIX_LEN: usize = 4;
 

@@ -6,7 +6,6 @@
 pub mod addresses;
 pub mod api;
 mod api_error;
-pub mod error_code;
 pub mod error_response;
 pub mod fetch_response;
 pub mod frame;
@@ -27,9 +26,9 @@ mod uuid_base64;
 
 pub use api::{Api, ApiKey, DecodedRequest, FrameError, Request, RequestHeader, Response};
 pub use api_error::ApiError;
-pub use error_code::ErrorCode;
 pub use fetch_response::{FetchPartition, FetchResponse, FetchTopic};
 pub use kafka_protocol::protocol::StrBytes;
+pub use klamm_types::ErrorCode;
 pub use partitioner::partition_for_key;
 pub use record::batch::{BatchHeader, BatchIter, RecordBatch};
 pub use record::builder::BatchBuilder;

@@ -7,5 +7,7 @@ mod error_codes;
 mod kind;
 mod schemas;
 
-pub use kind::{ApiKey, RequestKind, ResponseKind, known_versions};
+pub use kind::{
+    ApiKey, RequestKind, ResponseKind, known_versions, request_header_version, response_header_version,
+};
 pub use schemas::*;

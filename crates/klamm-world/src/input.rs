@@ -1,6 +1,7 @@
 //! The inputs and outputs of a world.
 
 use klamm_common::sasl_outcome::SaslOutcome;
+use klamm_common::trace::cause::StopCause;
 use klamm_common::{Address, ClientAddress, ConnectionId, NodeId, Timestamp};
 use klamm_log::disk::FlushOutcome;
 use klamm_sim_client::scripted::ClientOp;
@@ -9,7 +10,7 @@ use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
 use crate::fault::release::FormerRelease;
-use crate::fault::{Fault, FaultError, FaultId, FaultSpec, SchemaRegistryRequest};
+use crate::fault::{Fault, FaultError, FaultId, SchemaRegistryRequest};
 use crate::livelock::Livelock;
 use crate::settings::LinkSettings;
 
@@ -68,25 +69,6 @@ pub enum Input {
         /// The result of the fsync.
         outcome: FlushOutcome,
     },
-}
-
-/// Any input of a world: an [`Input`], or one of the inputs that were added after that enum was
-/// released.
-#[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
-#[expect(clippy::large_enum_variant, reason = "nearly every input is a request")]
-pub enum DriverInput {
-    /// An input that [`Input`] can express.
-    Basic(Input),
-    /// Like [`Command::Inject`], for a fault that is not [`FaultSpec::Basic`]. Create it with
-    /// [`DriverInput::inject`].
-    #[non_exhaustive]
-    Inject {
-        /// The fault's id. It must not have been used before.
-        id: FaultId,
-        /// The fault.
-        spec: Box<FaultSpec>,
-    },
     /// An event of the Schema Registry, which the driver serves.
     SchemaRegistry(SchemaRegistryInput),
     /// The outcome of a SASL token that a broker handles next. A recording has it instead of the
@@ -101,7 +83,7 @@ pub enum DriverInput {
         /// The member id.
         member: StrBytes,
     },
-    /// Like [`FaultSpec::skip_offsets`], for the initial records of a cluster. It is not a fault.
+    /// Like [`Fault::skip_offsets`], for the initial records of a cluster. It is not a fault.
     SkipOffsets {
         /// The partition.
         partition: klamm_common::TopicPartition,
@@ -114,15 +96,21 @@ pub enum DriverInput {
     /// which they dropped a message.
     ReleaseClients,
     /// A fault in a recording of an earlier release, in which it had another effect.
-    #[non_exhaustive]
     InjectUncorrected {
         /// The release whose effects the faults have from now on.
         release: FormerRelease,
         /// The fault's id.
         id: FaultId,
         /// The fault.
-        spec: Box<FaultSpec>,
+        fault: Box<Fault>,
     },
+}
+
+impl Input {
+    /// Returns the input that injects a fault.
+    pub fn inject(id: FaultId, fault: Fault) -> Self {
+        Self::Command(Command::Inject { id, fault: Box::new(fault) })
+    }
 }
 
 /// An event of the Schema Registry.
@@ -135,30 +123,6 @@ pub enum SchemaRegistryInput {
     Change(StrBytes),
     /// A request has arrived, which may make a fault fire.
     Request(SchemaRegistryRequest),
-}
-
-impl DriverInput {
-    /// Returns the input that injects a fault. That is a [`Command::Inject`] where possible.
-    pub fn inject(id: FaultId, spec: FaultSpec) -> Self {
-        match spec {
-            FaultSpec::Basic(fault) => Input::Command(Command::Inject { id, fault: Box::new(fault) }).into(),
-            spec => Self::Inject { id, spec: Box::new(spec) },
-        }
-    }
-
-    /// Returns the input if [`Input`] can express it.
-    pub const fn as_basic(&self) -> Option<&Input> {
-        match self {
-            Self::Basic(input) => Some(input),
-            _ => None,
-        }
-    }
-}
-
-impl From<Input> for DriverInput {
-    fn from(input: Input) -> Self {
-        Self::Basic(input)
-    }
 }
 
 /// A request from a client.
@@ -341,8 +305,8 @@ pub enum Output {
     NodeStopped {
         /// The node.
         node: NodeId,
-        /// The cause: `crash`, `shutdown` or `power loss`.
-        cause: &'static str,
+        /// The way in which its process exited.
+        cause: StopCause,
     },
     /// A node failed to start, or stopped because of an error.
     NodeFailed {

@@ -46,7 +46,6 @@ impl GroupLag {
 
 impl World {
     /// Returns the lag of a group of any type.
-    #[doc(hidden)]
     pub fn group_lag(&self, id: &StrBytes, status: &GroupStatus) -> GroupLag {
         let group = &status.group;
         let is_share_group = GroupType::from_name(group.kind) == Some(GroupType::Share);

@@ -19,7 +19,6 @@
 //! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
 
 mod capture;
-#[doc(hidden)]
 pub mod clients;
 mod clocks;
 mod connection;
@@ -36,13 +35,10 @@ mod metrics;
 mod network;
 mod node;
 mod nodes;
-#[doc(hidden)]
 pub mod observer;
 mod quorum;
-#[doc(hidden)]
 pub mod recipe;
 pub mod recording;
-#[doc(hidden)]
 pub mod request_list;
 mod requests;
 mod role;
@@ -53,7 +49,6 @@ mod snapshot;
 mod status;
 mod tap;
 mod topology;
-#[doc(hidden)]
 pub mod wait;
 mod world;
 
@@ -61,22 +56,16 @@ mod world;
 mod probe;
 
 pub use capture::{CapturedMessage, MessageSummary};
-#[doc(hidden)]
 pub use explain::{ChangeOfPartition, ChangeReader};
 pub use explain::{ExplainedChange, Explanation, Fact, Outage, Question, Reason, Scope};
-pub use fault::error_phrase::FaultPhrase;
-#[doc(hidden)]
 pub use fault::faulted_request::FaultedRequest;
 pub use fault::release::FormerRelease;
-pub use fault::{Fault, FaultError, FaultId, FaultInfo, FaultSpec, FaultStatus};
+pub use fault::{Fault, FaultError, FaultId, FaultStatus};
 /// The selection of request faults, for a proxy in front of another cluster.
-#[doc(hidden)]
 pub mod selection {
     pub use crate::fault::armed::{Arrival, RequestRule, Selection, prepare_throttled};
 }
-pub use input::{
-    ClientRequest, Command, DriverInput, Input, Output, ResponseCorruption, SchemaRegistryInput,
-};
+pub use input::{ClientRequest, Command, Input, Output, ResponseCorruption, SchemaRegistryInput};
 pub use klamm_broker::partition_for_group as coordinator_partition;
 #[cfg(feature = "oauth")]
 pub use klamm_broker::signing_keys;
@@ -84,11 +73,9 @@ pub use klamm_broker::{
     FollowerView, GroupView, LeaderView, LogRecord, RecordHeader, ReplicaView, SaslState, StoredLog,
     StoredRecord,
 };
-#[doc(hidden)]
 pub use klamm_broker::{
     GroupDetails, GroupLookup, assigned_partitions, is_internal as is_internal_topic, owned_partitions,
 };
-#[doc(hidden)]
 pub use klamm_log::{OffsetLookup, SegmentInfo};
 #[doc(inline)]
 pub use klamm_sim_client::sasl;
@@ -103,14 +90,12 @@ pub use klamm_sim_client::{
     ProducerReport, ProducerSpec, SeenRecord, StandaloneClient, TransactionOutcome, TransactionalReport,
     TransactionalSpec, WatcherSpec,
 };
-#[doc(hidden)]
 pub use lag::{GroupLag, PartitionLag};
 pub use livelock::Livelock;
 pub use metrics::{
     ClientSeries, METRICS, Metric, MetricError, MetricFormat, MetricResult, MetricValue, Series,
 };
 pub use quorum::QuorumView;
-#[doc(hidden)]
 pub use role::{FollowerProgress, Leadership, ReplicaRole};
 pub use settings::{BrokerSpec, LinkSettings, WorldSettings};
 pub use snapshot::{BrokerSnapshot, PartitionSnapshot, Snapshot, SnapshotChange, SnapshotDiff};
@@ -119,10 +104,5 @@ pub use status::{
 };
 pub use tap::{ClientMessage, ClientTraffic, Tapped, Traffic};
 pub use topology::{CombinedNodes, controller_ids};
-#[doc(hidden)]
 pub use world::IdleClose;
 pub use world::{ForkError, World, cluster_id};
-
-// Old names, which keep working.
-#[doc(hidden)]
-pub use {ForkError as CannotFork, Livelock as Stall, ResponseCorruption as Damage};

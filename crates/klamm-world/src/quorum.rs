@@ -23,7 +23,6 @@ impl World {
 
     /// Returns batches of a running controller's metadata log, committed or not, starting with the
     /// one that contains `from`. The result is empty at the end of the log.
-    #[doc(hidden)]
     pub fn metadata_log(&self, controller: NodeId, from: i64) -> Vec<Bytes> {
         let controller = self.controllers().find(|(id, _)| *id == controller);
         controller.map(|(_, controller)| controller.metadata_batches(from)).unwrap_or_default()
@@ -37,7 +36,6 @@ impl World {
     }
 
     /// Returns the directory id of a running controller's log, which identifies it as a voter.
-    #[doc(hidden)]
     pub fn controller_directory(&self, node: NodeId) -> Option<Uuid> {
         self.controller(node).map(Controller::directory_id)
     }

@@ -35,7 +35,6 @@ pub struct FollowerProgress {
 
 impl World {
     /// Returns a replica's role, or `None` if its broker is down or has no such replica.
-    #[doc(hidden)]
     pub fn replica_role(&self, node: NodeId, partition: &TopicPartition) -> Option<ReplicaRole> {
         let broker = self.broker(node)?;
         let view = broker.partition(&partition.topic, partition.partition)?;
@@ -58,7 +57,6 @@ impl World {
     }
 
     /// Returns the followers whose fetch is waiting for records at a broker.
-    #[doc(hidden)]
     pub fn waiting_followers(&self, leader: NodeId) -> Vec<NodeId> {
         self.broker(leader).map(|broker| broker.waiting_followers()).unwrap_or_default()
     }

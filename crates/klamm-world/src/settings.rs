@@ -39,7 +39,7 @@ pub struct WorldSettings {
     /// returns its legacy behaviors.
     pub kafka_version: KafkaVersion,
     /// The enabled legacy behaviors of older Kafka releases.
-    pub eras: LegacyBehaviors,
+    pub legacy_behaviors: LegacyBehaviors,
     /// The initial settings of every link between two nodes.
     pub link: LinkSettings,
     /// The wall clock time at which the world starts.
@@ -76,7 +76,7 @@ impl Default for WorldSettings {
             own_certificates: false,
             config: SortedMap::new(),
             kafka_version: KafkaVersion::NEWEST,
-            eras: LegacyBehaviors::NEWEST,
+            legacy_behaviors: LegacyBehaviors::NEWEST,
             link: LinkSettings::default(),
             wall_epoch: WallTime(0),
             load_times: SortedMap::new(),
@@ -104,7 +104,7 @@ impl WorldSettings {
     #[must_use]
     pub const fn of_release(mut self, release: KafkaVersion) -> Self {
         self.kafka_version = release;
-        self.eras = LegacyBehaviors::of(release);
+        self.legacy_behaviors = LegacyBehaviors::of(release);
         self
     }
 }

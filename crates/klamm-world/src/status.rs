@@ -4,153 +4,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use bytes::Bytes;
-use klamm_broker::{Broker, GroupView, LogRecord, ReplicaView, StoredLog};
+use klamm_broker::{Broker, LogRecord, ReplicaView, StoredLog};
 use klamm_common::{NodeId, TopicPartition};
 use klamm_log::ReadError;
-use klamm_metadata::{LeaderRecoveryState, MetadataImage};
+use klamm_metadata::MetadataImage;
 use klamm_sorted::SortedMap;
+pub use klamm_types::state::{GroupStatus, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus};
 use klamm_wire::StrBytes;
 
 use crate::node::{Node, Slot};
 use crate::world::World;
-
-/// The role of a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum NodeRole {
-    /// A broker.
-    Broker,
-    /// A controller.
-    Controller,
-}
-
-/// A one-word summary of a node's state.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum NodeState {
-    /// The process is not running.
-    Down,
-    /// The process is paused, as by `SIGSTOP`. Its connections stay open, but it does nothing.
-    Paused,
-    /// The broker has not been unfenced since it started. It is registering or waiting to be
-    /// unfenced.
-    Waiting,
-    /// The node is running but not serving: a broker that is shutting down, or a controller that
-    /// knows of no active controller.
-    NotReady,
-    /// The node is running and serving.
-    Up,
-}
-
-impl fmt::Display for NodeState {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Down => "down",
-            Self::Paused => "paused",
-            Self::Waiting => "waiting for the controller",
-            Self::NotReady => "up, not ready",
-            Self::Up => "up",
-        })
-    }
-}
-
-/// The status of a node.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NodeStatus {
-    /// The node's id.
-    pub node: NodeId,
-    /// The node's role.
-    pub role: NodeRole,
-    /// Whether the process is running.
-    pub up: bool,
-    /// Whether the node is ready. A broker is ready when it is registered, unfenced and has the
-    /// metadata. A controller is ready when it is active or follows the active one.
-    pub ready: bool,
-    /// The node's state, which shows why it is not ready.
-    pub state: NodeState,
-    /// The number of times the node has been started.
-    pub incarnation: u32,
-}
-
-/// A partition's status according to the controller and to each replica.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PartitionStatus {
-    /// The leader, or `None` if there is none.
-    pub leader: Option<NodeId>,
-    /// The leader epoch.
-    pub leader_epoch: i32,
-    /// The partition epoch.
-    pub partition_epoch: i32,
-    /// The replicas, with the preferred leader first.
-    pub replicas: Vec<NodeId>,
-    /// The in-sync replicas.
-    pub isr: Vec<NodeId>,
-    /// The eligible leader replicas (KIP-966).
-    pub elr: Vec<NodeId>,
-    /// The last known leader, while there is no leader and no eligible replica (KIP-966).
-    pub last_known_elr: Vec<NodeId>,
-    /// The replicas that a reassignment is adding (KIP-455).
-    pub adding_replicas: Vec<NodeId>,
-    /// The replicas that a reassignment is removing (KIP-455).
-    pub removing_replicas: Vec<NodeId>,
-    /// Whether the leader was elected uncleanly and has not yet reported that it recovered
-    /// (KIP-704).
-    pub leader_recovery_state: LeaderRecoveryState,
-    /// The replicas on running brokers that have the partition, by broker id.
-    pub logs: BTreeMap<NodeId, ReplicaStatus>,
-}
-
-/// A replica's status according to its broker. End offsets are exclusive.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ReplicaStatus {
-    /// The leader epoch known to the broker.
-    pub leader_epoch: i32,
-    /// The log start offset.
-    pub log_start: i64,
-    /// The log end offset.
-    pub log_end: i64,
-    /// The high watermark.
-    pub high_watermark: i64,
-    /// The last stable offset. All transactions below it are complete.
-    pub last_stable_offset: i64,
-}
-
-impl PartitionStatus {
-    /// Returns the leader's high watermark.
-    pub fn high_watermark(&self) -> Option<i64> {
-        Some(self.logs.get(&self.leader?)?.high_watermark)
-    }
-
-    /// Returns the leader's log end offset.
-    pub fn log_end(&self) -> Option<i64> {
-        Some(self.logs.get(&self.leader?)?.log_end)
-    }
-
-    /// Returns the leader if it is not `old` and has applied the leader change.
-    pub fn new_leader(&self, old: impl Into<NodeId>) -> Option<NodeId> {
-        let old: NodeId = old.into();
-        let leader = self.leader.filter(|leader| *leader != old)?;
-        (self.logs.get(&leader)?.leader_epoch == self.leader_epoch).then_some(leader)
-    }
-
-    /// Returns `true` if the ISR is smaller than the replica set, excluding the replicas that a
-    /// reassignment is adding (`Partition.isUnderReplicated`).
-    pub fn is_under_replicated(&self) -> bool {
-        let adding = self.adding_replicas.iter().filter(|id| self.replicas.contains(id)).count();
-        self.isr.len() < self.replicas.len() - adding
-    }
-
-    /// Returns `true` if every replica is in the ISR, and its log end offset and high watermark
-    /// equal the leader's log end offset.
-    pub fn is_settled(&self) -> bool {
-        let end = self.log_end();
-        end.is_some()
-            && self.isr.len() == self.replicas.len()
-            && self.replicas.iter().all(|replica| {
-                let log = self.logs.get(replica);
-                log.map(|log| log.log_end) == end && log.map(|log| log.high_watermark) == end
-            })
-    }
-}
 
 /// The status of a whole cluster. A recorded run and its replay must agree on all of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -161,22 +24,6 @@ pub struct ClusterStatus {
     pub partitions: BTreeMap<TopicPartition, PartitionStatus>,
     /// All groups, by group id.
     pub groups: BTreeMap<StrBytes, GroupStatus>,
-}
-
-/// The status of a group.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct GroupStatus {
-    /// The group's coordinator.
-    pub coordinator: NodeId,
-    /// The group's state at its coordinator.
-    pub group: GroupView,
-}
-
-impl GroupStatus {
-    /// Returns the offset that the group has committed for a partition, if there is one.
-    pub fn committed(&self, topic: &str, partition: i32) -> Option<i64> {
-        self.group.offsets.get(&TopicPartition::new(topic.to_owned(), partition)).copied()
-    }
 }
 
 impl Slot {
@@ -242,7 +89,6 @@ impl World {
     }
 
     /// Returns `true` if every running broker has a SCRAM credential for `user`.
-    #[doc(hidden)]
     pub fn is_user_known(&self, user: &str) -> bool {
         let brokers = self.settings.brokers.iter().filter_map(|spec| self.broker(spec.node));
         brokers.into_iter().all(|broker| broker.has_scram_credential(user))
@@ -251,7 +97,6 @@ impl World {
     /// Returns the number of times a broker's configuration has changed, and the dynamic
     /// configuration of one of its listeners, keyed without the listener prefix. Returns `None` if
     /// the broker is down.
-    #[doc(hidden)]
     pub fn listener_config(
         &self,
         broker: NodeId,
@@ -261,7 +106,6 @@ impl World {
     }
 
     /// Returns the last metadata offset that all running brokers have applied.
-    #[doc(hidden)]
     pub fn metadata_known(&self) -> i64 {
         let brokers = self.settings.brokers.iter().filter_map(|spec| self.broker(spec.node));
         let known = brokers.map(|broker| broker.image().provenance.last_contained_offset);
@@ -277,7 +121,6 @@ impl World {
 
     /// Returns the cluster's metadata from the active controller, or else from the most up-to-date
     /// one.
-    #[doc(hidden)]
     pub fn metadata(&self) -> Option<&MetadataImage> {
         self.all_nodes().metadata()
     }
@@ -289,13 +132,11 @@ impl World {
     }
 
     /// Like [`World::metadata`], but uses the brokers' latest metadata if no controller is running.
-    #[doc(hidden)]
     pub fn last_known_metadata(&self) -> Option<&MetadataImage> {
         self.all_nodes().last_known_metadata()
     }
 
     /// Returns a partition's status according to [`World::last_known_metadata`].
-    #[doc(hidden)]
     pub fn last_known_partition(&self, at: &TopicPartition) -> Option<PartitionStatus> {
         self.partition_in(self.last_known_metadata()?, &at.topic, at.partition)
     }
@@ -340,7 +181,6 @@ impl World {
     }
 
     /// Like `stored_log`, but returns only the records from offset `first` on.
-    #[doc(hidden)]
     pub fn stored_log_from(
         &self,
         node: NodeId,
@@ -378,14 +218,12 @@ impl World {
     }
 
     /// Returns a broker's own view of a replica, or `None` if it is down or has no such replica.
-    #[doc(hidden)]
     pub fn replica_view(&self, node: NodeId, partition: &TopicPartition) -> Option<ReplicaView> {
         self.broker(node)?.replica_view(partition)
     }
 
     /// Returns about `max_bytes` of a replica's encoded batches, starting with the one that
     /// contains `first`. Returns `None` if the broker is down or has no such replica.
-    #[doc(hidden)]
     pub fn batches(
         &self,
         node: NodeId,
@@ -446,80 +284,10 @@ impl World {
     }
 }
 
-/// Formats node ids as Kafka does: `[1, 2, 3]`.
-struct Ids<'a>(&'a [NodeId]);
-
-impl fmt::Display for Ids<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.0.iter().map(|id| id.0)).finish()
-    }
-}
-
-impl fmt::Display for PartitionStatus {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.leader {
-            Some(leader) => write!(f, "leader {leader}")?,
-            None => f.write_str("no leader")?,
-        }
-        write!(
-            f,
-            " epoch {} partition epoch {} replicas {} ISR {}",
-            self.leader_epoch,
-            self.partition_epoch,
-            Ids(&self.replicas),
-            Ids(&self.isr)
-        )?;
-        if !self.elr.is_empty() {
-            write!(f, " ELR {}", Ids(&self.elr))?;
-        }
-        for (name, ids) in [
-            ("last known ELR", &self.last_known_elr),
-            ("adding", &self.adding_replicas),
-            ("removing", &self.removing_replicas),
-        ] {
-            if !ids.is_empty() {
-                write!(f, " {name} {}", Ids(ids))?;
-            }
-        }
-        if self.leader_recovery_state == LeaderRecoveryState::Recovering {
-            f.write_str(" recovering")?;
-        }
-        for (broker, log) in &self.logs {
-            write!(
-                f,
-                "; {broker}: {}..{} high watermark {}",
-                log.log_start, log.log_end, log.high_watermark
-            )?;
-        }
-        Ok(())
-    }
-}
-
-impl fmt::Display for GroupStatus {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let GroupView { state, generation, protocol, members, offsets, .. } = &self.group;
-        write!(f, "{state} generation {generation} coordinator {}", self.coordinator)?;
-        if let Some(protocol) = protocol {
-            write!(f, " protocol {protocol}")?;
-        }
-        for (member, client) in members {
-            write!(f, "; {client} as {member}")?;
-        }
-        for (partition, offset) in offsets {
-            write!(f, "; {partition} at {offset}")?;
-        }
-        Ok(())
-    }
-}
-
 impl fmt::Display for ClusterStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for node in &self.nodes {
-            let role = match node.role {
-                NodeRole::Broker => "broker",
-                NodeRole::Controller => "controller",
-            };
-            writeln!(f, "{role} {}: {}, incarnation {}", node.node, node.state, node.incarnation)?;
+            writeln!(f, "{} {}: {}, incarnation {}", node.role, node.node, node.state, node.incarnation)?;
         }
         for (partition, status) in &self.partitions {
             writeln!(f, "{partition}: {status}")?;

@@ -19,9 +19,8 @@ use crate::clients::{ClientTable, Host};
 use crate::clocks::Clocks;
 use crate::connection::Connections;
 use crate::event::Event;
-use crate::fault::FaultSpec;
 use crate::fault::armed::{Faults, FaultyDisk};
-use crate::input::{Command, DriverInput, Input, Output};
+use crate::input::{Command, Input, Output};
 use crate::livelock::{Livelock, StepBudget};
 use crate::network::Network;
 use crate::node::Slot;
@@ -86,7 +85,7 @@ pub struct World {
     schema_registry: SchemaRegistry,
     /// See [`World::failed_handshakes`].
     failed_handshakes: Vec<StrBytes>,
-    /// See [`World::take_up`].
+    /// See [`World::resume_from`].
     previous_metadata_end: i64,
     /// The tapped requests and responses, while a tap is attached.
     pub(crate) tap: Option<Vec<Tapped>>,
@@ -107,7 +106,6 @@ pub struct World {
 impl World {
     /// Creates a world with no running nodes. Start each one with [`Command::Start`]. A node
     /// without an entry in `disks` gets an empty in-memory disk.
-    #[doc(hidden)]
     pub fn new(settings: WorldSettings, mut disks: SortedMap<NodeId, Box<dyn Disk>>) -> Self {
         let cluster_id = settings.cluster_id.clone().unwrap_or_else(|| cluster_id(settings.seed));
         let mut ids: Vec<_> = settings.brokers.iter().map(|broker| broker.node).collect();
@@ -164,25 +162,17 @@ impl World {
     ///
     /// Call this before starting any node. `metadata_end` is the end offset of the earlier run's
     /// metadata log.
-    #[doc(hidden)]
-    pub const fn take_up(&mut self, metadata_end: i64) {
+    pub const fn resume_from(&mut self, metadata_end: i64) {
         self.previous_metadata_end = metadata_end;
     }
 
     /// Processes all events due by `now`, each at its own time, then processes `input` and all of
     /// its immediate consequences. If `now` is earlier than in a previous call, the previous time
     /// is used.
-    #[doc(hidden)]
     pub fn handle(&mut self, now: Timestamp, input: Input, out: &mut Vec<Output>) {
-        self.drive(now, DriverInput::Basic(input), out);
-    }
-
-    /// Like [`World::handle`], for any input.
-    #[doc(hidden)]
-    pub fn drive(&mut self, now: Timestamp, input: DriverInput, out: &mut Vec<Output>) {
         self.budget.reset();
         self.fast_path.runs_to_completion = true;
-        if let DriverInput::Basic(Input::Pass { from }) = input {
+        if let Input::Pass { from } = input {
             self.advance(from.min(now), out);
             self.advance_skipping_idle(now, out);
         }
@@ -190,25 +180,7 @@ impl World {
         if self.stall.is_none() {
             self.trace.begin(None);
             self.schedule.set_cause(None);
-            match input {
-                DriverInput::Basic(input) => self.handle_input(input, out),
-                DriverInput::Inject { id, spec } => self.inject_fault(id, *spec, out),
-                DriverInput::InjectUncorrected { release, id, spec } => {
-                    self.use_faults_of(release);
-                    self.inject_fault(id, *spec, out);
-                }
-                DriverInput::SkipOffsets { partition, offset } => self.skip_offsets(&partition, offset, out),
-                DriverInput::ReleaseClients => self.release_clients(out),
-                DriverInput::SchemaRegistry(input) => self.on_schema_registry_input(input),
-                DriverInput::SaslOutcome(outcome) => self.trace.sasl_outcomes.push_replayed(*outcome),
-                DriverInput::HandshakeFailed(reason) => self.failed_handshakes.push(reason),
-                DriverInput::TestEnded => {
-                    self.trace.record(self.now, None, klamm_common::TraceKind::TestEnded)
-                }
-                DriverInput::MemberDisconnected { group, member } => {
-                    self.expire_disconnected_member(&group, &member, out)
-                }
-            }
+            self.handle_input(input, out);
             self.observe_step();
             self.run_due(out);
         }
@@ -217,14 +189,12 @@ impl World {
 
     /// Returns the outcomes of the SASL tokens since the last call. The first call starts
     /// collecting them.
-    #[doc(hidden)]
     pub fn take_sasl_outcomes(&mut self) -> Vec<SaslOutcome> {
         self.trace.sasl_outcomes.take_evaluated()
     }
 
-    /// Returns the reason of each [`DriverInput::HandshakeFailed`]. They have no other effect, and
+    /// Returns the reason of each [`Input::HandshakeFailed`]. They have no other effect, and
     /// are kept so that a replay has them.
-    #[doc(hidden)]
     pub fn failed_handshakes(&self) -> &[StrBytes] {
         &self.failed_handshakes
     }
@@ -244,7 +214,6 @@ impl World {
 
     /// Returns the time of the next required [`Input::Tick`], or `None` if nothing will happen
     /// without input.
-    #[doc(hidden)]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         let at = self.next_event();
         (at != Timestamp::MAX && self.stall.is_none()).then_some(at.max(self.now))
@@ -271,7 +240,6 @@ impl World {
     }
 
     /// Enables or disables buffering of trace events for [`World::take_buffered_events`].
-    #[doc(hidden)]
     pub fn listen_to_trace(&mut self, on: bool) {
         self.trace.listen(on);
         self.client_table.listen(on);
@@ -282,26 +250,18 @@ impl World {
     }
 
     /// Starts computing a digest of the trace. See [`Trace::begin_digest`].
-    #[doc(hidden)]
     pub fn digest_trace(&mut self, counts: impl Fn(&str) -> bool) {
         self.trace.begin_digest(counts);
     }
 
     /// Drains the trace events buffered since the last call. See [`World::listen_to_trace`].
-    #[doc(hidden)]
     pub fn take_buffered_events(&mut self) -> Vec<Arc<TraceEvent>> {
         self.client_table.on_events_taken();
         self.trace.take_buffered_events()
     }
 
-    /// The former name of [`take_buffered_events`](Self::take_buffered_events).
-    #[doc(hidden)]
-    pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
-        self.take_buffered_events()
-    }
-
     /// Returns the livelock that stopped the world, if any.
-    pub const fn stall(&self) -> Option<&Livelock> {
+    pub const fn livelock(&self) -> Option<&Livelock> {
         self.stall.as_ref()
     }
 
@@ -317,7 +277,6 @@ impl World {
     }
 
     /// Returns the number of scheduled events plus the number of calls waiting for a response.
-    #[doc(hidden)]
     pub fn pending(&self) -> usize {
         self.schedule.len() + self.slots.iter().map(|slot| slot.calls.len()).sum::<usize>()
     }
@@ -356,7 +315,6 @@ impl World {
 
     /// Processes exactly one event that is due by `end`, for callers that inspect the world after
     /// each step. If there is none, advances time to `end` and returns `false`.
-    #[doc(hidden)]
     pub fn step_next(&mut self, end: Timestamp, out: &mut Vec<Output>) -> bool {
         self.stepped = None;
         let next = self.next_event();
@@ -431,13 +389,25 @@ impl World {
             Input::Request(request) => self.on_external_request(request, out),
             Input::Command(command) => self.handle_command(command, out),
             Input::Flushed { node, outcome } => self.report_flush(node, outcome, out),
+            Input::InjectUncorrected { release, id, fault } => {
+                self.use_faults_of(release);
+                self.inject_fault(id, &fault, out);
+            }
+            Input::SkipOffsets { partition, offset } => self.skip_offsets(&partition, offset, out),
+            Input::ReleaseClients => self.release_clients(out),
+            Input::SchemaRegistry(input) => self.on_schema_registry_input(input),
+            Input::SaslOutcome(outcome) => self.trace.sasl_outcomes.push_replayed(*outcome),
+            Input::HandshakeFailed(reason) => self.failed_handshakes.push(reason),
+            Input::TestEnded => self.trace.record(self.now, None, klamm_common::TraceKind::TestEnded),
+            Input::MemberDisconnected { group, member } => {
+                self.expire_disconnected_member(&group, &member, out)
+            }
         }
     }
 
     /// Drains the fsyncs that nodes have requested. Perform each one outside the world and report
     /// it with [`Input::Flushed`]. In-memory disks request fsyncs only if
     /// [`WorldSettings::deferred_flush`] is set.
-    #[doc(hidden)]
     pub fn take_flush_jobs(&mut self) -> Vec<(NodeId, FlushJob)> {
         let mut jobs = Vec::new();
         for slot in &mut self.slots {
@@ -470,7 +440,7 @@ impl World {
             Command::AddClient(spec) => self.add_client(spec),
             Command::Client { client, op } => self.start_client_op(client, op),
             Command::StopClient(id) => self.stop_client(id),
-            Command::Inject { id, fault } => self.inject_fault(id, FaultSpec::Basic(*fault), out),
+            Command::Inject { id, fault } => self.inject_fault(id, &fault, out),
             Command::Heal(id) => self.heal_fault(id, out),
             Command::HealAll => self.heal_all_faults(out),
         }

@@ -11,12 +11,11 @@ use klamm_server::{
 use klamm_test_support::ReportMode;
 use klamm_world::LinkSettings;
 
-use crate::blocking;
 use crate::cluster::Cluster;
-use crate::error::Error;
 #[cfg(feature = "scenarios")]
 use crate::scenario::ScenarioOptions;
 use crate::server_handle::ServerHandle;
+use crate::{Error, blocking};
 
 /// A builder that configures and starts a cluster.
 ///
@@ -235,11 +234,6 @@ impl Builder {
         self
     }
 
-    #[doc(hidden)]
-    pub fn era(self, switch: impl Into<String>) -> Self {
-        self.legacy_behavior(switch)
-    }
-
     /// Sets the brokers' racks, in order of broker id.
     pub fn racks<R: Into<String>>(mut self, racks: impl IntoIterator<Item = R>) -> Self {
         self.topology.racks = racks.into_iter().map(Into::into).collect();
@@ -415,7 +409,7 @@ impl Builder {
     /// See [`Builder::start`].
     pub fn start_blocking(self) -> Result<blocking::Cluster, Error> {
         let (settings, into_handle) = self.prepare()?;
-        Ok(blocking::Cluster::new(Cluster::new(into_handle(Server::start(settings)?))))
+        Ok(blocking::Cluster { inner: Cluster::new(into_handle(Server::start(settings)?)) })
     }
 
     pub(crate) fn report_mode(&self) -> ReportMode {
@@ -423,6 +417,7 @@ impl Builder {
     }
 
     /// Returns the secrets of this process and of the cluster's settings.
+    #[cfg(feature = "explore")]
     pub(crate) fn secrets(&self) -> klamm_common::secrets::Redactor {
         let mut secrets = klamm_server::process_secrets();
         secrets.learn_config(&self.settings.config);
@@ -433,6 +428,7 @@ impl Builder {
     }
 
     /// Makes the cluster part of the explored run with this directory.
+    #[cfg(feature = "explore")]
     pub(crate) fn explored_in(mut self, dir: &std::path::Path) -> Self {
         self.settings.explore_dir = Some(dir.to_owned());
         self

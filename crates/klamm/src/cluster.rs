@@ -1,20 +1,18 @@
 //! The async API of a running cluster.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_server::Server;
 use klamm_test_support::Evidence as _;
-use klamm_world::{Command, PartitionStatus, QuorumView, Snapshot, World};
+use klamm_test_support::{unknown_node, unknown_user};
+use klamm_world::{PartitionStatus, Snapshot, World};
 
 use crate::builder::Builder;
 use crate::clock::Clock;
-use crate::error::Error;
+use crate::node::{Broker, Controller};
 use crate::server_handle::ServerHandle;
-
-/// The timeout of [`Cluster::wait_until`].
-pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+use crate::{BrokerId, Error, ErrorKind, state};
 
 /// A running cluster with async methods. Dropping it frees all its resources.
 ///
@@ -87,10 +85,10 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoUser`] if the user does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
         let client = self.handle.clients.iter().find(|client| client.user.name == user);
-        let client = client.ok_or_else(|| Error::NoUser { user: user.to_owned() })?;
+        let client = client.ok_or_else(|| unknown_user(user))?;
         Ok(client.librdkafka(&self.bootstrap_servers()))
     }
 
@@ -99,7 +97,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoUser`] if the cluster is secured and has no user.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the cluster is secured and
+    /// has no user.
     pub fn default_client_config(&self) -> Result<BTreeMap<String, String>, Error> {
         if self.handle.protocol() == "PLAINTEXT" {
             let config = [
@@ -127,12 +126,12 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoBroker`] if the broker does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
-        let BrokerId(id) = id.into();
+        let NodeId(id) = id.into().node();
         let brokers = self.brokers();
-        let last = brokers.last().map_or(0, Broker::id);
-        brokers.into_iter().find(|broker| broker.id == id).ok_or(Error::NoBroker { broker: id, last })
+        let found = brokers.iter().find(|broker| broker.id == id).cloned();
+        found.ok_or_else(|| unknown_node("broker", id, brokers.iter().map(Broker::id)))
     }
 
     /// Returns all brokers in order of their ids, including those that are down.
@@ -149,14 +148,15 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoController`] if the controller does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the controller does not
+    /// exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
-        let BrokerId(id) = id.into();
+        let NodeId(id) = id.into().node();
         let all = self.handle.controllers();
         if all.contains(&id) {
             Ok(Controller { handle: &self.handle, id })
         } else {
-            Err(Error::NoController { controller: id, all })
+            Err(unknown_node("controller", id, all.into_iter()))
         }
     }
 
@@ -183,7 +183,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
         self.server().partition(topic, partition).ok_or_else(|| self.no_partition(topic, partition))
     }
@@ -191,7 +191,7 @@ impl Cluster {
     /// Returns the error for a partition that does not exist.
     pub(crate) fn no_partition(&self, topic: &str, partition: i32) -> Error {
         let hint = self.handle.inspect(|world| partition_hint(world, topic));
-        Error::NoPartition { topic: topic.to_owned(), partition, hint }
+        Error::new(ErrorKind::NotFound, format!("partition {topic}-{partition} does not exist; {hint}"))
     }
 
     /// Returns the value of a metric by its Kafka name, such as `UnderReplicatedPartitions`,
@@ -202,47 +202,34 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Metric`] if the name or a tag is unknown. The message suggests a similar
-    /// name or lists the valid tags.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the name or a tag is unknown.
+    /// The message suggests a similar name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
-        Ok(self.handle.inspect(|world| world.metric(name, None))?.value)
+        let metric = self.handle.inspect(|world| world.metric(name, None));
+        Ok(metric.map_err(|error| Error::new(ErrorKind::NotFound, error))?.value)
     }
 
-    /// Calls `f` with the world, which holds the cluster's entire state. The cluster is locked
+    /// Calls `f` with a read-only view of the cluster's state. The cluster is locked
     /// while `f` runs, as for the condition of [`Cluster::wait_until`].
-    pub fn inspect<T>(&self, f: impl FnOnce(&World) -> T) -> T {
-        self.handle.inspect(f)
+    pub fn inspect<T>(&self, f: impl FnOnce(&state::World) -> T) -> T {
+        let view = self.view();
+        self.handle.inspect(|_| f(&view))
     }
 
-    /// The old name of [`Self::inspect`].
-    #[doc(hidden)]
-    pub fn look<T>(&self, f: impl FnOnce(&World) -> T) -> T {
-        self.inspect(f)
+    pub(crate) fn view(&self) -> state::World {
+        state::World::live(&self.handle.server)
+    }
+
+    /// Returns the server behind the cluster, for klamm's own tests. It can change in any release.
+    #[cfg(feature = "internals")]
+    pub fn engine(&self) -> &Server {
+        self.server()
     }
 
     /// Returns a consistent snapshot of all replicas, nodes and groups, and of the quorum. Compare
     /// two snapshots with [`Snapshot::diff`].
     pub fn snapshot(&self) -> Snapshot {
         self.handle.inspect(World::snapshot)
-    }
-
-    /// Returns an independent simulated world that starts from the cluster's current state. Run it
-    /// in simulated time with [`World::run_until`].
-    ///
-    /// # Errors
-    ///
-    /// Returns [`Error::CannotFork`] if the logs are stored in files.
-    // Inlined for the same reason as `World::fork`.
-    #[inline]
-    pub fn fork(&self) -> Result<World, Error> {
-        Ok(self.handle.inspect(World::fork)?)
-    }
-
-    /// Applies a command to the world, for example to change a link's latency or a node's wall
-    /// clock.
-    #[doc(hidden)]
-    pub fn command(&self, command: Command) {
-        self.handle.command(command);
     }
 }
 
@@ -275,251 +262,5 @@ fn partition_hint(world: &World, topic: &str) -> String {
             let names: Vec<_> = topics.keys().take(10).map(|name| &**name).collect();
             format!("the topics are {}", names.join(", "))
         }
-    }
-}
-
-/// A broker or controller id. It converts from every form in which a call returns one: `i32`,
-/// `NodeId`, and an `Option<NodeId>` such as a partition's leader. `None` is Kafka's id for no
-/// leader, -1.
-#[derive(Debug, Clone, Copy)]
-pub struct BrokerId(i32);
-
-impl BrokerId {
-    pub(crate) const fn node(self) -> NodeId {
-        NodeId(self.0)
-    }
-}
-
-impl From<i32> for BrokerId {
-    fn from(id: i32) -> Self {
-        Self(id)
-    }
-}
-
-impl From<NodeId> for BrokerId {
-    fn from(id: NodeId) -> Self {
-        Self(id.0)
-    }
-}
-
-impl From<&NodeId> for BrokerId {
-    fn from(id: &NodeId) -> Self {
-        Self(id.0)
-    }
-}
-
-impl From<Option<NodeId>> for BrokerId {
-    fn from(id: Option<NodeId>) -> Self {
-        Self(id.map_or(-1, |id| id.0))
-    }
-}
-
-/// A broker of a running cluster.
-///
-/// ```
-/// # #[tokio::main(flavor = "current_thread")]
-/// # async fn main() -> Result<(), klamm::Error> {
-/// let cluster = klamm::Cluster::builder().brokers(3).start().await?;
-/// let broker = cluster.broker(2)?;
-/// println!("broker {} listens on {}", broker.id(), broker.address());
-/// broker.crash().await?;
-/// assert!(!broker.is_up());
-/// broker.restart().await?;
-/// # Ok(())
-/// # }
-/// ```
-#[derive(Debug, Clone)]
-pub struct Broker<'a> {
-    handle: &'a ServerHandle,
-    id: i32,
-    address: String,
-}
-
-impl<'a> Broker<'a> {
-    pub(crate) const fn handle(&self) -> &'a ServerHandle {
-        self.handle
-    }
-
-    /// Returns the broker's node id.
-    pub const fn id(&self) -> i32 {
-        self.id
-    }
-
-    /// Returns the broker's advertised address as `host:port`.
-    pub fn address(&self) -> &str {
-        &self.address
-    }
-
-    /// Returns `true` if the broker's process is running.
-    pub fn is_up(&self) -> bool {
-        self.handle.inspect(|world| world.is_up(NodeId(self.id)))
-    }
-
-    /// Shuts the broker down gracefully. It hands over its leaderships first (controlled shutdown).
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn stop(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("stop broker {}", self.id), async {
-            Ok(self.handle.stop_node(self.id).await?)
-        })
-    }
-
-    /// Kills the broker's process without a leadership handover. All written data survives.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn crash(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("crash broker {}", self.id), async {
-            Ok(self.handle.crash_node(self.id).await?)
-        })
-    }
-
-    /// Simulates a power loss on the broker. Only flushed data is guaranteed to survive.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("power loss of broker {}", self.id), async {
-            Ok(self.handle.power_loss(self.id).await?)
-        })
-    }
-
-    /// Simulates a power loss after which nothing responds. Connections stay open and
-    /// new ones time out, until the broker is started.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn silent_power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("silent power loss of broker {}", self.id), async {
-            Ok(self.handle.silent_power_loss(self.id).await?)
-        })
-    }
-
-    /// Restarts the broker with its existing disk and port. A running broker is shut down
-    /// gracefully first.
-    ///
-    /// The port is open when this returns, but the broker closes every connection until the
-    /// controller has unfenced it. After a crash, that happens once the session of its previous
-    /// incarnation has expired (`broker.session.timeout.ms`), which takes about ten seconds, as in
-    /// Kafka. For an outage that ends in milliseconds, use [`Cluster::brokers_down`] and heal it.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the broker fails to start.
-    #[track_caller]
-    pub fn restart(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("restart broker {}", self.id), async {
-            if self.is_up() {
-                self.handle.stop_node(self.id).await?;
-            }
-            Ok(self.handle.start_node(self.id).await?)
-        })
-    }
-}
-
-/// A controller of a running cluster.
-#[derive(Debug, Clone)]
-pub struct Controller<'a> {
-    handle: &'a ServerHandle,
-    id: i32,
-}
-
-impl Controller<'_> {
-    /// Returns the controller's node id.
-    pub const fn id(&self) -> i32 {
-        self.id
-    }
-
-    /// Returns the controller's advertised address as `host:port`.
-    pub fn address(&self) -> String {
-        let address = |world: &World| {
-            world.settings().controller_addresses.get(&NodeId(self.id)).map(ToString::to_string)
-        };
-        self.handle.inspect(address).unwrap_or_default()
-    }
-
-    /// Returns `true` if the controller's process is running.
-    pub fn is_up(&self) -> bool {
-        self.handle.inspect(|world| world.is_up(NodeId(self.id)))
-    }
-
-    /// Returns the controller's state in the metadata quorum, or `None` if it is down.
-    pub fn quorum(&self) -> Option<QuorumView> {
-        self.handle.inspect(|world| world.quorum().get(&NodeId(self.id)).copied())
-    }
-
-    /// Shuts the controller down gracefully. If it is the quorum leader, it hands over the
-    /// leadership first.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn stop(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("stop controller {}", self.id), async {
-            Ok(self.handle.stop_node(self.id).await?)
-        })
-    }
-
-    /// Kills the controller's process. All written data survives.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn crash(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("crash controller {}", self.id), async {
-            Ok(self.handle.crash_node(self.id).await?)
-        })
-    }
-
-    /// Simulates a power loss on the controller. Only flushed data is guaranteed to survive.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("power loss of controller {}", self.id), async {
-            Ok(self.handle.power_loss(self.id).await?)
-        })
-    }
-
-    /// Simulates a power loss after which nothing responds. Connections stay open and
-    /// new ones time out, until the controller is started.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the cluster is no longer running.
-    #[track_caller]
-    pub fn silent_power_loss(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("silent power loss of controller {}", self.id), async {
-            Ok(self.handle.silent_power_loss(self.id).await?)
-        })
-    }
-
-    /// Restarts the controller with its existing disk. A running controller is shut down gracefully
-    /// first.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the controller fails to start.
-    #[track_caller]
-    pub fn restart(&self) -> impl Future<Output = Result<(), Error>> {
-        self.handle.history.act_async(format!("restart controller {}", self.id), async {
-            if self.is_up() {
-                self.handle.stop_node(self.id).await?;
-            }
-            Ok(self.handle.start_node(self.id).await?)
-        })
     }
 }

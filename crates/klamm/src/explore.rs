@@ -11,9 +11,9 @@ use klamm_explore::{
 };
 use klamm_report::TestReport;
 use klamm_test_support::{ENABLE_REPORT_HINT, Evidence, Report, ReportMode, Reporter, TestedCluster as _};
-use klamm_world::FaultError;
 use parking_lot::Mutex;
 
+use crate::error::invalid_input;
 use crate::{Builder, Cluster, Error, blocking};
 
 /// The settings for rerunning a test under faults, returned by [`Builder::explore`].
@@ -152,17 +152,17 @@ impl Exploration {
     #[track_caller]
     pub fn try_run(self, test: impl Fn(&blocking::Cluster) -> crate::TestResult + Sync) -> Result<(), Error> {
         let Self { builder, faults, allowed, guarantee, baseline, mut options } = self;
-        options.selection.actions = faults.parse().map_err(invalid)?;
+        options.selection.actions = faults.parse().map_err(invalid_input)?;
         options.allowed =
-            allowed.iter().map(|class| class.parse()).collect::<Result<_, _>>().map_err(invalid)?;
+            allowed.iter().map(|class| class.parse()).collect::<Result<_, _>>().map_err(invalid_input)?;
         if let Some(name) = guarantee {
-            options.guarantee = klamm_explore::parse_guarantee(&name).map_err(invalid)?;
+            options.guarantee = klamm_explore::parse_guarantee(&name).map_err(invalid_input)?;
         }
         if let Some(file) = baseline {
-            options.baseline = klamm_explore::Baseline::read(&file).map_err(invalid)?;
+            options.baseline = klamm_explore::Baseline::read(&file).map_err(invalid_input)?;
         }
         options.secrets = builder.secrets();
-        let workspace = Workspace::new().map_err(invalid)?;
+        let workspace = Workspace::new().map_err(invalid_input)?;
         let runner = Test { builder, test, start_error: OnceLock::new(), last_failed: Mutex::default() };
         let mode = runner.builder.report_mode();
         let results = klamm_explore::explore(&options, &runner, &workspace);
@@ -184,19 +184,6 @@ impl Exploration {
         assert!(summary.exit_code() == 0, "{text}");
         eprintln!("klamm: {text}");
         Ok(())
-    }
-}
-
-/// # Explorations
-impl Cluster {
-    /// Injects the faults of a token from an exploration when their requests arrive. The test
-    /// fails if they never do.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`Error::Fault`] if the token is invalid.
-    pub fn replay_fault(&self, token: &str) -> Result<(), Error> {
-        Ok(self.server().replay_fault(token.parse().map_err(invalid)?)?)
     }
 }
 
@@ -265,8 +252,4 @@ fn panic_message(panic: &(dyn Any + Send)) -> String {
     let message =
         panic.downcast_ref::<String>().map(String::as_str).or_else(|| panic.downcast_ref().copied());
     message.unwrap_or("a panic without a message").to_owned()
-}
-
-fn invalid(error: impl std::fmt::Display) -> Error {
-    FaultError::Senseless(error.to_string()).into()
 }

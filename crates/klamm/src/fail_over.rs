@@ -2,10 +2,12 @@
 
 use klamm_common::NodeId;
 use klamm_server::FailOverError;
+use klamm_test_support::api::DEFAULT_TIMEOUT;
 use klamm_world::FaultError;
 
-use crate::cluster::{Cluster, DEFAULT_TIMEOUT};
-use crate::error::Error;
+use crate::Error;
+use crate::cluster::Cluster;
+use crate::error::timeout_error;
 
 /// # Failover
 impl Cluster {
@@ -28,10 +30,10 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist. Returns [`Error::Fault`],
-    /// without crashing a broker, if there is no active controller, the partition has no leader or
-    /// no running replica can take over. Returns [`Error::Timeout`] if no replica has taken over
-    /// after 30 seconds.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns an error, without crashing a broker, if there is no active controller, the partition
+    /// has no leader or no running replica can take over. Returns [`Error::Timeout`] if no replica
+    /// has taken over after 30 seconds.
     #[track_caller]
     pub fn fail_over(&self, topic: &str, partition: i32) -> impl Future<Output = Result<NodeId, Error>> {
         self.handle()
@@ -46,7 +48,7 @@ impl Cluster {
             }
             FailOverError::Rejected(error) => error.into(),
             FailOverError::Node(error) => error.into(),
-            timeout => Error::timeout("a failover", DEFAULT_TIMEOUT, timeout),
+            timeout => timeout_error("a failover", DEFAULT_TIMEOUT, timeout),
         })
     }
 }

@@ -8,8 +8,7 @@ pub use klamm_findings::{
 use klamm_server::NoRecording;
 
 use crate::cluster::Cluster;
-use crate::error::Error;
-use crate::error_kind::TracePhrase;
+use crate::{Error, ErrorKind};
 
 /// # Findings
 impl Cluster {
@@ -20,7 +19,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`] if there is no recording, because reports are explicitly disabled,
+    /// Returns an error if there is no recording, because reports are explicitly disabled,
     /// the clients sent more than 32 MiB, or the data directory was not empty.
     pub fn findings(&self) -> Result<Analysis, Error> {
         analysis(&self.server().recording(), self.server().findings_start())
@@ -72,5 +71,5 @@ pub(crate) fn analysis(recording: &Result<Vec<u8>, NoRecording>, since: EventId)
         }
         Err(reason) => reason.to_string(),
     };
-    Err(TracePhrase::NoFindings.error(reason))
+    Err(Error::new(ErrorKind::Unavailable, format!("findings are unavailable: {reason}")))
 }

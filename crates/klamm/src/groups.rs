@@ -3,8 +3,8 @@
 use klamm_common::NodeId;
 use klamm_world::GroupStatus;
 
+use crate::Error;
 use crate::cluster::Cluster;
-use crate::error::Error;
 
 /// # Groups and coordinators
 impl Cluster {
@@ -12,9 +12,9 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Fault`], with the known groups, if no running broker has loaded this one.
+    /// Returns an error, with the known groups, if no running broker has loaded this one.
     pub fn group(&self, group: &str) -> Result<GroupStatus, Error> {
-        Ok(self.inspect(|world| world.check_group(&crate::str_bytes(group)))?)
+        Ok(self.handle().inspect(|world| world.check_group(&crate::str_bytes(group)))?)
     }
 
     /// Returns the broker that coordinates a group. As in Kafka, this depends only on the group's
@@ -22,10 +22,10 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Fault`] if no client has used any group yet, or the group's partition of
+    /// Returns an error if no client has used any group yet, or the group's partition of
     /// `__consumer_offsets` has no leader.
     pub fn group_coordinator(&self, group: &str) -> Result<NodeId, Error> {
-        Ok(self.inspect(|world| world.group_coordinator(group))?)
+        Ok(self.handle().inspect(|world| world.group_coordinator(group))?)
     }
 
     /// Like [`Cluster::group_coordinator`], for a transactional id and `__transaction_state`.
@@ -34,6 +34,6 @@ impl Cluster {
     ///
     /// See [`Cluster::group_coordinator`].
     pub fn transaction_coordinator(&self, transactional_id: &str) -> Result<NodeId, Error> {
-        Ok(self.inspect(|world| world.transaction_coordinator(transactional_id))?)
+        Ok(self.handle().inspect(|world| world.transaction_coordinator(transactional_id))?)
     }
 }

@@ -60,29 +60,32 @@
 
 #![warn(missing_docs)]
 
-mod attribute;
 pub mod blocking;
 mod builder;
 mod clock;
 mod cluster;
 mod error;
-mod error_kind;
+#[cfg(feature = "explore")]
 mod explore;
 mod fail_over;
 pub mod fault;
+mod fault_target;
 pub mod findings;
 mod groups;
+mod lifecycle;
+mod node;
 mod recipes;
 mod records;
+mod replay_fault;
 mod report;
 mod reset;
 #[cfg(feature = "scenarios")]
 mod scenario;
 pub mod security;
 mod server_handle;
-#[cfg(feature = "services")]
-mod services;
-mod shared;
+#[cfg(feature = "scenarios")]
+pub mod simulation;
+pub mod state;
 #[cfg(feature = "scenarios")]
 mod steps;
 mod topics;
@@ -91,71 +94,18 @@ mod waits;
 
 pub use builder::Builder;
 pub use clock::Clock;
-pub use cluster::{Broker, BrokerId, Cluster, Controller};
-pub use error::Error;
+pub use cluster::Cluster;
+#[cfg(feature = "explore")]
 pub use explore::Exploration;
-pub use klamm_common::{NodeId, TopicPartition};
 #[cfg(feature = "macros")]
 pub use klamm_macros::test;
-pub use klamm_server::{NodeError, StartError, TopicSpec};
-pub use klamm_test_support::{ErrorKind, ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
+pub use klamm_test_support::{ProducerRecord, RecordMetadata, TestError, TestGuard, TestResult};
 #[cfg(feature = "services")]
 pub use klamm_test_support::{Service, ServiceOutcome};
-pub use klamm_wire::{ApiKey, ErrorCode};
+pub use klamm_types::{ApiKey, BrokerId, Error, ErrorCode, ErrorKind, NodeId, TopicPartition, TopicSpec};
+pub use node::{Broker, Controller};
 #[cfg(feature = "scenarios")]
 pub use steps::run_scenario;
-
-/// The state of a cluster: its nodes, partitions, records and groups.
-pub mod state {
-    pub use klamm_metadata::LeaderRecoveryState;
-    pub use klamm_wire::StrBytes;
-    pub use klamm_world::{
-        BrokerSnapshot, ClusterStatus, FollowerView, GroupStatus, GroupView, LeaderView, LogRecord, NodeRole,
-        NodeState, NodeStatus, PartitionSnapshot, PartitionStatus, QuorumView, RecordHeader, ReplicaStatus,
-        ReplicaView, Snapshot, SnapshotChange, SnapshotDiff, StoredLog, StoredRecord, World,
-    };
-}
-
-/// Simulated clients, for a [fork](Cluster::fork) of a cluster that runs in simulated time.
-pub mod simulation {
-    pub use klamm_world::{
-        ClientId, ClientSpec, ConsumerReport, ConsumerSpec, ForkError, LinkSettings, Livelock,
-        ProducerReport, ProducerSpec, TransactionalReport, TransactionalSpec, WatcherSpec, sasl, scripted,
-    };
-}
-
-// The paths that the modules' items had in earlier releases, which keep working.
-#[doc(hidden)]
-pub use {
-    fault::{
-        ArmedBreakpoint, BreakpointBuilder, BreakpointKind, DiskFault, DiskLocation, DiskOperation,
-        DiskScope, Fault, FaultError, FaultHandle, FaultId, FaultInfo, FaultSpec, FaultStatus, Faults,
-        MessageFilter, Network, Node, NodeFault, Peer, PowerLossPolicy, RequestAction, RequestRule,
-        ResponseCorruption, SchemaRegistryRule, WrongCertificate,
-    },
-    findings::*,
-    security::*,
-    simulation::*,
-    state::*,
-    trace::*,
-};
-
-// Old names, which keep working. See `docs/reference/compatibility.md`.
-#[doc(hidden)]
-pub use klamm_common::{ClientDid, PausePoint};
-#[doc(hidden)]
-pub use klamm_world::fault::{self as vocabulary, Keep, Messages, Place};
-#[doc(hidden)]
-pub use klamm_world::{CannotFork, Damage, Stall, sasl as login};
-
-// The interface between a world and its driver.
-#[doc(hidden)]
-pub use klamm_world::{ClientRequest, Command, Input, Output};
-
-/// Runs an async call for the blocking API.
-fn block_on<T>(call: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    klamm_test_support::blocking_call(|| klamm_server::block_on(call))
-}
 
 fn str_bytes(str_bytes: &str) -> klamm_wire::StrBytes {
     klamm_wire::StrBytes::from_string(str_bytes.to_owned())

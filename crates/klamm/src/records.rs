@@ -4,14 +4,16 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_server::{FailedChange, RecordBatch, StartError, WaitError, block_on};
+use klamm_server::{RecordBatch, WaitError, block_on};
+use klamm_test_support::api::DEFAULT_TIMEOUT;
 use klamm_test_support::{ProducerRecord, RecordMetadata};
 use klamm_wire::{BatchBuilder, partition_for_key};
-use klamm_world::{FaultPhrase, LogRecord, World};
+use klamm_world::{LogRecord, World};
 
-use crate::cluster::{Cluster, DEFAULT_TIMEOUT};
-use crate::error::Error;
+use crate::cluster::Cluster;
+use crate::error::invalid_input;
 use crate::waits::wait_error;
+use crate::{Error, ErrorKind};
 
 /// # Records
 impl Cluster {
@@ -35,8 +37,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist. Returns [`Error::Start`] if
-    /// the leader rejects the record, or has not accepted it after 30 seconds.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns an error if the leader rejects the record, or has not accepted it after 30 seconds.
     pub async fn produce(
         &self,
         topic: &str,
@@ -44,20 +46,18 @@ impl Cluster {
     ) -> Result<RecordMetadata, Error> {
         let record = record.into();
         let partition = self.choose_partition(topic, &record)?;
-        let timestamp = self.inspect(|world| world.settings().wall_epoch.millis())
+        let timestamp = self.handle().inspect(|world| world.settings().wall_epoch.millis())
             + i64::try_from(self.clock().elapsed().as_millis()).unwrap_or_default();
         let headers: Vec<_> =
             record.headers.iter().map(|(key, value)| (key.as_bytes(), Some(&value[..]))).collect();
         let mut batch = BatchBuilder::new();
         batch.push(timestamp, record.key.as_deref(), record.value.as_deref(), &headers);
-        let batch = batch
-            .build()
-            .map_err(|error| StartError::Settings(format!("{}: {error}", FailedChange::BuildRecord)))?;
+        let batch = batch.build().map_err(|error| invalid_input(format!("invalid record: {error}")))?;
         let batch = RecordBatch {
             offset: None,
             partition: crate::topic_partition(topic, partition),
             bytes: batch.to_bytes(),
-            source: FailedChange::Produce.to_string(),
+            source: "produce".to_owned(),
         };
         let offset = self
             .call(format!("produce({topic:?}, ..)"), self.server().append(&batch, DEFAULT_TIMEOUT))
@@ -71,7 +71,7 @@ impl Cluster {
         if let Some(partition) = record.partition {
             return Ok(partition);
         }
-        let count = self.inspect(|world| world.topics().get(topic.as_bytes()).copied());
+        let count = self.handle().inspect(|world| world.topics().get(topic.as_bytes()).copied());
         let count = count.and_then(|count| usize::try_from(count).ok()).unwrap_or(1);
         let partition = match &record.key {
             Some(key) => partition_for_key(key, count),
@@ -129,8 +129,8 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::NoPartition`] if the partition does not exist, or [`Error::Fault`] if it
-    /// has no running leader.
+    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist,
+    /// or an error if it has no running leader.
     pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<LogRecord>, Error> {
         self.read_leader(topic, partition, |world, leader| {
             world.records(leader, topic, partition, i64::MIN, usize::MAX)
@@ -143,12 +143,11 @@ impl Cluster {
         partition: i32,
         read: impl FnOnce(&World, NodeId) -> Option<Vec<LogRecord>>,
     ) -> Result<Vec<LogRecord>, Error> {
-        self.inspect(|world| {
+        self.handle().inspect(|world| {
             let leader = self.partition(topic, partition)?.leader;
             leader.and_then(|leader| read(world, leader)).ok_or_else(|| {
-                FaultPhrase::NoRunningLeader
-                    .error(format!("{topic}-{partition}"), "start one of its replicas")
-                    .into()
+                let message = format!("{topic}-{partition} has no running leader; start one of its replicas");
+                Error::new(ErrorKind::Unavailable, message)
             })
         })
     }

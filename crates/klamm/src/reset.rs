@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use klamm_server::RestoreError;
+use klamm_test_support::api::DEFAULT_TIMEOUT;
 
-use crate::cluster::{Cluster, DEFAULT_TIMEOUT};
-use crate::error::Error;
+use crate::Error;
+use crate::cluster::Cluster;
+use crate::error::timeout_error;
 
 /// # Cleaning up
 ///
@@ -32,7 +34,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Start`] if the cluster has a data directory or is being recorded to a file,
+    /// Returns an error if the cluster has a data directory or is being recorded to a file,
     /// in which case it is left as it is, or if it fails to start again.
     ///
     /// # Panics
@@ -54,7 +56,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Node`] if a node does not start, or [`Error::Timeout`] if the cluster has
+    /// Returns an error if a node does not start, or [`Error::Timeout`] if the cluster has
     /// not recovered after 30 seconds.
     ///
     /// # Panics
@@ -65,7 +67,7 @@ impl Cluster {
         self.call("restore()", self.server().restore(DEFAULT_TIMEOUT)).await.map_err(
             |error| match error {
                 RestoreError::Node(error) => error.into(),
-                timeout => Error::timeout("the cluster to recover", DEFAULT_TIMEOUT, timeout),
+                timeout => timeout_error("the cluster to recover", DEFAULT_TIMEOUT, timeout),
             },
         )?;
         unfired.map_or(Ok(()), |unfired| panic!("{unfired}"))

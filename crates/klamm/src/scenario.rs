@@ -7,9 +7,7 @@ use klamm_scenario::{ApplicationScenario, ScenarioChoice};
 use klamm_scenario_live::application::{GivenTopology, apply_header};
 use klamm_server::{ServerSettings, StartError, TopologyOverrides};
 
-use crate::block_on;
-use crate::error::Error;
-use crate::{Builder, Cluster, blocking};
+use crate::{Builder, Cluster, Error};
 
 /// The part of a builder that selects a scenario.
 #[derive(Debug, Clone, Default)]
@@ -97,7 +95,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`] if a step fails or the cluster has no scenario, and
+    /// Returns an error if a step fails or the cluster has no scenario, and
     /// [`Error::Timeout`] if the application does not become ready.
     #[track_caller]
     pub fn play_scenario(&self) -> impl Future<Output = Result<(), Error>> + use<'_> {
@@ -105,18 +103,5 @@ impl Cluster {
         handle
             .history
             .act_async("play scenario".to_owned(), handle.steps.play(&handle.server, handle.monitor()))
-    }
-}
-
-/// This method requires the `scenarios` feature.
-impl blocking::Cluster {
-    /// Plays the steps of [`Builder::scenario`], once the scenario's `application` is ready.
-    ///
-    /// # Errors
-    ///
-    /// See [`Cluster::play_scenario`].
-    #[track_caller]
-    pub fn play_scenario(&self) -> Result<(), Error> {
-        block_on(Cluster::play_scenario(self))
     }
 }

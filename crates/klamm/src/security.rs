@@ -6,8 +6,8 @@ pub use klamm_metadata::{Acl, AclOperation, AclPermission, PatternType, Resource
 pub use klamm_server::SecurityProtocol;
 use klamm_server::User;
 
+use crate::Error;
 use crate::cluster::Cluster;
-use crate::error::Error;
 
 /// # Users and ACLs
 impl Cluster {
@@ -36,7 +36,7 @@ impl Cluster {
         password: impl Into<String>,
     ) -> Result<(), Error> {
         let user = User { name: name.into(), password: password.into() };
-        Ok(self.call("alter_user(..)", self.server().alter_user(&user)).await?)
+        self.call("alter_user(..)", self.server().alter_user(&user)).await
     }
 
     /// Deletes a user's SCRAM credentials. Authenticated connections are not affected until their
@@ -46,7 +46,7 @@ impl Cluster {
     ///
     /// Returns an error if the user does not exist.
     pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
-        Ok(self.call("delete_user(..)", self.server().delete_user(name)).await?)
+        self.call("delete_user(..)", self.server().delete_user(name)).await
     }
 
     /// Creates an ACL, which applies to all subsequent requests.
@@ -59,7 +59,7 @@ impl Cluster {
     /// let cluster = klamm::Cluster::builder()
     ///     .topic("orders", 1, 3)
     ///     .user("alice", "secret")
-    ///     .config("authorizer.class.name", klamm::STANDARD_AUTHORIZER)
+    ///     .config("authorizer.class.name", klamm::security::STANDARD_AUTHORIZER)
     ///     .start()
     ///     .await?;
     /// let may_write = Acl::allow("alice", AclOperation::Write, ResourceType::Topic, "orders");
@@ -74,7 +74,7 @@ impl Cluster {
     ///
     /// Returns an error if the cluster has no authorizer (`authorizer.class.name`).
     pub async fn create_acl(&self, acl: &Acl) -> Result<(), Error> {
-        Ok(self.call("create_acl(..)", self.server().create_acl(acl)).await?)
+        self.call("create_acl(..)", self.server().create_acl(acl)).await
     }
 
     /// Deletes an ACL.
@@ -83,6 +83,6 @@ impl Cluster {
     ///
     /// Returns an error if the ACL does not exist.
     pub async fn delete_acl(&self, acl: &Acl) -> Result<(), Error> {
-        Ok(self.call("delete_acl(..)", self.server().delete_acl(acl)).await?)
+        self.call("delete_acl(..)", self.server().delete_acl(acl)).await
     }
 }

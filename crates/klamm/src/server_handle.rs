@@ -6,15 +6,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use klamm_server::{ClientSettings, FailedChange, Server, ServerSettings, StartError};
+use klamm_server::{ClientSettings, Server, ServerSettings};
 use klamm_sorted::SortedMap;
 use klamm_test_support::{MAY_NOT_FIRE_HINT, Monitor, ReportMode, Reporter, TestLock, TestedCluster};
-use klamm_world::{FaultError, FaultId, FaultSpec, FaultStatus, World};
+use klamm_world::{FaultId, World};
 use parking_lot::Mutex;
 
 use crate::report::LiveHistory;
 #[cfg(feature = "scenarios")]
 use crate::steps::StepSession;
+use crate::{Error, ErrorKind};
 
 /// The time after which a locked cluster counts as stuck.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -37,7 +38,7 @@ pub(crate) struct ServerHandle {
     printed_warnings: AtomicUsize,
     /// Whether a fault that never fired fails the test when the cluster is dropped.
     faults_must_fire: bool,
-    injected_at: Mutex<SortedMap<FaultId, &'static Location<'static>>>,
+    pub(crate) injected_at: Mutex<SortedMap<FaultId, &'static Location<'static>>>,
     /// The faults that are exempt from `faults_must_fire`.
     pub(crate) optional_faults: Mutex<Vec<FaultId>>,
     /// The id of the current test's first fault.
@@ -84,12 +85,11 @@ impl ServerHandle {
     }
 
     /// Replaces the server with a new one that has the same settings and addresses.
-    pub(crate) async fn reset(&mut self) -> Result<(), StartError> {
+    pub(crate) async fn reset(&mut self) -> Result<(), Error> {
         if let Some(reason) = self.settings.reset_blocker() {
-            return Err(StartError::Settings(format!(
-                "{}: {reason}; use restore(), or start a new cluster",
-                FailedChange::Reset
-            )));
+            let message =
+                format!("this cluster cannot be reset: {reason}; use restore(), or start a new cluster");
+            return Err(Error::new(ErrorKind::Rejected, message));
         }
         // The old server keeps its ports reserved until the new one has bound them.
         self.server.close();
@@ -130,7 +130,7 @@ impl ServerHandle {
 
     /// Prints a warning for each of the test's faults whose topic or group never existed.
     fn warn_about_unknown_names(&self) {
-        for fault in self.server.inspect(World::fault_infos) {
+        for fault in self.server.inspect(World::faults) {
             if self.is_unfired(fault.id, fault.fired)
                 && let Some(warning) = self.server.inspect(|world| world.unknown_name_warning(fault.id))
             {
@@ -139,39 +139,20 @@ impl ServerHandle {
         }
     }
 
-    /// Returns the current test's faults that never fired.
-    pub(crate) fn unfired_faults(&self) -> Vec<FaultStatus> {
-        let mut unfired = self.server.inspect(World::unfired_faults);
-        unfired.retain(|fault| self.is_unfired(fault.id, fault.fired));
-        unfired
-    }
-
     /// Returns whether a fault belongs to the current test and has never fired.
-    fn is_unfired(&self, id: FaultId, fired: u64) -> bool {
+    pub(crate) fn is_unfired(&self, id: FaultId, fired: u64) -> bool {
         fired == 0 && id.0 >= self.first_fault.load(Ordering::Relaxed)
     }
 
-    #[track_caller]
-    pub(crate) fn inject(&self, fault: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
-        let mut spec: FaultSpec = fault.into();
-        spec.apply_default_sender();
-        let id = self.history.act(format!("inject {}", spec.describe()), || self.server.inject_spec(spec))?;
-        self.injected_at.lock().insert(id, Location::caller());
-        Ok(id)
-    }
-
-    /// Panics with a list of the faults that never fired, if there are any.
-    #[track_caller]
-    pub(crate) fn assert_all_fired(&self) {
-        if let Some(unfired) = unfired_message(&self.unfired_fault_lines(|_| true)) {
-            panic!("{unfired}");
-        }
+    /// Returns a list of the faults that never fired, including the optional ones.
+    pub(crate) fn all_unfired_message(&self) -> Option<String> {
+        unfired_message(&self.unfired_fault_lines(|_| true))
     }
 
     /// Describes each fault that never fired and `is_checked`.
     fn unfired_fault_lines(&self, is_checked: impl Fn(FaultId) -> bool) -> Vec<String> {
         let mut lines = Vec::new();
-        for fault in self.server.inspect(World::fault_infos) {
+        for fault in self.server.inspect(World::faults) {
             if self.is_unfired(fault.id, fault.fired) && is_checked(fault.id) {
                 let mut line = match self.injected_at.lock().get(&fault.id) {
                     Some(location) => format!("{fault}, injected at {location}"),

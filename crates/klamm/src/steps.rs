@@ -10,13 +10,11 @@ use klamm_scenario::{ApplicationScenario, Options, ScenarioErrors, Session, Stat
 use klamm_scenario_live::application::{STARTUP_TIMEOUT, play_in_test};
 use klamm_scenario_live::{AttachedBackend, StepQueue};
 use klamm_server::Server;
-use klamm_test_support::{CallError as _, Monitor};
+use klamm_test_support::Monitor;
 use parking_lot::Mutex;
 
-use crate::block_on;
-use crate::error::Error;
-use crate::error_kind::TracePhrase;
-use crate::{Cluster, blocking};
+use crate::error::{failed_expectation, invalid_input};
+use crate::{Cluster, Error, ErrorKind};
 
 /// The clients and faults that a test's steps have declared.
 #[derive(Default)]
@@ -43,8 +41,7 @@ impl StepSession {
 
     pub(crate) async fn play(&self, server: &Arc<Server>, monitor: &Monitor) -> Result<(), Error> {
         let Some(scenario) = self.scenario.clone() else {
-            return Err(TracePhrase::InvalidSteps
-                .error("the cluster has no scenario to play; call Builder::scenario"));
+            return Err(invalid_input("the cluster has no scenario to play; call Builder::scenario"));
         };
         let watched = Arc::clone(server);
         let play = move |session: &mut Session<AttachedBackend>| {
@@ -67,15 +64,15 @@ impl StepSession {
         let run = move || queue.run(&is_cancelled, || false, steps);
         let result = server.run_blocking(run).await;
         if let Some(failure) = monitor.failure() {
-            return Err(Error::service_failed(failure));
+            return Err(failed_expectation(failure));
         }
         let Some(entries) = result else {
             let reason = server.stop_reason().unwrap_or_default();
-            return Err(TracePhrase::Stopped.error(reason));
+            return Err(Error::new(ErrorKind::Stopped, format!("cannot run steps: {reason}")));
         };
         match entries?.last() {
             Some(last) if !last.failures.is_empty() => {
-                Err(Error::Trace(text::entries(std::slice::from_ref(last)).trim().to_owned()))
+                Err(failed_expectation(text::entries(std::slice::from_ref(last)).trim().to_owned()))
             }
             _ => Ok(()),
         }
@@ -95,7 +92,7 @@ impl StepSession {
 }
 
 fn invalid(errors: &ScenarioErrors) -> Error {
-    TracePhrase::InvalidSteps.error(errors.render(false).trim())
+    invalid_input(format!("invalid steps:\n{}", errors.render(false).trim()))
 }
 
 /// Runs a scenario file in simulated time, on a cluster of its own, as `klamm scenario run` does.
@@ -110,17 +107,17 @@ fn invalid(errors: &ScenarioErrors) -> Error {
 ///
 /// # Errors
 ///
-/// Returns [`Error::Trace`] if the file is unreadable or invalid, or with the run's output if an
+/// Returns an error if the file is unreadable or invalid, or with the run's output if an
 /// expectation fails.
 pub fn run_scenario(file: impl AsRef<Path>) -> Result<(), Error> {
     let name = file.as_ref().display().to_string();
     let source = std::fs::read_to_string(&file)
-        .map_err(|error| TracePhrase::UnreadableScenario.error(format!("{name}: {error}")))?;
+        .map_err(|error| invalid_input(format!("cannot read the scenario {name}: {error}")))?;
     let options = Options { states: StateDetail::Abbreviated, ..Options::default() };
     for report in klamm_scenario::run(&name, &source, options).map_err(|errors| invalid(&errors))? {
         let output = text::render(&report, text::Style::default());
         if !report.passed() {
-            return Err(Error::Trace(output.trim_end().to_owned()));
+            return Err(failed_expectation(output.trim_end().to_owned()));
         }
         eprint!("{output}");
     }
@@ -145,7 +142,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`] if a step fails, or if a line is invalid, in which case no step is
+    /// Returns an error if a step fails, or if a line is invalid, in which case no step is
     /// run.
     #[track_caller]
     pub fn run(&self, steps: &str) -> impl Future<Output = Result<(), Error>> + use<'_> {
@@ -160,7 +157,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`], with the actual state, if an expectation is not met.
+    /// Returns an error, with the actual state, if an expectation is not met.
     #[track_caller]
     pub fn expect(&self, expectations: &str) -> impl Future<Output = Result<(), Error>> + use<'_> {
         self.run(&format!("expect {{\n{expectations}\n}}"))
@@ -178,38 +175,5 @@ impl Cluster {
         expectations: &str,
     ) -> impl Future<Output = Result<(), Error>> + use<'_> {
         self.run(&format!("expect-eventually within={}ms {{\n{expectations}\n}}", within.as_millis()))
-    }
-}
-
-/// Steps of the scenario language. These methods require the `scenarios` feature.
-impl blocking::Cluster {
-    /// Runs steps, such as `crash 1`, one per line, and stops at the first failure.
-    ///
-    /// # Errors
-    ///
-    /// See [`Cluster::run`].
-    #[track_caller]
-    pub fn run(&self, steps: &str) -> Result<(), Error> {
-        block_on(Cluster::run(self, steps))
-    }
-
-    /// Checks expectations against the current state, one per line.
-    ///
-    /// # Errors
-    ///
-    /// See [`Cluster::expect`].
-    #[track_caller]
-    pub fn expect(&self, expectations: &str) -> Result<(), Error> {
-        block_on(Cluster::expect(self, expectations))
-    }
-
-    /// Waits until all expectations are met at the same time, for at most `within` of cluster time.
-    ///
-    /// # Errors
-    ///
-    /// See [`Cluster::expect`].
-    #[track_caller]
-    pub fn expect_within(&self, within: Duration, expectations: &str) -> Result<(), Error> {
-        block_on(Cluster::expect_within(self, within, expectations))
     }
 }

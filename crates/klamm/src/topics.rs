@@ -1,16 +1,12 @@
 //! Creates, deletes and lists topics while the cluster is running.
 
-use std::time::Duration;
-
 use klamm_coordinator::host::is_internal;
 use klamm_server::TopicSpec;
+use klamm_test_support::api::DEFAULT_TIMEOUT;
 use klamm_world::FaultError;
 
+use crate::Error;
 use crate::cluster::Cluster;
-use crate::error::Error;
-
-/// The timeout for creating or deleting a topic.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// # Topics
 impl Cluster {
@@ -31,7 +27,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Start`] if the topic is invalid by Kafka's rules, or is not ready after 30
+    /// Returns an error if the topic is invalid by Kafka's rules, or is not ready after 30
     /// seconds. The message describes the valid values.
     pub async fn create_topic(
         &self,
@@ -60,25 +56,26 @@ impl Cluster {
     ///
     /// See [`Cluster::create_topic`].
     pub async fn create_topic_spec(&self, topic: TopicSpec) -> Result<(), Error> {
-        Ok(self.call("create_topic(..)", self.server().create_topic(&topic, TIMEOUT)).await?)
+        self.call("create_topic(..)", self.server().create_topic(&topic, DEFAULT_TIMEOUT)).await
     }
 
     /// Deletes a topic. Returns once it is gone from every broker's metadata.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Start`] if the topic does not exist, or is not deleted after 30 seconds.
+    /// Returns an error if the topic does not exist, or is not deleted after 30 seconds.
     pub async fn delete_topic(&self, topic: &str) -> Result<(), Error> {
-        Ok(self.call("delete_topic(..)", self.server().delete_topic(topic, TIMEOUT)).await?)
+        self.call("delete_topic(..)", self.server().delete_topic(topic, DEFAULT_TIMEOUT)).await
     }
 
     /// Returns the names of the topics in alphabetical order, without Kafka's internal topics.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Fault`] if no controller is running.
+    /// Returns an error if no controller is running.
     pub fn topics(&self) -> Result<Vec<String>, Error> {
-        let Some(topics) = self.inspect(|world| world.metadata().is_some().then(|| world.topics())) else {
+        let Some(topics) = self.handle().inspect(|world| world.metadata().is_some().then(|| world.topics()))
+        else {
             return Err(FaultError::NoController("listed").into());
         };
         Ok(topics.keys().filter(|name| !is_internal(name)).map(|name| name.to_string()).collect())

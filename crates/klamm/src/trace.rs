@@ -1,6 +1,7 @@
 //! The trace: the events in which a cluster's nodes made decisions, with their causes. See
 //! [`Cluster::happened`] and [`Cluster::trace`].
 
+pub use klamm_common::trace::cause;
 pub use klamm_common::{
     ClientTraceEvent, ConnectionId, EventId, EventKind, GroupEvent, ShareEvent, Timestamp, Trace, TraceEvent,
     TraceKind, TracePattern, TransactionEvent,
@@ -8,8 +9,8 @@ pub use klamm_common::{
 pub use klamm_server::TraceStream;
 
 use crate::cluster::Cluster;
-use crate::error::Error;
-use crate::error_kind::TracePhrase;
+use crate::error::failed_expectation;
+use crate::{Error, ErrorKind};
 
 /// The number of recent events to include in an error message.
 const EVENTS_IN_ERROR: usize = 12;
@@ -50,9 +51,9 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`], with the latest events, if no event matches.
+    /// Returns an error, with the latest events, if no event matches.
     pub fn happened(&self, pattern: &TracePattern) -> Result<TraceEvent, Error> {
-        self.inspect(|world| happened(world.trace(), pattern))
+        self.handle().inspect(|world| happened(world.trace(), pattern))
     }
 
     /// Checks that the first event that matches `first` precedes the first event that matches
@@ -60,15 +61,17 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`] if either pattern has no match, or if the events are not in that
+    /// Returns an error if either pattern has no match, or if the events are not in that
     /// order.
     pub fn happened_before(&self, first: &TracePattern, then: &TracePattern) -> Result<(), Error> {
-        self.inspect(|world| {
+        self.handle().inspect(|world| {
             let (first_event, then_event) = (happened(world.trace(), first)?, happened(world.trace(), then)?);
             if first_event.id < then_event.id {
                 return Ok(());
             }
-            Err(Error::Trace(format!("{first} did not happen before {then}:\n{then_event}\n{first_event}")))
+            Err(failed_expectation(format!(
+                "{first} did not happen before {then}:\n{then_event}\n{first_event}"
+            )))
         })
     }
 
@@ -76,31 +79,28 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Trace`] if an event matches, with the events that caused it. Also returns
+    /// Returns an error if an event matches, with the events that caused it. Also returns
     /// it if the oldest events are no longer retained, because the check is then inconclusive.
     pub fn never_happened(&self, pattern: &TracePattern) -> Result<(), Error> {
-        self.inspect(|world| {
+        self.handle().inspect(|world| {
             let trace = world.trace();
             check_events_retained(trace)?;
             if let Some(event) = trace.events().find(|event| pattern.matches(event)) {
                 let causes = lines(trace.why(event.id).into_iter().rev());
-                return Err(Error::Trace(format!("{pattern} happened; caused by:\n{causes}")));
+                return Err(failed_expectation(format!("{pattern} happened; caused by:\n{causes}")));
             }
             let discarded = trace.recorded() - trace.events().len() as u64;
             if discarded > 0 {
-                return Err(TracePhrase::DiscardedEvents.error(format!(
-                    "{pattern} happened: the oldest {discarded} events were \
+                return Err(Error::new(
+                    ErrorKind::Unavailable,
+                    format!(
+                        "cannot determine whether {pattern} happened: the oldest {discarded} events were \
                      discarded; retain more with Cluster::builder().trace(…)"
-                )));
+                    ),
+                ));
             }
             Ok(())
         })
-    }
-
-    /// The old name of [`Self::never_happened`].
-    #[doc(hidden)]
-    pub fn never(&self, pattern: &TracePattern) -> Result<(), Error> {
-        self.never_happened(pattern)
     }
 }
 
@@ -111,12 +111,14 @@ fn happened(trace: &Trace, pattern: &TracePattern) -> Result<TraceEvent, Error> 
     }
     let latest: Vec<_> = trace.events().rev().take(EVENTS_IN_ERROR).collect();
     let latest = lines(latest.into_iter().rev());
-    Err(Error::Trace(format!("{pattern} did not happen; the latest events are:\n{latest}")))
+    Err(failed_expectation(format!("{pattern} did not happen; the latest events are:\n{latest}")))
 }
 
 fn check_events_retained(trace: &Trace) -> Result<(), Error> {
     if trace.events().len() == 0 {
-        return Err(TracePhrase::NoEvents.error("enable them with Cluster::builder().trace(100_000)"));
+        let message =
+            "the cluster retains no trace events; enable them with Cluster::builder().trace(100_000)";
+        return Err(Error::new(ErrorKind::Unavailable, message));
     }
     Ok(())
 }

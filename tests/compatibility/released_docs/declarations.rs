@@ -42,12 +42,16 @@ const RUST_ITEMS: &[&str] = &[
     // A variant, and the fields of one.
     r"^    \K[A-Z]\w*(?=,|\(| \{)",
     r"^        \K[a-z_]+(?=: [A-Za-z][\w<>]*,$)",
+    // An entry in the table of APIs or of error codes.
+    r"^ +\K[A-Z]\w*(?= (= )?\d+[ ,])",
     // An option of `#[klamm::test]`.
     r#"define\("\K\w+"#,
 ];
 /// A field of a Rust struct.
 const FIELD: &str = r"^ +(pub\S* )?\K\w+(?=: [&A-Za-z].*,$)";
 const FLAGS: &[&str] = &[r#"\blong = "\K[\w-]+"#, FIELD];
+const SHARED_METHODS: &str = "crates/klamm-test-support/src";
+const SHARED_TYPES: &str = "crates/klamm-types/src";
 const ALL_CRATES: &[&str] = &["crates/*/src/*.rs"];
 
 /// Where an interface is declared, and how.
@@ -108,7 +112,7 @@ impl Interface {
                     r"\b(class|record|interface|enum) \K\w+",
                     // A member of an annotation, and a component of a record.
                     r"\w+(?=\(\) default\b)",
-                    r"(^ +|[(,] ?)[\w.<>\[\]]+ \K\w+(?=,|\) \{)",
+                    r"^(?!.*\brecord ).*\w\(.*(*SKIP)(*FAIL)|(^ +|[(,] ?)[\w.<>\[\]]+ \K\w+(?=,|\) \{)",
                 ],
             },
             Self::JavaScript => Sources {
@@ -135,10 +139,14 @@ impl Interface {
             Self::GoSteps => {
                 Sources { paths: &["packages/go/steps", "packages/go/expected"], ..Self::Go.sources() }
             }
-            Self::Rust => {
-                Sources { paths: &["crates/klamm/src", "crates/klamm-macros/src"], patterns: RUST_ITEMS }
-            }
-            Self::RustProcess => Sources { paths: &["crates/klamm-process/src"], patterns: RUST_ITEMS },
+            Self::Rust => Sources {
+                paths: &["crates/klamm/src", "crates/klamm-macros/src", SHARED_METHODS, SHARED_TYPES],
+                patterns: RUST_ITEMS,
+            },
+            Self::RustProcess => Sources {
+                paths: &["crates/klamm-process/src", SHARED_METHODS, SHARED_TYPES],
+                patterns: RUST_ITEMS,
+            },
             Self::RustEngine => Sources { paths: ALL_CRATES, patterns: RUST_ITEMS },
             Self::Flags => Sources { paths: &["crates/klamm-cli/src", ":!*/kafka_tools/*"], patterns: FLAGS },
             Self::ToolFlags => {

@@ -121,7 +121,7 @@ impl Cluster {
                 .collect(),
             config: config.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect(),
             kafka_version,
-            eras: legacy,
+            legacy_behaviors: legacy,
             link,
             wall_epoch: WallTime(1_700_000_000_000),
             trace_capacity: 10_000,

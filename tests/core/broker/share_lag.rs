@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_wire::{ApiKey, ErrorCode};
-use klamm_world::fault::{RequestAction, RequestFault, RequestMatch};
+use klamm_world::fault::{RequestAction, RequestMatch};
 use klamm_world::{Command, FaultId};
 
 use crate::cluster::Cluster;
@@ -90,10 +90,8 @@ fn lag_is_unavailable_without_the_partitions_end_offset() {
     }
     assert_eq!(lag(&mut c, at, "alone"), Ok((0, 1)));
     // A request to an unreachable leader is retried after two seconds.
-    let unreachable = RequestFault {
-        on: RequestMatch { count: Some(1), ..RequestMatch::api(ApiKey::ListOffsets) },
-        action: RequestAction::CloseBefore,
-    };
+    let unreachable = RequestMatch { count: Some(1), ..RequestMatch::api(ApiKey::ListOffsets) }
+        .then(RequestAction::CloseBefore);
     c.command(Command::Inject { id: FaultId(1), fault: Box::new(unreachable.into()) });
     let before = c.world.now();
     assert_eq!(lag(&mut c, at, "alone"), Ok((0, 1)));

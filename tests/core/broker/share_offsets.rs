@@ -12,7 +12,7 @@ use klamm_wire::messages::{
     DeleteShareGroupOffsetsResponse, GroupId, ResponseKind, TopicName,
 };
 use klamm_wire::{ApiKey, ErrorCode};
-use klamm_world::fault::{RequestAction, RequestFault, RequestMatch};
+use klamm_world::fault::{RequestAction, RequestMatch};
 use klamm_world::{Command, FaultId, Input};
 
 use crate::cluster::Cluster;
@@ -226,10 +226,8 @@ fn deleted_offsets_reset_the_topic() {
 
 /// Fails the next request of this API to a share coordinator.
 fn fail_next(c: &mut Cluster, id: u32, api: ApiKey) {
-    let fault = RequestFault {
-        on: RequestMatch { count: Some(1), ..RequestMatch::api(api) },
-        action: RequestAction::Error(ErrorCode::KafkaStorageError),
-    };
+    let fault = RequestMatch { count: Some(1), ..RequestMatch::api(api) }
+        .then(RequestAction::Error(ErrorCode::KafkaStorageError));
     c.command(Command::Inject { id: FaultId(id), fault: Box::new(fault.into()) });
 }
 

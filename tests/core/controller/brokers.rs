@@ -98,9 +98,12 @@ fn brokers_with_expired_sessions_are_fenced_one_at_a_time() {
         from: from.iter().copied().map(NodeId).collect(),
         to: to.iter().copied().map(NodeId).collect(),
         partition_epoch,
-        cause: "session timed out",
+        cause: klamm_common::trace::cause::MetadataCause::SessionTimedOut,
     };
-    let fence = |id| TraceKind::BrokerFenced { broker: NodeId(id), cause: "session timed out" };
+    let fence = |id| TraceKind::BrokerFenced {
+        broker: NodeId(id),
+        cause: klamm_common::trace::cause::MetadataCause::SessionTimedOut,
+    };
     assert_eq!(fenced, [isr(&[1, 2, 3], &[2, 3], 1), fence(1), isr(&[2, 3], &[3], 2), fence(2)]);
     let partition = h.partition("t", 0);
     assert_eq!((partition.leader, partition.leader_epoch), (NodeId(3), 2));

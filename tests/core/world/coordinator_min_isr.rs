@@ -33,7 +33,7 @@ fn start(strict: bool) -> Cluster {
         ("replica.lag.time.max.ms", "1000"),
     ];
     let mut settings = settings(2, 1, &config.map(|(key, value)| (key, value.to_owned())));
-    settings.eras = settings.eras.with(LegacyBehavior::StrictMinIsr, strict);
+    settings.legacy_behaviors = settings.legacy_behaviors.with(LegacyBehavior::StrictMinIsr, strict);
     let mut cluster = Cluster::start(settings);
     cluster.create(NAME, 1, 2, &[]);
     cluster

@@ -407,7 +407,7 @@ fn faults_that_spare_idle_traffic(topic: &str) -> Vec<Fault> {
 /// Returns faults that count idle traffic, or fire on it.
 fn faults_on_idle_traffic() -> Vec<Fault> {
     let node = NodeId(1);
-    let request = |on: RequestMatch| Fault::Request(on.then(RequestAction::DelayAnswer(SECOND / 10)));
+    let request = |on: RequestMatch| Fault::Request(on.then(RequestAction::DelayResponse(SECOND / 10)));
     vec![
         request(RequestMatch::api(ApiKey::BrokerHeartbeat).nth(40)),
         request(RequestMatch::api(ApiKey::Fetch).nth(300)),

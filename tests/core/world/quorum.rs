@@ -301,7 +301,13 @@ fn uncommitted_writes_of_isolated_controller_are_reverted_and_retried() {
     });
     let truncated = |node: NodeId, kind: &TraceKind| {
         node == old
-            && matches!(kind, TraceKind::LogTruncated { cause: "diverged from the quorum's leader", .. })
+            && matches!(
+                kind,
+                TraceKind::LogTruncated {
+                    cause: klamm_common::trace::cause::TruncationCause::DivergedFromQuorum,
+                    ..
+                }
+            )
     };
     assert!(cluster.happened(start, truncated), "{}", cluster.trace_text());
     // Broker 1 got `NOT_CONTROLLER` and retries with the new controller.
@@ -328,7 +334,7 @@ fn leader_resigns_without_fetches_from_majority() {
 
     // Without check-quorum, the isolated leader stays leader.
     let mut old_rule = settings(4, 1);
-    old_rule.eras = LegacyBehaviors::NEWEST.with_old(LegacyBehavior::CheckQuorum);
+    old_rule.legacy_behaviors = LegacyBehaviors::NEWEST.with_old(LegacyBehavior::CheckQuorum);
     let mut cluster = Cluster::ready(old_rule);
     let zombie = cluster.active();
     cluster.isolate(&[zombie]);
@@ -339,9 +345,9 @@ fn leader_resigns_without_fetches_from_majority() {
 /// CTL-05
 #[test]
 fn pre_vote_prevents_disruption_by_rejoining_follower() {
-    let run = |eras: LegacyBehaviors| {
+    let run = |legacy_behaviors: LegacyBehaviors| {
         let mut settings = settings(5, 1);
-        settings.eras = eras;
+        settings.legacy_behaviors = legacy_behaviors;
         let mut cluster = Cluster::ready(settings);
         let (leader, epoch) = (cluster.active(), cluster.view(cluster.active()).epoch);
         let follower = *CONTROLLERS.iter().find(|id| **id != leader).unwrap();

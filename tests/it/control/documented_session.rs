@@ -29,9 +29,9 @@ fn documented_session_runs_as_written() {
     let responses: Vec<_> = output.lines().filter(|line| line.starts_with(['{', '['])).collect();
     assert_eq!(responses.len(), 8, "{output}");
     assert!(responses.iter().all(|response| !response.contains("\"error\"")), "{output}");
-    assert!(
-        responses[3].starts_with("{\"held\":true") && responses[4].starts_with("{\"held\":true"),
-        "{output}"
-    );
+    for response in &responses[3..=4] {
+        let outcome: serde_json::Value = serde_json::from_str(response).unwrap();
+        assert_eq!(outcome["passed"], true, "{output}");
+    }
     assert!(responses[6].contains("it never fired"), "{output}");
 }

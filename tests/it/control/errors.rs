@@ -66,14 +66,14 @@ fn invalid_requests_return_descriptive_errors() {
         (
             "POST /v1/steps",
             json,
-            b"{\"steps\": [{\"word\": \"crash\", \"arg\": [1]}]}",
+            b"{\"steps\": [{\"keyword\": \"crash\", \"arg\": [1]}]}",
             400,
             "unknown field `arg`; did you mean `args`?",
         ),
         (
             "POST /v1/steps",
             json,
-            b"{\"steps\": [{\"word\": \"crash 1\"}]}",
+            b"{\"steps\": [{\"keyword\": \"crash 1\"}]}",
             400,
             "invalid step keyword \"crash 1\"",
         ),

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm::{Acl, AclOperation, ApiKey, ErrorCode, ResourceType, STANDARD_AUTHORIZER};
+use klamm::security::{Acl, AclOperation, ResourceType, STANDARD_AUTHORIZER};
+use klamm::{ApiKey, ErrorCode};
 use klamm_tests::{TIMEOUT, wait_until};
 use serde_json::{Value, json};
 

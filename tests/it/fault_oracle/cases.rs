@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use klamm_wire::{ApiKey as A, ErrorCode as E, Request};
-use klamm_world::FaultSpec;
-use klamm_world::fault::{RequestAction, RequestFaultOptions, RequestMatch};
+use klamm_world::fault::RequestFault;
+use klamm_world::fault::{RequestAction, RequestMatch};
 
 use super::fixture::Fixture;
 use super::requests;
@@ -34,11 +34,11 @@ pub(super) struct Case {
     pub(super) may_differ: &'static [&'static str],
     on: RequestMatch,
     action: RequestAction,
-    options: RequestFaultOptions,
+    errors_after_handling: bool,
 }
 
 impl Case {
-    pub(super) fn fault(&self, version: i16) -> FaultSpec {
+    pub(super) fn fault(&self, version: i16) -> RequestFault {
         let uses_ids = matches!(
             (self.api, version),
             (A::Produce | A::Fetch, 13..) | (A::OffsetCommit, 10..) | (A::DeleteTopics, 6..)
@@ -49,7 +49,7 @@ impl Case {
             }
             action => action,
         };
-        FaultSpec::request(self.on.clone().then(action), self.options.clone())
+        RequestFault { on: self.on.clone(), action, errors_after_handling: self.errors_after_handling }
     }
 
     fn topic(self) -> Self {
@@ -61,7 +61,7 @@ impl Case {
     }
 
     fn group(mut self) -> Self {
-        self.options.group = Some("victim".into());
+        self.on.group = Some("victim".into());
         self
     }
 
@@ -91,7 +91,7 @@ fn case(api: A, error: E, steps: &'static str) -> Case {
         },
         on: RequestMatch::api(api).from_clients(),
         action: RequestAction::Error(error),
-        options: RequestFaultOptions::default(),
+        errors_after_handling: false,
     }
 }
 
@@ -115,7 +115,7 @@ fn denied_transaction(api: A) -> Case {
         E::TransactionalIdAuthorizationFailed,
         r#"create-acl deny "*" All transactional-id=victim"#,
     );
-    case.options.transactional_id = Some("victim".into());
+    case.on.transactional_id = Some("victim".into());
     case
 }
 
@@ -200,7 +200,7 @@ pub(super) fn cases() -> Vec<Case> {
     }
     let replicated = |api, error, steps| Case { replicas: 2, ..case(api, error, steps).partition() };
     let mut timeout = replicated(A::Produce, E::RequestTimedOut, "pause 2");
-    timeout.options.errors_after_handling = true;
+    timeout.errors_after_handling = true;
     let out_of_range = || case(A::Fetch, E::OffsetOutOfRange, "delete-records victim-0 before=1").partition();
     let quota = |api| Case {
         action: RequestAction::Throttle(Duration::from_secs(1)),

@@ -7,7 +7,7 @@ use klamm::blocking::Cluster;
 use klamm_proxy::{Proxy, ProxySettings};
 use klamm_wire::messages::{ResponseKind, TopicName};
 use klamm_wire::{Request, Uuid};
-use klamm_world::{FaultId, FaultSpec};
+use klamm_world::{Fault, FaultId};
 
 use crate::proxy::client::{Client, address};
 
@@ -64,7 +64,7 @@ impl Fixture {
         }
         let topics = NAMES.map(|name| Topic {
             name: TopicName(name.into()),
-            id: cluster.inspect(|world| world.metadata().unwrap().topics.id(name)).unwrap(),
+            id: cluster.engine().inspect(|world| world.metadata().unwrap().topics.id(name)).unwrap(),
             partitions: if replicas == 1 { vec![0, 1] } else { vec![0] },
         });
         let settings = ProxySettings::new(cluster.bootstrap_servers());
@@ -85,11 +85,11 @@ impl Fixture {
         self.cluster.clock().advance(Duration::from_secs(2));
     }
 
-    pub(super) fn inject(&self, fault: impl Into<FaultSpec>) -> FaultId {
+    pub(super) fn inject(&self, fault: impl Into<Fault>) -> FaultId {
         let fault = fault.into();
         match &self.proxy {
-            Some(proxy) => proxy.inject(fault.as_basic().unwrap().clone()).unwrap(),
-            None => self.cluster.faults().inject_spec(fault).unwrap().id(),
+            Some(proxy) => proxy.inject(fault).unwrap(),
+            None => self.cluster.faults().inject(fault).unwrap().id(),
         }
     }
 
@@ -105,7 +105,7 @@ impl Fixture {
     /// Returns the offsets of each log, which include the coordinators' logs, and each
     /// configuration.
     pub(super) fn state(&self) -> BTreeSet<String> {
-        self.cluster.inspect(|world| {
+        self.cluster.engine().inspect(|world| {
             let (image, mut lines) = (world.metadata().unwrap(), BTreeSet::new());
             for topic in image.topics.iter() {
                 for (index, _) in topic.iter() {

@@ -7,7 +7,7 @@ use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::{EndTxnRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request};
 use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch};
-use klamm_world::{FaultSpec, Question};
+use klamm_world::{Fault, Question};
 
 use super::fixture::{Fixture, Mode};
 use super::requests::{build, produce};
@@ -45,8 +45,8 @@ fn write(f: &mut Fixture) -> Vec<ErrorCode> {
 fn errors_share_a_request_and_stacked_ones_fail_successive_requests() {
     for mut f in direct_and_proxied(1) {
         let too_large = ErrorCode::MessageTooLarge;
-        f.inject(FaultSpec::reject_produce("victim", INVALID));
-        f.inject(FaultSpec::reject_produce("victim", too_large));
+        f.inject(Fault::reject_produce("victim", INVALID));
+        f.inject(Fault::reject_produce("victim", too_large));
         f.inject(writes().partition("bystander", 1).first(1).then(RequestAction::Error(too_large)));
         assert_eq!(write(&mut f), [INVALID, INVALID, OK, too_large]);
         assert_eq!(write(&mut f), [too_large, too_large, OK, OK]);
@@ -95,7 +95,7 @@ fn transaction_faults_give_a_commit_the_error_of_a_real_timeout() {
 #[test]
 fn error_with_acks_0_writes_the_rest_and_closes_the_connection() {
     for mut f in direct_and_proxied(1) {
-        f.inject(FaultSpec::reject_produce("victim", INVALID));
+        f.inject(Fault::reject_produce("victim", INVALID));
         let request = produce(&f, 0);
         assert_eq!(f.client.request(9, request), Received::Closed);
         wait_until(TIMEOUT, || (f.log_end("bystander") == 1).then_some(())).unwrap();
@@ -107,7 +107,7 @@ fn error_with_acks_0_writes_the_rest_and_closes_the_connection() {
 fn lose_ack_waits_for_a_write() {
     for mut f in direct_and_proxied(2) {
         f.cluster.run("move-leader victim-0 2").unwrap();
-        f.inject(FaultSpec::lose_ack("victim"));
+        f.inject(Fault::lose_ack("victim"));
         assert_eq!(write(&mut f), [ErrorCode::NotLeaderOrFollower, OK]);
         f.cluster.run("move-leader victim-0 1").unwrap();
         let request = produce(&f, 1);
@@ -164,7 +164,9 @@ fn connection_delivers_nothing_after_a_lost_request() {
         fate: CutMode::Lost,
     });
     f.client.send(9, request.clone());
-    f.cluster.wait_until(|world| world.fault(cut).unwrap().fired > 0).unwrap();
+    f.cluster
+        .wait_until(|_| f.cluster.engine().inspect(|world| world.fault(cut).unwrap().fired > 0))
+        .unwrap();
     f.heal();
     f.client.send(9, request);
     assert!(f.client.is_silent());
@@ -186,7 +188,7 @@ fn restore_releases_or_resets_each_waiting_client() {
         let request = produce(&f, 1);
         f.cluster.run(step).unwrap();
         f.client.send(9, request);
-        f.cluster.wait_until(|world| world.faults()[0].fired > 0).unwrap();
+        f.cluster.wait_until(|_| f.cluster.engine().inspect(|world| world.faults()[0].fired > 0)).unwrap();
         f.cluster.restore().unwrap();
         match f.client.receive(TIMEOUT) {
             Received::Closed if is_reset => f.reconnect(),
@@ -235,7 +237,7 @@ fn forwarded_request_counts_once() {
     );
     for fired in [0, 1] {
         f.call(7, request.clone());
-        assert_eq!(f.cluster.inspect(|world| world.fault(fault).unwrap().fired), fired);
+        assert_eq!(f.cluster.engine().inspect(|world| world.fault(fault).unwrap().fired), fired);
     }
 }
 
@@ -243,9 +245,9 @@ fn forwarded_request_counts_once() {
 fn unfired_fault_names_the_earlier_one_that_took_its_request() {
     let mut f = Fixture::start(1, Mode::Injected);
     f.inject(writes().then(RequestAction::Delay(Duration::ZERO)));
-    let hidden = f.inject(FaultSpec::reject_produce("victim", INVALID));
+    let hidden = f.inject(Fault::reject_produce("victim", INVALID));
     write(&mut f);
-    let reason = f.cluster.inspect(|world| world.unfired_reason(hidden)).unwrap();
+    let reason = f.cluster.engine().inspect(|world| world.unfired_reason(hidden)).unwrap();
     assert!(reason.starts_with("the earlier fault #0 (delay every Produce request"), "{reason}");
 }
 
@@ -258,7 +260,7 @@ fn fault_that_a_follower_or_klamm_triggers_gets_one_warning() {
     f.inject(RequestMatch::api(ApiKey::CreateTopics).from_clients().then(delay));
     f.settle();
     f.cluster.create_topic("fixture", 1, 1).unwrap();
-    let warnings = f.cluster.inspect(|world| world.fault_warnings().to_vec());
+    let warnings = f.cluster.engine().inspect(|world| world.fault_warnings().to_vec());
     let [follower, own] = &warnings[..] else { panic!("{warnings:?}") };
     assert!(follower.starts_with("fault #1") && follower.contains("request from node 2"), "{follower}");
     assert!(own.contains("that klamm sent"), "{own}");
@@ -267,12 +269,12 @@ fn fault_that_a_follower_or_klamm_triggers_gets_one_warning() {
 #[test]
 fn injected_error_appears_in_the_metrics_and_in_why() {
     let mut f = Fixture::start(2, Mode::Injected);
-    f.inject(FaultSpec::not_enough_replicas("victim"));
+    f.inject(Fault::not_enough_replicas("victim"));
     assert_eq!(write(&mut f), [ErrorCode::NotEnoughReplicas, OK]);
     assert_eq!(f.cluster.metric("FailedProduceRequestsPerSec").unwrap().to_string(), "1");
     for (topic, is_named) in [("victim", true), ("bystander", false)] {
         let question = Question::Produce(klamm_common::TopicPartition::new(topic, 0));
-        let why = f.cluster.inspect(|world| world.why(&question)).unwrap().to_string();
+        let why = f.cluster.engine().inspect(|world| world.why(&question)).unwrap().to_string();
         assert_eq!(
             [why.contains("fault #0"), why.contains("is acknowledged")],
             [is_named, !is_named],
@@ -287,7 +289,7 @@ fn leader_with_a_slow_disk_keeps_its_leadership() {
     let request = produce(&f, 1);
     f.cluster.run("disk 1 slow=60s on=write of=victim-0").unwrap();
     f.client.send(9, request);
-    f.cluster.wait_until(|world| world.faults()[0].fired > 0).unwrap();
+    f.cluster.wait_until(|_| f.cluster.engine().inspect(|world| world.faults()[0].fired > 0)).unwrap();
     f.cluster.clock().advance(Duration::from_secs(40));
     assert_eq!(f.cluster.partition("victim", 0).unwrap().leader, Some(NodeId(1)));
     assert!(f.client.is_silent());
@@ -307,7 +309,7 @@ fn redeliver_does_not_count_aborted_records() {
     }
     commit.topics[0].partitions[0].committed_offset = f.log_end("victim");
     f.call(8, commit);
-    f.inject(FaultSpec::redeliver("victim", 2));
+    f.inject(Fault::redeliver("victim", 2));
     let offsets = f.cluster.inspect(|world| world.group("victim").unwrap().group.offsets);
     assert_eq!(offsets[&klamm_common::TopicPartition::new("victim", 0)], 0);
 }

@@ -87,7 +87,7 @@ fn the_cake() {
     // Simulate a slow exit of kcat: its record gets its own step, and the last step has no
     // messages.
     cluster.clock().advance(Duration::from_millis(260));
-    let log = cluster.look(|world| world.stored_log(NodeId(1), "orders", 0)).unwrap();
+    let log = cluster.engine().inspect(|world| world.stored_log(NodeId(1), "orders", 0)).unwrap();
     let values = log.records.into_iter().filter_map(|record| record.value);
     let orders: Vec<_> = values.map(|value| String::from_utf8_lossy(&value).into_owned()).collect();
     assert_eq!(orders, ["tea", "<b>cake</b>"]);

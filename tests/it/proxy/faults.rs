@@ -24,7 +24,7 @@ fn written(cluster: &Cluster) -> i64 {
 }
 
 fn topic_id(cluster: &Cluster) -> Uuid {
-    cluster.look(|world| world.metadata().unwrap().topics.id(TOPIC)).unwrap()
+    cluster.engine().inspect(|world| world.metadata().unwrap().topics.id(TOPIC)).unwrap()
 }
 
 fn produces() -> RequestMatch {
@@ -76,7 +76,7 @@ fn responses_can_be_delayed_corrupted_or_throttled() {
     let (cluster, proxy) = start();
     let broker_address = address(&proxy, leader(&cluster, 0));
     let mut client = Client::to(&broker_address);
-    for action in [RequestAction::Delay(LATER), RequestAction::DelayAnswer(LATER)] {
+    for action in [RequestAction::Delay(LATER), RequestAction::DelayResponse(LATER)] {
         proxy.inject(produces().nth(1).then(action)).unwrap();
         let request = Instant::now();
         client.request(9, produce(None, 0, 1)).into_response();

@@ -75,7 +75,7 @@ fn leader_hint_has_proxy_address() {
     let (cluster, proxy) = start();
     let leader = cluster.partition(TOPIC, 0).unwrap().leader.unwrap().0;
     let other = leader % 3 + 1;
-    let topic = cluster.look(|world| world.metadata().unwrap().topics.id(TOPIC));
+    let topic = cluster.engine().inspect(|world| world.metadata().unwrap().topics.id(TOPIC));
     let mut client = Client::to(&address(&proxy, other));
     let ResponseKind::Produce(rejected) = client.request(13, produce(topic, 0, 1)).into_response() else {
         panic!("unexpected response type");
@@ -95,7 +95,7 @@ fn restarted_broker_is_reachable() {
     let mut turned_away = Client::to(&address(&proxy, 2));
     assert_eq!(turned_away.receive(TIMEOUT), Received::Closed);
     Client::to(&address(&proxy, 1)).request(9, request()).into_response();
-    cluster.command(Command::Start(NodeId(2)));
+    cluster.engine().command(Command::Start(NodeId(2)));
     let responded = wait_until(TIMEOUT, || {
         let mut client = Client::to(&address(&proxy, 2));
         // The connection may close before the request can be sent.

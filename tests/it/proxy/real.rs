@@ -93,7 +93,7 @@ fn librdkafka_producer_survives_every_fault() {
         RequestAction::CloseAfter,
         RequestAction::Error(ErrorCode::NotLeaderOrFollower),
         RequestAction::Truncate { bytes: 11 },
-        RequestAction::DelayAnswer(by),
+        RequestAction::DelayResponse(by),
     ] {
         let fault = proxy.inject(produce().first(2).then(action)).unwrap();
         fires(&proxy, fault, 2);

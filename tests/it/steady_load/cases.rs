@@ -11,8 +11,10 @@ const PASSIVE: [&str; 5] = ["at", "repeat", "expect", "expect-eventually", "expe
 /// The keywords whose case deletes or loses acknowledged records on purpose.
 const DELETES_RECORDS: [&str; 3] = ["delete-topic", "recreate-topic", "delete-records"];
 
-const AUTHORIZER: &[(&str, &str)] =
-    &[("authorizer.class.name", klamm::STANDARD_AUTHORIZER), ("allow.everyone.if.no.acl.found", "true")];
+const AUTHORIZER: &[(&str, &str)] = &[
+    ("authorizer.class.name", klamm::security::STANDARD_AUTHORIZER),
+    ("allow.everyone.if.no.acl.found", "true"),
+];
 
 /// A keyword, and the steps that use it.
 pub(super) struct Case {

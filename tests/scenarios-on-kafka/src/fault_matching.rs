@@ -32,6 +32,7 @@ pub(crate) fn check(fault: &Fault) -> Result<(), String> {
             on.topic.is_none()
                 && on.partition.is_none()
                 && on.chance.is_none()
+                && !on.names_coordinator_key()
                 && on.connection.is_none()
                 && !matches!(
                     fault.action,
@@ -73,6 +74,7 @@ pub(crate) fn check(fault: &Fault) -> Result<(), String> {
             ClusterFault::MoveLeader { .. } | ClusterFault::HoldIsr { .. } | ClusterFault::SetIsr { .. }
         ),
         Fault::Breakpoint(_) => request_fault(fault).is_some(),
+        _ => false,
     };
     if can { Ok(()) } else { Err("fault not supported on Kafka".to_owned()) }
 }

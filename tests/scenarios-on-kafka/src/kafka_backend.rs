@@ -20,8 +20,8 @@ use klamm_world::fault::{
 };
 use klamm_world::scripted::{ClientOp, MemberStatus, OpId, OpResult};
 use klamm_world::{
-    ClientId, ClientSpec, Command, Fault, FaultId, FaultInfo, FaultStatus, GroupStatus, PartitionStatus,
-    QuorumView, StoredLog, World,
+    ClientId, ClientSpec, Command, Fault, FaultId, FaultStatus, GroupStatus, PartitionStatus, QuorumView,
+    StoredLog, World,
 };
 
 use crate::data_dir::DataDir;
@@ -422,11 +422,11 @@ impl Backend for Kafka {
         fault_matching::check(fault)
     }
 
-    fn fault(&self, id: FaultId) -> Option<FaultInfo> {
+    fn fault(&self, id: FaultId) -> Option<FaultStatus> {
         let (fault, armed, fired) = self.faults.status(id)?;
         // One-shot faults and disk faults never stay armed.
         let lasts = matches!(fault, Fault::Network(_)) || fault_matching::request_fault(&fault).is_some();
-        Some(FaultStatus { id, fault, armed: armed && lasts, fired, held: 0 }.into())
+        Some(FaultStatus { id, fault, armed: armed && lasts, fired, held: 0 })
     }
 
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {

@@ -165,7 +165,7 @@ const fn applies_to_response(action: RequestAction) -> bool {
     matches!(
         action,
         RequestAction::HoldResponse
-            | RequestAction::DelayAnswer(_)
+            | RequestAction::DelayResponse(_)
             | RequestAction::DropResponse
             | RequestAction::CloseAfter
     )

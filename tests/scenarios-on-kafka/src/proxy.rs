@@ -148,7 +148,7 @@ impl Connection {
                     }
                     target.set_read_timeout(None)?;
                 }
-                Some((_, RequestAction::DelayAnswer(by))) => thread::sleep(by),
+                Some((_, RequestAction::DelayResponse(by))) => thread::sleep(by),
                 Some((_, RequestAction::DropResponse)) => return discard(&mut &*target).map(drop),
                 Some((_, RequestAction::CloseAfter)) => return Ok(()),
                 _ => {}

@@ -51,7 +51,7 @@ fn encode(api: ApiKey, version: i16, correlation: i32, request: &RequestKind) ->
         .with_request_api_version(version)
         .with_correlation_id(correlation)
         .with_client_id(Some(StrBytes::from_static_str("klamm-bench")))
-        .encode(&mut frame, api.request_header_version(version))?;
+        .encode(&mut frame, klamm_wire::messages::request_header_version(api, version))?;
     request.encode(&mut frame, version)?;
     let length = i32::try_from(frame.len() - 4)?;
     frame[..4].copy_from_slice(&length.to_be_bytes());
@@ -134,6 +134,6 @@ fn decode(api: ApiKey, version: i16, mut frame: Bytes) -> Result<ResponseKind> {
     if frame.len() < 4 {
         bail!("a response of {} bytes", frame.len());
     }
-    ResponseHeader::decode(&mut frame, api.response_header_version(version))?;
+    ResponseHeader::decode(&mut frame, klamm_wire::messages::response_header_version(api, version))?;
     ResponseKind::decode(api, &mut frame, version)
 }

@@ -9,7 +9,6 @@ mod options;
 mod python;
 mod recipes;
 mod registry;
-mod rust;
 mod shared;
 mod typescript;
 
@@ -26,7 +25,7 @@ const END: &str = "End of the generated methods.";
 /// Returns the path and the contents of every generated file.
 fn files() -> impl Iterator<Item = (PathBuf, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let files = [go::files(), java::files(), python::files(), rust::files(), typescript::files()];
+    let files = [go::files(), java::files(), python::files(), typescript::files()];
     let sections = recipes::sections().into_iter().chain(registry::sections()).chain(options::sections());
     let partly_generated = Vec::from_iter(sections.map(|(path, section)| {
         let text = fs::read_to_string(root.join(path)).ok().and_then(|text| replace_section(&text, &section));

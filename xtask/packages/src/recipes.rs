@@ -5,18 +5,14 @@ use std::fmt::Write as _;
 use klamm_scenario::syntax::grammar::recipes::KEYWORDS;
 use klamm_scenario::syntax::grammar::{Keyword, Kind, Prop};
 
-use super::shared::{Section, wrapped};
-use super::{go, java, python, rust, typescript};
+use super::shared::Section;
+use super::{go, java, python, typescript};
 
-/// The length of the longest signature that rustfmt keeps on one line.
-const MAX_SIGNATURE_LEN: usize = 104;
-
-pub(super) fn sections() -> [Section; 5] {
+pub(super) fn sections() -> [Section; 4] {
     let all = |method: fn(&Recipe) -> String| {
         KEYWORDS.iter().map(|keyword| method(&Recipe::new(keyword))).collect()
     };
     [
-        ("crates/klamm-process/src/recipes.rs", all(rust_method)),
         ("packages/go/recipes.go", all(go_method)),
         ("packages/java/src/main/java/klamm/Recipes.java", all(java_methods)),
         ("packages/javascript/src/recipes.ts", all(typescript_method)),
@@ -152,47 +148,4 @@ fn java_methods(recipe: &Recipe) -> String {
         let _ = writeln!(out, "  default {result} {name}({}) {{\n    {body};\n  }}", parameters.join(", "));
     }
     out
-}
-
-/// Returns a method with the signature of its counterpart in the `klamm` crate.
-fn rust_method(recipe: &Recipe) -> String {
-    let keyword = recipe.keyword.name;
-    let (mut parameters, mut arguments) = (String::new(), String::new());
-    for arg in recipe.keyword.args {
-        let (parameter, value) = match arg.name {
-            _ if keyword == "add-broker" => (", id: i32".to_owned(), "id".to_owned()),
-            "partition" => (", topic: &str, partition: i32".to_owned(), "named(topic, partition)".to_owned()),
-            "api" => (", api: ApiKey".to_owned(), "api.name()".to_owned()),
-            "version" => (", version: i16".to_owned(), "version".to_owned()),
-            name => rust::parameter(name, arg.kind),
-        };
-        parameters += &parameter;
-        let _ = write!(arguments, ".arg(&{value})");
-    }
-    let mut body = vec![format!("let line = Line::new({keyword:?}){arguments};")];
-    match recipe.option {
-        None | Some(Prop { name: "rack", .. }) => {}
-        Some(Prop { name, kind: Kind::Text, .. }) => {
-            let _ = write!(parameters, ", {name}: Option<&str>");
-            body.push(format!("let line = if let Some({name}) = {name} {{ line.prop({name:?}, &quoted({name})) }} else {{ line }};"));
-        }
-        Some(Prop { name, kind, .. }) => {
-            let (parameter, value) = rust::parameter(name, *kind);
-            parameters += &parameter;
-            body.push(format!("let line = line.prop({name:?}, &{value});"));
-        }
-    }
-    let (result, call) = match recipe.returns_fault {
-        true => ("FaultHandle<'_>", "self.faults().inject(line.text())"),
-        false => ("()", "self.handle().inject_all(line.text()).map(drop)"),
-    };
-    body.push(call.to_owned());
-    let name = keyword.replace('-', "_");
-    let mut signature = format!("pub fn {name}(&self{parameters}) -> Result<{result}, Error>");
-    if signature.len() > MAX_SIGNATURE_LEN {
-        let parameters = parameters.replace(", ", ",\n        ");
-        signature = format!("pub fn {name}(\n        &self{parameters},\n    ) -> Result<{result}, Error>");
-    }
-    let doc = wrapped(&recipe.doc(), "    /// ", rust::WIDTH);
-    format!("\n{doc}\n    #[track_caller]\n    {signature} {{\n        {}\n    }}\n", body.join("\n        "))
 }

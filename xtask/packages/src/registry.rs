@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use klamm_scenario::syntax::grammar::{Kind, Prop, keywords};
 
-use super::shared::{Section, sentence, wrapped};
-use super::{go, java, python, rust, typescript};
+use super::shared::{Section, sentence};
+use super::{go, java, python, typescript};
 
-pub(super) fn sections() -> [Section; 5] {
+pub(super) fn sections() -> [Section; 4] {
     let all = |method: fn(&Method) -> String| {
         let props = keywords()
             .filter(|keyword| keyword.name == "schema-registry-fault")
@@ -15,7 +15,6 @@ pub(super) fn sections() -> [Section; 5] {
         props.filter(|prop| prop.name != "as").map(|prop| method(&Method::new(prop))).collect()
     };
     [
-        ("crates/klamm-process/src/fault/schema_registry.rs", all(rust_method)),
         ("packages/go/schema_registry.go", all(go_method)),
         ("packages/java/src/main/java/klamm/SchemaRegistryRule.java", all(java_methods)),
         ("packages/javascript/src/schema-registry.ts", all(typescript_method)),
@@ -125,22 +124,4 @@ fn java_methods(Method { name, kind, parameter, doc, is_action }: &Method) -> St
         let _ = writeln!(out, "  public {result} {}({declared}) {{\n    {body}\n  }}", java::camel(name));
     }
     out
-}
-
-fn rust_method(Method { name, kind, parameter, doc, is_action }: &Method) -> String {
-    let (declared, value) = rust::parameter(parameter, *kind);
-    let declared = if *name == "status" { ", status: u16" } else { &declared };
-    let line = format!("self.line.prop({name:?}, &{value})");
-    let (attribute, result, body) = match is_action {
-        true => (
-            "#[track_caller]\n    ",
-            "Result<FaultHandle<'a>, Error>",
-            format!("inject(self.handle, {line}.text())"),
-        ),
-        false => ("", "Self", format!("Self {{ line: {line}, ..self }}")),
-    };
-    let (method, doc) = (name.replace('-', "_"), wrapped(doc, "    /// ", rust::WIDTH));
-    format!(
-        "\n{doc}\n    {attribute}pub fn {method}(self{declared}) -> {result} {{\n        {body}\n    }}\n"
-    )
 }

@@ -18,6 +18,7 @@ use crate::{skipped, tidy, toolchains};
 /// The sans-IO crates, which use no clock, thread, file or socket.
 pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
+    "klamm-types",
     "klamm-kdl",
     "klamm-consistency",
     "klamm-wire",

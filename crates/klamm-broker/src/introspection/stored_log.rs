@@ -6,6 +6,7 @@ use std::ops::{ControlFlow, Range};
 use bytes::Bytes;
 use klamm_common::TopicPartition;
 use klamm_log::{AbortedTxn, EpochEntry, FetchIsolation, Log, LogConfig, OffsetLookup, ReadError};
+pub use klamm_types::state::{LogRecord, RecordHeader};
 use klamm_wire::StrBytes;
 use klamm_wire::record::batch::{BatchHeader, BatchIter};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
@@ -42,85 +43,6 @@ pub struct StoredRecord {
     pub value: Option<Bytes>,
 }
 
-/// A record in a log, with its timestamp and headers.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct LogRecord {
-    /// The index of the record's partition.
-    pub partition: i32,
-    /// The record's offset.
-    pub offset: i64,
-    /// The leader epoch of the record's batch.
-    pub leader_epoch: i32,
-    /// Whether this is a control record (a transaction marker).
-    pub control: bool,
-    /// The key, if there is one.
-    pub key: Option<Bytes>,
-    /// The value, or `None` for a tombstone.
-    pub value: Option<Bytes>,
-    /// The timestamp that a consumer sees, in milliseconds since the Unix epoch, or -1.
-    pub timestamp: i64,
-    /// Whether the broker set the timestamp (`LogAppendTime`) rather than the producer.
-    pub is_log_append_time: bool,
-    /// The headers, in order, including duplicates.
-    pub headers: Vec<RecordHeader>,
-}
-
-impl LogRecord {
-    fn new(partition: i32, offset: i64, batch: &BatchHeader, records: &Records, record: &Record<'_>) -> Self {
-        let share = |bytes: Option<&[u8]>| bytes.map(|bytes| records.bytes().slice_ref(bytes));
-        let headers = record.headers.iter().map(|header| RecordHeader {
-            key: String::from_utf8_lossy(header.key).into_owned(),
-            value: share(header.value),
-        });
-        Self {
-            partition,
-            offset,
-            leader_epoch: batch.partition_leader_epoch,
-            control: batch.is_control(),
-            key: share(record.key),
-            value: share(record.value),
-            timestamp: match batch.is_log_append_time() {
-                true => batch.max_timestamp,
-                false => batch.base_timestamp.wrapping_add(record.timestamp_delta),
-            },
-            is_log_append_time: batch.is_log_append_time(),
-            headers: headers.collect(),
-        }
-    }
-
-    /// Returns the key as a string, or `None` if it is null or not valid UTF-8.
-    pub fn key_str(&self) -> Option<&str> {
-        str::from_utf8(self.key.as_deref()?).ok()
-    }
-
-    /// Returns the value as a string, or `None` if it is null or not valid UTF-8.
-    pub fn value_str(&self) -> Option<&str> {
-        str::from_utf8(self.value.as_deref()?).ok()
-    }
-
-    /// Returns the value of the last header with this key, as Java's `Headers.lastHeader` does, or
-    /// `None` if there is no such header or its value is null.
-    pub fn header(&self, key: &str) -> Option<&[u8]> {
-        self.headers.iter().rfind(|header| header.key == key)?.value.as_deref()
-    }
-
-    /// Like [`Self::header`], but also returns `None` if the value is not valid UTF-8.
-    pub fn header_str(&self, key: &str) -> Option<&str> {
-        str::from_utf8(self.header(key)?).ok()
-    }
-}
-
-/// A header of a record.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct RecordHeader {
-    /// The key. Invalid UTF-8 is replaced, as in the Java client.
-    pub key: String,
-    /// The value, if there is one.
-    pub value: Option<Bytes>,
-}
-
 /// Returns whether a batch belongs to an aborted transaction, or is its marker.
 fn is_aborted(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
     batch.is_transactional()
@@ -133,6 +55,34 @@ fn is_aborted(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
 /// Returns whether a batch below the last stable offset is neither a marker nor aborted.
 fn is_committed_data(batch: &BatchHeader, aborted: &[AbortedTxn]) -> bool {
     !batch.is_control() && !is_aborted(batch, aborted)
+}
+
+fn log_record(
+    partition: i32,
+    offset: i64,
+    batch: &BatchHeader,
+    records: &Records,
+    record: &Record<'_>,
+) -> LogRecord {
+    let share = |bytes: Option<&[u8]>| bytes.map(|bytes| records.bytes().slice_ref(bytes));
+    let headers = record.headers.iter().map(|header| RecordHeader {
+        key: String::from_utf8_lossy(header.key).into_owned(),
+        value: share(header.value),
+    });
+    LogRecord {
+        partition,
+        offset,
+        leader_epoch: batch.partition_leader_epoch,
+        control: batch.is_control(),
+        key: share(record.key),
+        value: share(record.value),
+        timestamp: match batch.is_log_append_time() {
+            true => batch.max_timestamp,
+            false => batch.base_timestamp.wrapping_add(record.timestamp_delta),
+        },
+        is_log_append_time: batch.is_log_append_time(),
+        headers: headers.collect(),
+    }
 }
 
 impl Broker {
@@ -168,7 +118,7 @@ impl Broker {
             if found.len() == limit {
                 return ControlFlow::Break(());
             }
-            found.push(LogRecord::new(partition, offset, batch, records, &record));
+            found.push(log_record(partition, offset, batch, records, &record));
             ControlFlow::Continue(())
         });
         Some(found)
@@ -193,7 +143,7 @@ impl Broker {
                 return ControlFlow::Break(());
             }
             if is_committed_data(batch, &aborted) {
-                found.push(LogRecord::new(partition, offset, batch, records, &record));
+                found.push(log_record(partition, offset, batch, records, &record));
             }
             ControlFlow::Continue(())
         });

@@ -246,12 +246,7 @@ impl LogMaintenance {
             ];
             let name = partition.name.clone();
             for (segments, cause) in causes.into_iter().filter(|(segments, _)| *segments > 0) {
-                ctx.trace(TraceKind::SegmentsDeleted {
-                    partition: name.clone(),
-                    segments,
-                    log_start,
-                    cause: cause.as_str(),
-                });
+                ctx.trace(TraceKind::SegmentsDeleted { partition: name.clone(), segments, log_start, cause });
             }
         }
         replica_manager.replicas.enqueue_if_changed(slot);

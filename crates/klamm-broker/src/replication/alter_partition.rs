@@ -39,11 +39,7 @@ impl AlterPartitionManager {
         let key = TopicIdPartition { topic_id: partition.topic_id, partition: partition.name.partition };
         if ctx.tracing() {
             let isr = proposal.isr.iter().map(|(id, _)| *id).collect();
-            ctx.trace(TraceKind::IsrProposed {
-                partition: partition.name.clone(),
-                isr,
-                cause: cause.as_str(),
-            });
+            ctx.trace(TraceKind::IsrProposed { partition: partition.name.clone(), isr, cause });
         }
         self.pending.insert(key, proposal);
     }

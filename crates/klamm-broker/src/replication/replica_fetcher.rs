@@ -475,12 +475,7 @@ impl ReplicaManager {
         if partition.log.high_watermark() != partition.seen_high_watermark {
             partition.changes.add(Changes::HIGH_WATERMARK);
         }
-        ctx.trace(TraceKind::LogTruncated {
-            partition: partition.name.clone(),
-            from,
-            to,
-            cause: cause.as_str(),
-        });
+        ctx.trace(TraceKind::LogTruncated { partition: partition.name.clone(), from, to, cause });
         let high_watermark = partition.seen_high_watermark;
         ctx.trace.add_detail(EventDetail::Truncation { leader: partition.leader, high_watermark, epochs });
         if !self.breakpoints.is_empty() {

@@ -362,7 +362,7 @@ impl SharePartitionManager {
         let changes =
             vec![StateBatch { first: letter.first, last: letter.last, state, count: letter.deliveries }];
         let write = cached.partition.write_operation(&changes);
-        trace_changes(services, ctx, key, &changes, outcome);
+        trace_changes(services, ctx, key, &changes, (*outcome).into());
         self.persister.enqueue(
             services,
             ctx,

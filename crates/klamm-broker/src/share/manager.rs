@@ -171,7 +171,7 @@ impl SharePartitionManager {
         if changes.is_empty() {
             return;
         }
-        trace_changes(services, ctx, key, &changes, ShareRecordCause::LockTimedOut.as_str());
+        trace_changes(services, ctx, key, &changes, ShareRecordCause::LockTimedOut);
         self.persist(services, ctx, key, changes, |changes| {
             Callback::Applied(key.clone(), instance, changes)
         });
@@ -443,7 +443,7 @@ impl SharePartitionManager {
         }
         let Some((key, live)) = self.sessions.disconnect(connection) else { return };
         if live {
-            self.release_session(services, ctx, &key, "connection closed");
+            self.release_session(services, ctx, &key, "connection closed".into());
         }
         let group = key.0;
         if !self.sessions.has_group(&group) {
@@ -465,7 +465,7 @@ impl SharePartitionManager {
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         (group, member): &SessionKey,
-        cause: &'static str,
+        cause: ShareRecordCause,
     ) {
         let Some(session) = self.sessions.remove(&(group.clone(), member.clone())) else { return };
         let limits = self.config.limits(services.image(), group);
@@ -554,7 +554,7 @@ pub(super) fn trace_changes(
     ctx: &mut Ctx<'_>,
     key: &SharePartitionKey,
     changes: &[StateBatch],
-    cause: &'static str,
+    cause: ShareRecordCause,
 ) {
     if !ctx.tracing() {
         return;

@@ -71,13 +71,7 @@ impl SharePartitionManager {
                         }
                         Ok(changes) if changes.is_empty() => result = Some((ErrorCode::None, None)),
                         Ok(changes) => {
-                            trace_changes(
-                                services,
-                                ctx,
-                                &key,
-                                &changes,
-                                ShareRecordCause::Acknowledged.as_str(),
-                            );
+                            trace_changes(services, ctx, &key, &changes, ShareRecordCause::Acknowledged);
                             let position = Some((pending, slot));
                             let callback =
                                 |changes| Callback::Changes(key.clone(), instance, changes, position);
@@ -161,7 +155,7 @@ impl SharePartitionManager {
             }
         };
         if epoch == FINAL_EPOCH {
-            self.release_session(services, ctx, &session, "share session closed");
+            self.release_session(services, ctx, &session, "share session closed".into());
         }
         ctx.reply(to, response);
     }

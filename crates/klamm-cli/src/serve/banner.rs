@@ -36,7 +36,7 @@ impl Banner<'_> {
         line["warnings"] = warnings.into();
         if let Some((protocol, users)) = self.client_security() {
             line["client"] = serde_json::json!({ "security.protocol": protocol.name() });
-            if protocol.has_login() {
+            if protocol.has_sasl() {
                 line["client"]["sasl.mechanism"] = server.mechanism(None).into();
             }
             line["users"] = users.into();
@@ -198,6 +198,6 @@ impl Banner<'_> {
 
 /// Returns the client properties needed to connect, apart from credentials.
 fn client_properties(protocol: SecurityProtocol, mechanism: &str) -> String {
-    let sasl = if protocol.has_login() { format!("  sasl.mechanism = {mechanism}\n") } else { String::new() };
+    let sasl = if protocol.has_sasl() { format!("  sasl.mechanism = {mechanism}\n") } else { String::new() };
     format!("  security.protocol = {protocol}\n{sasl}")
 }

@@ -240,7 +240,7 @@ impl ContainerConfig {
                      container (`docker compose stop {service}`), or use --port 0 to pick free ports"
                 )
             }
-            StartError::Settings(_) | StartError::Topic { .. } => error.to_string(),
+            StartError::Settings(_) | StartError::Setup(_) => error.to_string(),
             _ => return None,
         };
         Some(UsageError(format!("{}: {reason}", self.source)))

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Parser;
 use klamm_compose::{Container, ContainerAccess, ContainerListener};
-use klamm_server::{Server, StartError, User};
+use klamm_server::{Server, User};
 
 use super::compose::{self, ContainerConfig};
 use super::volume::IN_MEMORY;
@@ -109,8 +109,11 @@ fn store_users(file: &Path, given: &Arguments, users: &[User]) -> anyhow::Result
     Ok(())
 }
 
-fn create_users(server: &Server, users: &[User]) -> Result<(), StartError> {
-    users.iter().try_for_each(|user| klamm_server::block_on(server.alter_user(user)))
+fn create_users(server: &Server, users: &[User]) -> anyhow::Result<()> {
+    for user in users {
+        klamm_server::block_on(server.alter_user(user))?;
+    }
+    Ok(())
 }
 
 /// Returns the listeners and the log directory that `kafka-server-start FILE` would use.

@@ -148,7 +148,7 @@ fn start_error_for(option: &str, error: StartError) -> anyhow::Error {
         | StartError::Bind { .. }
         | StartError::DataDir { .. }
         | StartError::Record { .. }
-        | StartError::Topic { .. } => UsageError(error.to_string()).into(),
+        | StartError::Setup(_) => UsageError(error.to_string()).into(),
     }
 }
 

@@ -194,7 +194,7 @@ fn recording_replays_the_schemas_and_the_faults() {
     while replay.step().unwrap() {}
     let (world, fidelity) = replay.finish();
     assert_eq!(fidelity, Fidelity::Same);
-    assert_eq!(Vec::from_iter(world.fault_infos().iter().map(|fault| fault.fired)), [2, 1]);
+    assert_eq!(Vec::from_iter(world.faults().iter().map(|fault| fault.fired)), [2, 1]);
     assert!(world.schema_changes().last().unwrap().contains(r#""a""#), "{:?}", world.schema_changes());
 }
 

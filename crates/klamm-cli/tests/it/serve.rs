@@ -256,7 +256,7 @@ fn diverging_replay_reports_the_time_interval() {
     let mut writer = RecordingWriter::start_with_digests(Vec::new(), &settings).unwrap();
     while let Some((now, recorded)) = reader.next_recorded().unwrap() {
         match recorded {
-            Recorded::Input(input) => writer.driver_input(now, &input).unwrap(),
+            Recorded::Input(input) => writer.input(now, &input).unwrap(),
             Recorded::Digest(digest) => writer.digest(now, digest).unwrap(),
         }
     }

@@ -1,30 +1,52 @@
-//! The causes of trace events, as types.
-//!
-//! The `cause` field of a released event is a string. A node fills it with `as_str`, and code that
-//! depends on a cause converts it back with `from_text`. Nothing else compares these strings.
+//! The causes of trace events, as types. A cause becomes text only for a person or a file.
+
+use std::fmt;
+use std::hash::{Hash, Hasher};
 
 macro_rules! causes {
-    ($($(#[$doc:meta])+ $family:ident { $($(#[$variant_doc:meta])* $variant:ident => $text:literal,)+ })+) => {$(
+    ($($(#[$doc:meta])+ $family:ident {
+        $($(#[$variant_doc:meta])* $variant:ident => $text:literal,)+
+        $(.. $other:ident,)?
+    })+) => {$(
         $(#[$doc])+
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum $family {
             $($(#[$variant_doc])* $variant,)+
+            $(
+                /// A cause that no code depends on, with its description.
+                $other(&'static str),
+            )?
         }
 
         impl $family {
-            /// Returns the text of the event's `cause` field.
-            pub const fn as_str(self) -> &'static str {
+            /// Returns the description. It has a fixed address, by which a digest omits it.
+            pub fn as_str(self) -> &'static str {
                 match self {
-                    $(Self::$variant => $text,)+
+                    $(Self::$variant => {
+                        static TEXT: &str = $text;
+                        TEXT
+                    })+
+                    $(Self::$other(text) => text,)?
                 }
             }
+        }
 
-            /// Returns the cause that has this text, or `None` if the text is not of this family.
-            pub fn from_text(text: &str) -> Option<Self> {
-                match text {
-                    $($text => Some(Self::$variant),)+
-                    _ => None,
-                }
+        $(impl From<&'static str> for $family {
+            fn from(text: &'static str) -> Self {
+                Self::$other(text)
+            }
+        })?
+
+        impl fmt::Display for $family {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.write_str(self.as_str())
+            }
+        }
+
+        /// Hashes the description, as the digests of older recordings did.
+        impl Hash for $family {
+            fn hash<H: Hasher>(&self, state: &mut H) {
+                self.as_str().hash(state);
             }
         }
     )+};
@@ -108,6 +130,7 @@ causes! {
         SyncTimeout => "did not sync in time",
         PartitionRevocationTimeout => "did not revoke partitions in time",
         TaskRevocationTimeout => "did not revoke tasks in time",
+        .. Other,
     }
 
     /// The reason for a `TransactionState`.
@@ -122,16 +145,17 @@ causes! {
         Expired => "expired",
     }
 
-    /// The reasons for a `ShareRecordsChanged` that a consumer is responsible for.
+    /// The reason for a `ShareRecordsChanged`.
     ShareRecordCause {
         Acknowledged => "acknowledged",
         LockTimedOut => "acquisition lock timed out",
+        .. Other,
     }
 }
 
 impl MetadataCause {
-    /// Returns `true` if `text` is the cause of a new partition's first leader and ISR.
-    pub fn is_creation(text: &str) -> bool {
-        matches!(Self::from_text(text), Some(Self::TopicCreated | Self::PartitionsAdded))
+    /// Returns `true` if this is the cause of a new partition's first leader and ISR.
+    pub const fn is_creation(self) -> bool {
+        matches!(self, Self::TopicCreated | Self::PartitionsAdded)
     }
 }

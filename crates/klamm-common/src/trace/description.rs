@@ -4,30 +4,28 @@ use super::{ClientTraceEvent, GroupEvent, ShareEvent, TraceKind, TransactionEven
 
 impl TraceKind {
     /// Returns the field that has the event's free text, if there is one.
-    pub(super) fn description(&self) -> Option<&str> {
+    pub fn description(&self) -> Option<&str> {
         match self {
-            Self::NodeStopped { cause, .. }
-            | Self::BrokerFenced { cause, .. }
-            | Self::QuorumState { cause, .. }
-            | Self::VoteAnswered { cause, .. }
+            Self::NodeStopped { cause } => Some(cause.as_str()),
+            Self::BrokerFenced { cause, .. }
             | Self::LeaderElected { cause, .. }
             | Self::IsrChanged { cause, .. }
-            | Self::ReplicasChanged { cause, .. }
-            | Self::IsrProposed { cause, .. }
-            | Self::SegmentsDeleted { cause, .. }
-            | Self::LogTruncated { cause, .. }
+            | Self::ReplicasChanged { cause, .. } => Some(cause.as_str()),
+            Self::IsrProposed { cause, .. } => Some(cause.as_str()),
+            Self::SegmentsDeleted { cause, .. } => Some(cause.as_str()),
+            Self::LogTruncated { cause, .. } => Some(cause.as_str()),
+            Self::Group(GroupEvent::MemberRemoved { cause, .. }) => Some(cause.as_str()),
+            Self::Share(ShareEvent::ShareRecordsChanged { cause, .. }) => Some(cause.as_str()),
+            Self::Transaction(TransactionEvent::TransactionState { cause, .. }) => Some(cause.as_str()),
+            Self::QuorumState { cause, .. }
+            | Self::VoteAnswered { cause, .. }
             | Self::ClientLoggedIn { mechanism: cause, .. }
             | Self::Group(
                 GroupEvent::GroupState { cause, .. }
-                | GroupEvent::MemberRemoved { cause, .. }
                 | GroupEvent::GroupEpochBumped { cause, .. }
                 | GroupEvent::RequestForgotten { cause, .. },
             )
-            | Self::Share(
-                ShareEvent::SharePartitionDropped { cause, .. }
-                | ShareEvent::ShareRecordsChanged { cause, .. },
-            )
-            | Self::Transaction(TransactionEvent::TransactionState { cause, .. }) => Some(cause),
+            | Self::Share(ShareEvent::SharePartitionDropped { cause, .. }) => Some(cause),
             Self::LoginRefused { cause, .. }
             | Self::LogDirectoryOffline { cause, .. }
             | Self::LogUncleanable { cause, .. }

@@ -120,6 +120,7 @@ mod tests {
     use super::*;
     use crate::ids::TopicPartition;
     use crate::trace::TransactionEvent;
+    use crate::trace::cause::MetadataCause;
 
     fn digest(include: impl Fn(&str) -> bool, events: &[TraceKind]) -> u64 {
         let mut digest = Digest::new(include);
@@ -149,15 +150,15 @@ mod tests {
         assert_eq!(all(&[moved(1), loaded(3)]), 9_699_468_155_649_427_936);
     }
 
-    const fn fenced(broker: i32, cause: &'static str) -> TraceKind {
+    const fn fenced(broker: i32, cause: MetadataCause) -> TraceKind {
         TraceKind::BrokerFenced { broker: NodeId(broker), cause }
     }
 
     #[test]
     fn digest_does_not_depend_on_free_text() {
         let of = |event| digest(|_| true, &[event]);
-        assert_eq!(of(fenced(1, "old")), of(fenced(1, "reworded")));
-        assert_ne!(of(fenced(1, "old")), of(fenced(2, "old")));
+        assert_eq!(of(fenced(1, MetadataCause::Shutdown)), of(fenced(1, MetadataCause::SessionTimedOut)));
+        assert_ne!(of(fenced(1, MetadataCause::Shutdown)), of(fenced(2, MetadataCause::Shutdown)));
     }
 
     #[test]
@@ -169,8 +170,11 @@ mod tests {
             replayed.add(Timestamp(1), None, &now);
             replayed.compare(recorded.value())
         };
-        assert_eq!(compare(fenced(1, "old"), fenced(1, "reworded")), None);
-        assert_eq!(compare(fenced(1, "same"), fenced(1, "same")), Some(true));
+        assert_eq!(
+            compare(fenced(1, MetadataCause::Shutdown), fenced(1, MetadataCause::SessionTimedOut)),
+            None
+        );
+        assert_eq!(compare(fenced(1, MetadataCause::Other), fenced(1, MetadataCause::Other)), Some(true));
         assert_eq!(compare(moved(1), moved(2)), Some(false));
     }
 

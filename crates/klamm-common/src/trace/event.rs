@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_wire::StrBytes;
 
+use super::cause::{DeletionCause, MetadataCause, ProposalCause, StopCause, TruncationCause};
 use super::client::ClientTraceEvent;
 use super::group::GroupEvent;
 use super::share::ShareEvent;
@@ -42,7 +43,7 @@ pub enum TraceKind {
     /// A node's process stopped.
     NodeStopped {
         /// The reason: `crash`, `shutdown` or `power loss`.
-        cause: &'static str,
+        cause: StopCause,
     },
     /// The controller registered a broker.
     BrokerRegistered {
@@ -56,7 +57,7 @@ pub enum TraceKind {
         /// The broker.
         broker: NodeId,
         /// The reason.
-        cause: &'static str,
+        cause: MetadataCause,
     },
     /// A heartbeat timed out in the queue of an overloaded controller. It renewed the broker's
     /// session but had no other effect.
@@ -211,7 +212,7 @@ pub enum TraceKind {
         /// The new leader epoch.
         epoch: i32,
         /// The reason.
-        cause: &'static str,
+        cause: MetadataCause,
     },
     /// The controller changed a partition's ISR.
     IsrChanged {
@@ -224,7 +225,7 @@ pub enum TraceKind {
         /// The partition epoch of the change.
         partition_epoch: i32,
         /// The reason.
-        cause: &'static str,
+        cause: MetadataCause,
     },
     /// The controller changed a partition's replicas because a reassignment started, completed,
     /// changed or was cancelled.
@@ -238,7 +239,7 @@ pub enum TraceKind {
         /// The replicas being removed.
         removing: Vec<NodeId>,
         /// The reason.
-        cause: &'static str,
+        cause: MetadataCause,
     },
     /// A leader proposed an ISR change to the controller (AlterPartition).
     IsrProposed {
@@ -247,7 +248,7 @@ pub enum TraceKind {
         /// The proposed ISR.
         isr: Vec<NodeId>,
         /// The reason.
-        cause: &'static str,
+        cause: ProposalCause,
     },
     /// A broker became leader of a partition.
     BecameLeader {
@@ -354,7 +355,7 @@ pub enum TraceKind {
         /// The new log start offset.
         log_start: i64,
         /// The reason, such as `retention.ms`.
-        cause: &'static str,
+        cause: DeletionCause,
     },
     /// A replica's log was truncated.
     LogTruncated {
@@ -365,7 +366,7 @@ pub enum TraceKind {
         /// The new log end offset.
         to: i64,
         /// The reason.
-        cause: &'static str,
+        cause: TruncationCause,
     },
     /// A fault was injected.
     FaultArmed {

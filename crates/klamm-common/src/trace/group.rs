@@ -5,6 +5,7 @@ use std::fmt;
 use klamm_wire::StrBytes;
 
 use super::TraceKind;
+use super::cause::RemovalCause;
 use crate::ids::TopicPartition;
 
 /// An event of the group coordinator.
@@ -49,7 +50,7 @@ pub enum GroupEvent {
         /// The member.
         member: StrBytes,
         /// The reason.
-        cause: &'static str,
+        cause: RemovalCause,
     },
     /// The epoch of a group that uses the consumer protocol was bumped, so its target assignment
     /// must be recomputed.

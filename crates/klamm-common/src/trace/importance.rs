@@ -1,7 +1,6 @@
 //! Ranks trace events by their relevance to someone who is debugging a failure.
 
 use super::{EventKind, TraceKind};
-use crate::trace::cause::MetadataCause;
 
 /// The importance of an error returned to a client.
 pub const ERROR: u8 = 5;
@@ -11,7 +10,7 @@ pub fn importance(event: &TraceKind) -> Option<u8> {
     match event {
         // Already covered by the topic's creation event.
         TraceKind::LeaderElected { cause, .. } | TraceKind::IsrChanged { cause, .. }
-            if MetadataCause::is_creation(cause) =>
+            if cause.is_creation() =>
         {
             None
         }

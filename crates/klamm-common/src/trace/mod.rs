@@ -12,7 +12,6 @@ mod description;
 mod detail;
 mod digest;
 mod event;
-mod former_line;
 mod group;
 mod hash;
 pub mod importance;
@@ -151,7 +150,6 @@ impl Trace {
     }
 
     /// Attaches a detail to the event that was just recorded.
-    #[doc(hidden)]
     pub fn add_detail(&mut self, detail: EventDetail) {
         let Some(oldest) = self.events.front() else { return };
         let expired = self.details.partition_point(|(id, _)| *id < oldest.id);
@@ -160,14 +158,12 @@ impl Trace {
     }
 
     /// Returns the detail of a retained event, if it has one.
-    #[doc(hidden)]
     pub fn detail(&self, event: EventId) -> Option<EventDetail> {
         let index = self.details.binary_search_by_key(&event, |(id, _)| *id).ok()?;
         Some(self.details[index].1)
     }
 
     /// Returns the ids of the events that are retained, or buffered for a subscriber.
-    #[doc(hidden)]
     pub fn available_ids(&self) -> Option<RangeInclusive<EventId>> {
         let buffered = self.subscriber_events.as_ref().and_then(|events| events.first());
         let oldest = self.events.front().into_iter().chain(buffered).map(|event| event.id).min()?;
@@ -222,12 +218,6 @@ impl Trace {
         self.subscriber_events.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    /// The former name of [`take_buffered_events`](Self::take_buffered_events).
-    #[doc(hidden)]
-    pub fn take_heard(&mut self) -> Vec<Arc<TraceEvent>> {
-        self.take_buffered_events()
-    }
-
     /// Starts computing a digest of the following events, whether or not they are retained. Only
     /// kinds whose name satisfies `counts` are included.
     pub fn begin_digest(&mut self, counts: impl Fn(&str) -> bool) {
@@ -242,7 +232,6 @@ impl Trace {
     }
 
     /// Makes the digest cover the events' free text, as in recordings of format 5.
-    #[doc(hidden)]
     pub const fn include_text_in_digest(&mut self) {
         if let Some(digest) = &mut self.digest {
             digest.hashes_text = true;
@@ -251,7 +240,6 @@ impl Trace {
 
     /// Returns whether the events since the last call match a recorded digest, or `None` if they
     /// cannot be compared.
-    #[doc(hidden)]
     pub fn compare_digest(&mut self, recorded: u64) -> Option<bool> {
         self.digest.as_mut()?.compare(recorded)
     }

@@ -189,7 +189,10 @@ mod tests {
     #[test]
     fn kind_name_matches_variant_name() {
         assert_eq!(TraceKind::NodeStarted.name(), "NodeStarted");
-        assert_eq!(TraceKind::NodeStopped { cause: "crash" }.name(), "NodeStopped");
+        assert_eq!(
+            TraceKind::NodeStopped { cause: crate::trace::cause::StopCause::Crash }.name(),
+            "NodeStopped"
+        );
         let empty = StrBytes::from_static_str("");
         let joined = GroupEvent::MemberJoined { group: empty.clone(), member: empty };
         assert_eq!(TraceKind::from(joined).kind(), EventKind::MemberJoined);

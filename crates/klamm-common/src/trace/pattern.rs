@@ -2,7 +2,6 @@
 
 use std::fmt;
 
-use super::former_line::line_contains;
 use super::{EventKind, TraceEvent, TraceKind};
 use crate::ids::{NodeId, TopicPartition};
 use crate::time::Timestamp;
@@ -98,19 +97,7 @@ impl TracePattern {
             && self.node.is_none_or(|node| event.node == Some(node))
             && self.matches_topic_partition(&event.kind)
             && self.kind.is_none_or(|kind| event.kind.kind() == kind)
-            && self.text.as_deref().is_none_or(|text| line_contains(&event.kind, text))
-    }
-
-    /// Returns whether an event fails exactly one condition: text, partition, node, time or kind. A
-    /// different kind counts as a near match only if the pattern has a text and that text matches.
-    pub fn nearly_matches(&self, event: &TraceEvent) -> bool {
-        let text_matches = self.text.as_deref().is_none_or(|text| line_contains(&event.kind, text));
-        let is_of_kind = self.kind.is_none_or(|kind| event.kind.kind() == kind);
-        let in_time =
-            self.from.is_none_or(|from| event.at >= from) && self.to.is_none_or(|to| event.at <= to);
-        let by_node = self.node.is_none_or(|node| event.node == Some(node));
-        let fits = [text_matches, is_of_kind, in_time, by_node, self.matches_topic_partition(&event.kind)];
-        fits.iter().filter(|fits| !**fits).count() == 1 && (is_of_kind || self.text.is_some())
+            && self.text.as_deref().is_none_or(|text| event.kind.to_string().contains(text))
     }
 
     /// Returns whether an event matches the pattern's topic and partition.
@@ -221,21 +208,6 @@ mod tests {
             moved.clone().to(Timestamp(49)),
         ] {
             assert!(!not.matches(&event()), "{not}");
-        }
-        for nearly in [
-            moved.clone().partition("t", 2).text("1 -> 2"),
-            moved.clone().text("1 -> 3"),
-            moved.clone().node(NodeId(1)),
-            TracePattern::kind(EventKind::Appended).text("1 -> 2"),
-        ] {
-            assert!(nearly.nearly_matches(&event()) && !nearly.matches(&event()), "{nearly}");
-        }
-        for far in [
-            whole.clone(),
-            TracePattern::kind(EventKind::Appended),
-            moved.clone().node(NodeId(1)).text("1 -> 3"),
-        ] {
-            assert!(!far.nearly_matches(&event()), "{far}");
         }
         assert_eq!(
             whole.to_string(),

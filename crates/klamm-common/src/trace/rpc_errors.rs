@@ -23,22 +23,10 @@ impl TraceKind {
         (error != ErrorCode::None).then_some(Self::RequestRefused { api, by, error: error.name() })
     }
 
-    /// The former name of [`from_error_response`](Self::from_error_response).
-    #[doc(hidden)]
-    pub fn refusal(by: NodeId, response: &Response) -> Option<Self> {
-        Self::from_error_response(by, response)
-    }
-
     /// Returns whether the event is only informational. The trace hash excludes such events, so
     /// that existing recordings keep their hash.
     pub const fn is_informational(&self) -> bool {
         matches!(self, Self::RequestRefused { .. } | Self::TestEnded)
-    }
-
-    /// The former name of [`is_informational`](Self::is_informational).
-    #[doc(hidden)]
-    pub const fn is_told_only(&self) -> bool {
-        self.is_informational()
     }
 }
 

@@ -5,6 +5,7 @@ use std::fmt;
 use klamm_wire::StrBytes;
 
 use super::TraceKind;
+use super::cause::ShareRecordCause;
 use crate::ids::TopicPartition;
 
 /// An event of the share coordinator, or of a partition leader that serves a share group.
@@ -74,7 +75,7 @@ pub enum ShareEvent {
         /// The delivery count.
         deliveries: i16,
         /// The reason.
-        cause: &'static str,
+        cause: ShareRecordCause,
     },
     /// A coordinator loaded its partition of `__share_group_state`.
     ShareStateLoaded {

@@ -5,6 +5,7 @@ use std::fmt;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::TraceKind;
+use super::cause::TransactionCause;
 use crate::ids::{NodeId, TopicPartition};
 
 /// An event of the transaction coordinator, or of the leader of a partition in a transaction.
@@ -51,7 +52,7 @@ pub enum TransactionEvent {
         /// The producer epoch after the change.
         producer_epoch: i16,
         /// The reason.
-        cause: &'static str,
+        cause: TransactionCause,
     },
     /// A transaction coordinator sent markers to a broker.
     TransactionMarkersSent {

@@ -94,7 +94,6 @@ services:
       KAFKA_BROKER_RACK: east
       KAFKA_ADVERTISED_LISTENERS: IN://b:19092,OUT://127.0.0.1:29092
       KAFKA_NUM_PARTITIONS: 4
-      KAFKA_LOG_DIRS: /b
 "#,
         &[],
     );
@@ -109,7 +108,6 @@ services:
             "skipped services: zookeeper",
             "listener IN is not published, so it uses free ports of localhost; for containers, add --host 0.0.0.0 \
              --advertise b",
-            "log.dirs differs between brokers, so all use that of service b",
             "num.io.threads differs between brokers, so all use that of service a",
         ]
     );

@@ -346,7 +346,7 @@ impl Raft {
                 partition: TopicPartition::new(StrBytes::from_static_str(METADATA_TOPIC), 0),
                 from: log_end,
                 to: self.log.log_end_offset(),
-                cause: TruncationCause::DivergedFromQuorum.as_str(),
+                cause: TruncationCause::DivergedFromQuorum,
             });
         }
         Ok(())

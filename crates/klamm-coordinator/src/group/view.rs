@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use klamm_common::TopicPartition;
 use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::{DynSort as _, SortedSet};
+pub use klamm_types::state::GroupView;
 use klamm_wire::{StrBytes, Uuid};
 
 use super::GroupCoordinator;
@@ -12,28 +13,6 @@ use super::classic::assignment::{assigned_partitions, subscription_topics};
 use super::groups::Group;
 use super::offsets::store::View;
 use super::shard::Shard;
-
-/// The state of a group at its coordinator.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct GroupView {
-    /// The leader epoch of the group's partition of `__consumer_offsets`.
-    pub coordinator_epoch: i32,
-    /// Kafka's name for the group type: `classic`, `consumer`, `share` or `streams`.
-    pub kind: &'static str,
-    /// Kafka's name for the group state; `Empty` if the group only has offsets.
-    pub state: &'static str,
-    /// The generation or group epoch.
-    pub generation: i32,
-    /// The selected protocol (assignor).
-    pub protocol: Option<StrBytes>,
-    /// The `client.id` of each member, by member id.
-    pub members: BTreeMap<StrBytes, StrBytes>,
-    /// The assigned partitions by member id. Members without partitions are omitted, as are members
-    /// of `streams` groups, which have tasks instead.
-    pub assigned: BTreeMap<StrBytes, Vec<TopicPartition>>,
-    /// The committed offsets that are replicated, and so survive a failover.
-    pub offsets: BTreeMap<TopicPartition, i64>,
-}
 
 /// The result of looking up one group.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -183,7 +183,7 @@ impl TransactionCoordinator {
                     to: to.name(),
                     producer_id,
                     producer_epoch,
-                    cause: action.cause().as_str(),
+                    cause: action.cause(),
                 });
             }
         }

@@ -162,13 +162,11 @@ pub enum Departure {
 impl Cause {
     /// Returns `true` if two causes are the same, apart from what differs between two runs of one
     /// failure: names, offsets, node ids, and what only some client libraries reveal.
-    #[doc(hidden)]
     pub fn is_same_type(&self, other: &Self) -> bool {
         self.generalized() == other.generalized()
     }
 
     /// Returns how the consumer lost its partition, if that is why records were redelivered.
-    #[doc(hidden)]
     pub const fn departure(&self) -> Option<Departure> {
         match *self {
             Self::CommitFailed { after, .. } => after,

@@ -29,7 +29,6 @@ fn rejected_commit(reason: &str, is_covered: bool) -> String {
 
 impl Cause {
     /// Returns a sentence that names no client, and is complete without the finding's message.
-    #[doc(hidden)]
     pub fn title(&self) -> String {
         if let Some(departure) = self.departure() {
             return format!("a consumer had not committed its records when {departure}");

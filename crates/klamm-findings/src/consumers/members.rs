@@ -47,6 +47,7 @@ impl Member {
     fn departure(&self, model: &Model, cause: RemovalCause) -> Departure {
         let timeout = match cause {
             RemovalCause::Left => return self.announced.unwrap_or(Departure::Left),
+            RemovalCause::Other(_) => return Departure::Replaced,
             RemovalCause::LeftBeforeJoining => return Departure::Left,
             RemovalCause::RemovedByInstanceId | RemovalCause::PendingIdExpired => {
                 return self.announced.unwrap_or(Departure::Unknown);
@@ -271,9 +272,11 @@ impl Members {
                     group.rebalances.push(model.now);
                 }
             }
-            GroupEvent::MemberReplaced { group, from, .. } => self.remove(model, group, from, None, fault),
+            GroupEvent::MemberReplaced { group, from, .. } => {
+                self.remove(model, group, from, RemovalCause::Other("replaced"), fault)
+            }
             GroupEvent::MemberRemoved { group, member, cause } => {
-                self.remove(model, group, member, RemovalCause::from_text(cause), fault);
+                self.remove(model, group, member, *cause, fault);
                 if let Some(group) = self.groups.get_mut(group) {
                     group.emptied = group.members.is_empty().then(|| group.emptied.unwrap_or(model.now));
                 }
@@ -288,12 +291,12 @@ impl Members {
         model: &Model,
         group: &StrBytes,
         id: &StrBytes,
-        cause: Option<RemovalCause>,
+        cause: RemovalCause,
         fault: Option<FaultRef>,
     ) {
         let Some(group) = self.groups.get_mut(group) else { return };
         let Some(member) = group.members.remove(id) else { return };
-        let departure = cause.map_or(Departure::Replaced, |cause| member.departure(model, cause));
+        let departure = member.departure(model, cause);
         let may_have_timed_out = departure == Departure::Left
             && member.announced.is_none()
             && model.connections.library(&member.client) != Library::KafkaJs;

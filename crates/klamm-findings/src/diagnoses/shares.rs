@@ -69,7 +69,7 @@ impl Shares {
                     Some(RecordState::Acknowledged) => State::Accepted,
                     _ => State::Archived,
                 };
-                (group, *first..last + 1, state, *deliveries, ShareRecordCause::from_text(cause))
+                (group, *first..last + 1, state, *deliveries, Some(*cause))
             }
             _ => return,
         };

@@ -80,6 +80,12 @@ fn causal_chain_of_an_election_starts_at_the_crash() {
         let elected =
             trace.events().rfind(|event| matches!(event.kind, TraceKind::BecameLeader { .. })).unwrap();
         let root = *trace.why(elected.id).last().unwrap();
-        assert_eq!((root.node, &root.kind), (Some(NodeId(1)), &TraceKind::NodeStopped { cause: "crash" }));
+        assert_eq!(
+            (root.node, &root.kind),
+            (
+                Some(NodeId(1)),
+                &TraceKind::NodeStopped { cause: klamm_common::trace::cause::StopCause::Crash }
+            )
+        );
     }
 }

@@ -12,7 +12,7 @@ use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use klamm_wire::messages::*;
 use klamm_wire::{ApiKey, ErrorCode, FrameError, Request};
 use klamm_world::fault::RequestAction;
-use klamm_world::{Command, DriverInput, FaultSpec};
+use klamm_world::{Command, Fault, Input};
 
 use crate::harness::{Client, Harness, Member, TOPIC, body, topic};
 
@@ -125,7 +125,7 @@ fn clients_of_an_earlier_test_do_not_count_as_connected() {
 fn failed_handshakes_are_reported_once() {
     let mut cluster = Harness::new();
     for _ in 0..15 {
-        cluster.input(1, DriverInput::HandshakeFailed("no TLS\nhere".into()));
+        cluster.input(1, Input::HandshakeFailed("no TLS\nhere".into()));
     }
     let analysis = cluster.analyze();
     assert_first(&analysis, HandshakeFailed, "15 connections failed: no TLS\\nhere");
@@ -142,7 +142,7 @@ fn only_a_library_with_a_version_setting_is_told_to_configure_it() {
             request_metadata(&mut cluster, client, TOPIC);
         }
         let error = FrameError::UnsupportedVersion { key: ApiKey::Produce, version: 0, min: 3, max: 13 };
-        cluster.input(1, DriverInput::HandshakeFailed(error.to_string().into()));
+        cluster.input(1, Input::HandshakeFailed(error.to_string().into()));
         let mut diagnoses = analyze(&mut cluster).diagnoses.into_iter();
         diagnoses.find(|finding| finding.kind == HandshakeFailed).unwrap().fix
     };
@@ -307,7 +307,7 @@ fn consumer_of_an_empty_topic_is_pointed_to_a_silent_producer_or_an_unread_topic
 #[test]
 fn warning_comes_before_every_diagnosis() {
     let mut cluster = Harness::new();
-    cluster.input(1, DriverInput::HandshakeFailed("no TLS".into()));
+    cluster.input(1, Input::HandshakeFailed("no TLS".into()));
     cluster.on_next(ApiKey::Produce, RequestAction::CloseAfter);
     for _ in 0..2 {
         let client = cluster.connect("shop", 1);
@@ -328,7 +328,7 @@ fn failing_relay(producer: &'static str, output: &str) -> (Harness, Member, Clie
     cluster.resume(&member, 0);
     cluster.topic = TOPIC;
     let producer = cluster.connect(producer, 1);
-    cluster.inject(FaultSpec::not_enough_replicas(TOPIC));
+    cluster.inject(Fault::not_enough_replicas(TOPIC));
     for _ in 0..3 {
         cluster.produce(producer, -1, &[output]);
     }

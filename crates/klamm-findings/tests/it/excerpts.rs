@@ -5,14 +5,14 @@ use klamm_findings::Analyzer;
 use klamm_wire::ApiKey;
 use klamm_world::fault::RequestAction;
 use klamm_world::recording::{RecordingReader, Replay};
-use klamm_world::{DriverInput, SchemaRegistryInput};
+use klamm_world::{Input, SchemaRegistryInput};
 
 use crate::harness::Harness;
 
 #[test]
 fn excerpt_uses_the_callers_decoder() {
     let mut cluster = Harness::new();
-    cluster.input(0, DriverInput::SchemaRegistry(SchemaRegistryInput::Start));
+    cluster.input(0, Input::SchemaRegistry(SchemaRegistryInput::Start));
     for action in [Some(RequestAction::CloseAfter), None] {
         let shop = cluster.connect("shop", 1);
         action.into_iter().for_each(|action| cluster.on_next(ApiKey::Produce, action));

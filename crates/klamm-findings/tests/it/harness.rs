@@ -12,11 +12,9 @@ use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopic;
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::*;
 use klamm_wire::{ApiKey, BatchBuilder, Request, Response, StrBytes};
-use klamm_world::fault::{RequestAction, RequestFault, RequestMatch};
+use klamm_world::fault::{RequestAction, RequestMatch};
 use klamm_world::recording::RecordingWriter;
-use klamm_world::{
-    BrokerSpec, ClientRequest, Command, DriverInput, FaultSpec, Input, Output, World, WorldSettings,
-};
+use klamm_world::{BrokerSpec, ClientRequest, Command, Fault, Input, Output, World, WorldSettings};
 
 pub(crate) const TOPIC: &str = "orders";
 
@@ -124,10 +122,10 @@ impl Harness {
         self.advance(100);
     }
 
-    pub(crate) fn input(&mut self, after_ms: u64, input: impl Into<DriverInput>) {
-        let (now, input) = (self.world.now() + Duration::from_millis(after_ms), input.into());
-        self.writer.driver_input(now, &input).expect("writes to memory");
-        self.world.drive(now, input, &mut self.outputs);
+    pub(crate) fn input(&mut self, after_ms: u64, input: Input) {
+        let (now, input) = (self.world.now() + Duration::from_millis(after_ms), input);
+        self.writer.input(now, &input).expect("writes to memory");
+        self.world.handle(now, input, &mut self.outputs);
     }
 
     pub(crate) fn advance(&mut self, millis: u64) {
@@ -138,15 +136,15 @@ impl Harness {
         self.input(1, Input::Command(command));
     }
 
-    pub(crate) fn inject(&mut self, fault: impl Into<FaultSpec>) {
+    pub(crate) fn inject(&mut self, fault: impl Into<Fault>) {
         let id = self.world.next_fault_id();
-        self.input(1, DriverInput::inject(id, fault.into()));
-        assert!(self.world.fault_info(id).is_some(), "{:?}", self.outputs.last());
+        self.input(1, Input::inject(id, fault.into()));
+        assert!(self.world.fault(id).is_some(), "{:?}", self.outputs.last());
     }
 
     /// Applies an action to the next client request of an API.
     pub(crate) fn on_next(&mut self, api: ApiKey, action: RequestAction) {
-        self.inject(RequestFault { on: RequestMatch::api(api).from_clients().nth(1), action });
+        self.inject(RequestMatch::api(api).from_clients().nth(1).then(action));
     }
 
     /// Crashes broker 1, and waits until broker 2 is the leader.

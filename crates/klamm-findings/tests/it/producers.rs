@@ -9,7 +9,7 @@ use klamm_findings::Severity::{Error, Note, Warning};
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::{ApiKey, BatchBuilder, ErrorCode};
 use klamm_world::fault::{
-    CutMode, Link, MessageFilter, NetworkFault, NodeFault, Peer, RequestAction, RequestFault, RequestMatch,
+    CutMode, Link, MessageFilter, NetworkFault, NodeFault, Peer, RequestAction, RequestMatch,
 };
 use klamm_world::{Command, Fault, WorldSettings};
 
@@ -18,7 +18,7 @@ use crate::harness::{Harness, TOPIC};
 /// Stops broker 2 from replicating.
 pub(crate) fn hold_replication(cluster: &mut Harness) {
     let on = RequestMatch::api(ApiKey::Fetch).from_node(NodeId(2)).to(NodeId(1));
-    cluster.inject(RequestFault { on, action: RequestAction::Hold });
+    cluster.inject(on.then(RequestAction::Hold));
     cluster.advance(1_000);
 }
 

@@ -3,7 +3,7 @@
 use klamm_common::TopicPartition;
 use klamm_findings::FindingKind::{RecordLost, RecordsRedelivered};
 use klamm_findings::Severity::{Error, Warning};
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 
 use crate::harness::{Harness, TOPIC};
 
@@ -12,7 +12,7 @@ fn record_is_lost_if_its_leader_crashes_in_the_instant_of_the_append() {
     let mut cluster = Harness::new();
     let shop = cluster.connect("shop", 1);
     cluster.produce(shop, 1, &["a"]);
-    cluster.inject(FaultSpec::lose_unreplicated_records(TopicPartition::new(TOPIC, 0)));
+    cluster.inject(Fault::lose_unreplicated_records(TopicPartition::new(TOPIC, 0)));
     cluster.produce(shop, 1, &["b"]);
     let [finding] = cluster.expect([(RecordLost, Error)]);
     assert_eq!((finding.offsets, finding.record.as_deref()), (vec![1], Some("value=b")));
@@ -26,7 +26,7 @@ fn redelivery_names_the_fault_that_rewound_the_group() {
     cluster.resume(&first, 0);
     cluster.commit(&first, 3);
     cluster.leave(&first);
-    cluster.inject(FaultSpec::redeliver("billing", 2));
+    cluster.inject(Fault::redeliver("billing", 2));
     let second = cluster.join("billing-2", "billing");
     cluster.resume(&second, 0);
     let [finding] = cluster.expect([(RecordsRedelivered, Warning)]);

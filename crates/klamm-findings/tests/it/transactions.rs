@@ -8,7 +8,7 @@ use klamm_wire::messages::{
     ProduceRequest, ProducerId, TransactionalId,
 };
 use klamm_wire::{BatchBuilder, Request};
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 
 use crate::harness::{Client, Harness, TOPIC, body, topic};
 
@@ -131,7 +131,7 @@ fn librdkafka_that_never_sends_its_offsets_is_suspected_even_after_a_further_wri
                 .with_group_id(GroupId("billing".into()));
             cluster.call(coordinator, 3, Request::AddOffsetsToTxn(request));
         }
-        cluster.inject(FaultSpec::not_enough_replicas(TOPIC));
+        cluster.inject(Fault::not_enough_replicas(TOPIC));
         let request = ProduceRequest::default().with_acks(-1).with_transactional_id(Some(id()));
         let batch = BatchBuilder::new().producer(producer_id, epoch, 1).transactional();
         cluster.produce_batch(leader, request, batch, &["b"]);

@@ -1,7 +1,7 @@
 //! Endpoints to inject, inspect and heal faults.
 
 use klamm_server::Server;
-use klamm_world::{Command, FaultId, FaultInfo, FaultStatus, World};
+use klamm_world::{Command, FaultId, FaultStatus, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -50,15 +50,9 @@ pub(super) struct Fault {
 
 impl From<FaultStatus> for Fault {
     fn from(status: FaultStatus) -> Self {
-        FaultInfo::from(status).into()
-    }
-}
-
-impl From<FaultInfo> for Fault {
-    fn from(status: FaultInfo) -> Self {
         Self {
             id: status.id.0,
-            text: status.spec.describe(),
+            text: status.fault.to_string(),
             armed: status.armed,
             fired: status.fired,
             held: status.held,
@@ -70,8 +64,8 @@ impl From<FaultInfo> for Fault {
 fn faults(server: &Server) -> Vec<Fault> {
     server.inspect(|world| {
         let describe =
-            |info: FaultInfo| Fault { warning: world.unknown_name_warning(info.id), ..info.into() };
-        world.fault_infos().into_iter().map(describe).collect()
+            |info: FaultStatus| Fault { warning: world.unknown_name_warning(info.id), ..info.into() };
+        world.faults().into_iter().map(describe).collect()
     })
 }
 
@@ -89,7 +83,7 @@ fn not_found_error(id: i64) -> ApiError {
 pub(super) fn wait_until_fired(
     request: &ApiRequest,
     query: &FiredQuery,
-    status: impl Fn() -> Result<(FaultInfo, Option<String>), ApiError>,
+    status: impl Fn() -> Result<(FaultStatus, Option<String>), ApiError>,
 ) -> Result<Reply, ApiError> {
     let wait = wait::parse(query.times.unwrap_or(1), query.timeout.as_deref())?;
     json(wait::run(wait, request, |elapsed| {
@@ -118,9 +112,8 @@ pub(super) fn routes() -> Vec<Route> {
                 let result = hosted.run_steps(request, |session| session.inject("step", &text))?;
                 let (entries, ids) = result.map_err(|errors| invalid_steps_error(&errors))?;
                 check_injected(&entries)?;
-                let status = |world: &World| {
-                    ids.iter().filter_map(|id| world.fault_info(*id)).map(Fault::from).collect()
-                };
+                let status =
+                    |world: &World| ids.iter().filter_map(|id| world.fault(*id)).map(Fault::from).collect();
                 Ok::<Vec<Fault>, _>(hosted.server().inspect(status))
             },
         ),
@@ -149,8 +142,7 @@ pub(super) fn routes() -> Vec<Route> {
                 let id = FaultId(fault(hosted, request)?.id);
                 wait_until_fired(request, &query, || {
                     wait::check_running(&server)?;
-                    let status =
-                        server.inspect(|world| Some((world.fault_info(id)?, world.unfired_reason(id))));
+                    let status = server.inspect(|world| Some((world.fault(id)?, world.unfired_reason(id))));
                     status.ok_or_else(|| not_found_error(id.0.into()))
                 })
             },

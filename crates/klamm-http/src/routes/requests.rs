@@ -56,8 +56,8 @@ struct RequestsQuery {
 impl RequestsQuery {
     fn into_filter(self) -> Result<RequestFilter, ApiError> {
         let mut filter = RequestFilter::default();
-        filter.options.group = self.group.map(Into::into);
-        filter.options.transactional_id = self.transactional_id.map(Into::into);
+        filter.on.group = self.group.map(Into::into);
+        filter.on.transactional_id = self.transactional_id.map(Into::into);
         filter.on.api = self.api.as_deref().map(parse_api).transpose()?;
         filter.on.to = self.to.map(NodeId);
         filter.on.client_id = self.client.map(Into::into);

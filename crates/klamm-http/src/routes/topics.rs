@@ -1,11 +1,13 @@
 //! Endpoints for topics and partitions.
 
 use std::collections::BTreeMap;
+use std::error::Error as _;
 use std::ops::Range;
 use std::time::Duration;
 
 use klamm_scenario::syntax::nearest;
-use klamm_server::{FailOverError, StartError, TopicSpec, block_on};
+use klamm_server::{FailOverError, TopicSpec, block_on};
+use klamm_types::Error;
 use klamm_views::{Partition, Topic, topics};
 use klamm_wire::ErrorCode;
 use klamm_world::{FaultError, World};
@@ -105,12 +107,9 @@ pub(super) struct NewTopic {
 }
 
 /// Converts a topic error to an API error, extracting Kafka's error name from the message.
-fn to_api_error(error: &StartError) -> ApiError {
-    let message = error.to_string();
-    let words = message.split(|c: char| !c.is_ascii_uppercase() && c != '_');
-    let name =
-        words.filter_map(ErrorCode::from_name).next_back().unwrap_or(ErrorCode::RequestTimedOut).name();
-    ApiError::conflict(name, &*message)
+fn to_api_error(error: &Error) -> ApiError {
+    let code = error.source().and_then(|source| source.downcast_ref::<ErrorCode>());
+    ApiError::conflict(code.unwrap_or(&ErrorCode::RequestTimedOut).name(), error.to_string())
 }
 
 pub(super) fn routes() -> Vec<Route> {

@@ -44,7 +44,7 @@ fn every_step_keyword_has_a_schema() {
         assert!(named.any(has_doc), "{} is not described", word.name);
     }
     let crash = &schemas["CrashStep"];
-    assert_eq!(crash["required"], serde_json::json!(["args"]));
+    assert_eq!(crash["required"], serde_json::json!(["keyword", "args"]));
     let fault = &schemas["FaultStep"]["properties"]["props"];
     assert_eq!(fault["properties"]["delay"]["description"], "delay the request by this duration");
     assert_eq!(fault["additionalProperties"], false);

@@ -15,7 +15,7 @@ use klamm_server::records::record::now;
 use klamm_server::{InitialState, ServerSettings};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
-use klamm_world::{CombinedNodes, FaultSpec};
+use klamm_world::{CombinedNodes, Fault};
 
 use super::destination::Destination;
 use super::incident::Incident;
@@ -168,7 +168,7 @@ fn initial_state(
     notes: &mut Notes,
 ) -> InitialState {
     let mut initial = InitialState { down: start.down.clone(), ..InitialState::default() };
-    initial.faults.extend(start.is_frozen.then_some(FaultSpec::Freeze));
+    initial.faults.extend(start.is_frozen.then_some(Fault::Freeze));
     for broker in &start.down {
         notes.list("these brokers stay down until the step `start`", broker);
     }

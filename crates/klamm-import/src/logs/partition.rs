@@ -6,7 +6,7 @@ use klamm_metadata::record::PartitionRecord;
 use klamm_metadata::{NO_LEADER, PartitionRegistration};
 use klamm_server::InitialState;
 use klamm_wire::Uuid;
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 
 use super::directory_id;
 use super::replica::Replica;
@@ -103,7 +103,7 @@ impl Partition<'_> {
             if was_in_sync || broker == leader.broker {
                 initial.in_sync.push((self.name.clone(), broker));
             } else if start.is_frozen {
-                initial.faults.push(FaultSpec::FreezeReplica { broker, partition: self.name.clone() });
+                initial.faults.push(Fault::FreezeReplica { broker, partition: self.name.clone() });
             }
         }
     }

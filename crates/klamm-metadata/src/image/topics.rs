@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use klamm_common::NodeId;
 use klamm_sorted::SortedMap;
+pub use klamm_types::state::LeaderRecoveryState;
 use klamm_wire::{StrBytes, Uuid};
 
 use crate::delta::MetadataDelta;
@@ -15,33 +16,6 @@ use crate::record::{
 pub const NO_LEADER: NodeId = NodeId(-1);
 /// The leader value in a PartitionChangeRecord that leaves the leader and its epoch unchanged.
 pub const NO_LEADER_CHANGE: i32 = -2;
-
-/// Whether a partition's leader is still recovering from an unclean election (KIP-704).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
-#[repr(i8)]
-pub enum LeaderRecoveryState {
-    /// The leader was elected from the ISR, or has finished recovering.
-    #[default]
-    Recovered = 0,
-    /// The leader was elected uncleanly, and has not finished recovering.
-    Recovering = 1,
-}
-
-impl LeaderRecoveryState {
-    /// Returns the state for a protocol code, or `None` if the code is unknown.
-    pub const fn from_code(code: i8) -> Option<Self> {
-        match code {
-            0 => Some(Self::Recovered),
-            1 => Some(Self::Recovering),
-            _ => None,
-        }
-    }
-
-    /// Returns the protocol code.
-    pub const fn code(self) -> i8 {
-        self as i8
-    }
-}
 
 /// A partition's state as decided by the controller (`PartitionRegistration`).
 #[derive(Debug, Clone, PartialEq, Eq)]

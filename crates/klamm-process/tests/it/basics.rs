@@ -1,5 +1,6 @@
 //! Tests the most common uses of the API.
 
+use klamm_process::ErrorKind;
 use std::time::Duration;
 
 use klamm_process::{Error, NodeId};
@@ -12,8 +13,8 @@ fn fail_over_returns_the_new_leader() -> Result<(), Error> {
     let replicas = cluster.partition("orders", 0)?.replicas;
     assert_eq!(cluster.fail_over("orders", 0)?, replicas[1]);
     assert!(!cluster.broker(replicas[0])?.is_up());
-    assert_eq!(cluster.fail_over("orders", 0).unwrap_err().name(), "IMPOSSIBLE");
-    assert!(matches!(cluster.fail_over("orders", 1), Err(Error::NoPartition { .. })));
+    assert_eq!(cluster.fail_over("orders", 0).unwrap_err().kind(), ErrorKind::Rejected);
+    assert_eq!(cluster.fail_over("orders", 1).unwrap_err().kind(), ErrorKind::NotFound);
     Ok(())
 }
 

@@ -1,9 +1,11 @@
 //! Tests injecting faults and checking that they fired.
 
+use klamm_process::ErrorKind;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use klamm_process::{ApiKey, Error, ErrorCode, Peer};
+use klamm_process::fault::Peer;
+use klamm_process::{ApiKey, Error, ErrorCode};
 
 use crate::local_binary;
 
@@ -19,7 +21,7 @@ fn idempotent_producer_writes_once_after_lost_acknowledgement() -> Result<(), Er
     cluster.run("producer shop idempotence=#true retries=5\nproduce shop book")?;
     assert_eq!((lost.fired(), lost.is_armed()), (1, false));
     let values: Vec<_> = cluster.records("orders", 0)?.into_iter().filter_map(|it| it.value).collect();
-    assert_eq!(values, [b"book"]);
+    assert_eq!(values, ["book"]);
     Ok(())
 }
 
@@ -43,7 +45,7 @@ fn unfired_fault_panics() -> Result<(), Error> {
     let message = panic_message(|| drop(cluster));
     assert!(
         message.starts_with(
-            "1 fault never fired:\n  fault 0 (drop the response to every Produce request for t)"
+            "1 fault never fired:\n  fault #0 (drop the response to every Produce request for t)"
         ),
         "{message}"
     );
@@ -74,7 +76,7 @@ fn unfired_fault_is_distinguished_from_an_equal_one_that_may_not_fire() -> Resul
 fn unfired_fault_does_not_hide_test_panic() {
     let message = panic_message(|| {
         let cluster = local_binary::cluster().start_blocking().unwrap();
-        let _ = cluster.faults().on_any_request().client_id("nobody").drop_answer().unwrap();
+        let _ = cluster.faults().on_any_request().client_id("nobody").drop_response().unwrap();
         panic!("{}", "an order is lost");
     });
     assert_eq!(message, "an order is lost");
@@ -91,7 +93,7 @@ fn node_and_network_faults_can_be_injected_and_healed() -> Result<(), Error> {
     let _ = cluster.broker(2)?.pause()?;
     cluster.broker(2)?.resume()?;
     let _ = cluster.broker(2)?.skew(-5_000)?;
-    let _ = cluster.faults().inject("slow 1 by=1ms")?;
+    let _ = cluster.broker(1)?.slow(Duration::from_millis(1))?;
     cluster.clock().advance(Duration::from_secs(1));
     cluster.faults().heal_all();
     assert_eq!(cluster.faults().list().iter().filter(|fault| fault.armed).count(), 0);
@@ -104,9 +106,9 @@ fn proxy_injects_faults_in_front_of_existing_cluster() -> Result<(), Error> {
     let proxy = local_binary::cluster().upstream(cluster.bootstrap_servers()).start_blocking()?;
     assert_ne!(proxy.bootstrap_servers(), cluster.bootstrap_servers());
     assert_eq!(proxy.partition("t", 0)?.leader, cluster.partition("t", 0)?.leader);
-    let lost = proxy.faults().on(ApiKey::Produce).drop_answer()?.may_not_fire();
+    let lost = proxy.faults().on(ApiKey::Produce).drop_response()?.may_not_fire();
     assert!(lost.is_armed());
-    assert_eq!(proxy.broker(1)?.crash().unwrap_err().name(), "NEEDS_KLAMM");
+    assert_eq!(proxy.broker(1)?.crash().unwrap_err().kind(), ErrorKind::Rejected);
     Ok(())
 }
 

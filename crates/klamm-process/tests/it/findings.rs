@@ -3,7 +3,8 @@
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-use klamm_process::{ApiKey, Error, FindingKind, Guarantee};
+use klamm_process::findings::{FindingKind, Guarantee};
+use klamm_process::{ApiKey, Error};
 
 use crate::local_binary;
 use crate::process::{is_subprocess, printed, test_subprocess};

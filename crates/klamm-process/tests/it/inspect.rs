@@ -1,6 +1,7 @@
 //! Tests inspecting a cluster.
 
-use klamm_process::{Error, NodeRole, TopicPartition, TopicSpec};
+use klamm_process::state::NodeRole;
+use klamm_process::{Error, TopicPartition, TopicSpec};
 
 use crate::local_binary;
 
@@ -24,7 +25,7 @@ fn snapshot_shows_topics_nodes_and_groups() -> Result<(), Error> {
     let roles: Vec<_> = world.nodes().iter().map(|node| node.role).collect();
     assert_eq!(roles, [NodeRole::Broker, NodeRole::Broker, NodeRole::Broker, NodeRole::Controller]);
     let group = &world.groups()["g"].group;
-    assert_eq!((group.state.as_str(), group.members.len()), ("Stable", 1));
+    assert_eq!((group.state, group.members.len()), ("Stable", 1));
     assert_eq!(group.offsets[&TopicPartition::new("orders", 1)], 2);
     assert!(world.to_string().contains("group g  Stable"), "{world}");
     assert_eq!(cluster.metric("OfflinePartitionsCount")?, 0.0);

@@ -6,6 +6,7 @@ mod basics;
 #[expect(clippy::duplicate_mod, reason = "the suite is compiled once for each crate")]
 mod both_crates;
 mod errors;
+mod fault_steps;
 mod faults;
 mod findings;
 mod glob_import;

@@ -1,6 +1,7 @@
 //! Tests the lifecycle of the klamm process. Some tests here are fixtures that another test runs in
 //! a subprocess.
 
+use klamm_process::ErrorKind;
 use std::fs::Permissions;
 use std::io::{Read as _, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
@@ -115,7 +116,7 @@ fn a_process_that_freezes() -> Result<(), Error> {
     if is_subprocess() {
         let cluster = local_binary::cluster().brokers(1).start_blocking()?;
         let slow_step = cluster.expect_within(Duration::from_millis(1_500), "broker 1 up=#false");
-        assert_eq!(slow_step.unwrap_err().name(), "STEP_FAILED");
+        assert_eq!(slow_step.unwrap_err().kind(), ErrorKind::ExpectationFailed);
         signal("-STOP", "");
         // The other threads keep running until one has been scheduled to handle the signal.
         wait_until(TIMEOUT, || is_stopped().then_some(())).unwrap();

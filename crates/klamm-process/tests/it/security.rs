@@ -1,6 +1,7 @@
 //! Tests clusters with SASL and TLS.
 
-use klamm_process::{Error, SecurityProtocol};
+use klamm_process::Error;
+use klamm_process::security::SecurityProtocol;
 
 use crate::local_binary;
 
@@ -16,7 +17,10 @@ fn client_config_returns_sasl_and_tls_settings() -> Result<(), Error> {
     cluster.alter_user("alice", "other")?;
     cluster.delete_user("alice")?;
     assert!(cluster.delete_user("alice").is_err());
-    let _ = cluster.faults().inject("wrong-certificate 2 other-host")?.may_not_fire();
+    let _ = cluster
+        .broker(2)?
+        .wrong_certificate(klamm_process::fault::WrongCertificate::OtherHost)?
+        .may_not_fire();
     let error = cluster.client_config("bob").unwrap_err();
     assert_eq!(error.to_string(), "user bob does not exist; add users with Builder::user");
     Ok(())

@@ -45,11 +45,11 @@ pub(super) enum Outage {
 }
 
 impl Outage {
-    fn of(cause: &str) -> Self {
-        match StopCause::from_text(cause) {
-            Some(StopCause::Shutdown) | None => Self::Shutdown,
-            Some(StopCause::Crash) => Self::Crash,
-            Some(StopCause::PowerLoss) => Self::PowerLoss,
+    fn of(cause: StopCause) -> Self {
+        match cause {
+            StopCause::Shutdown => Self::Shutdown,
+            StopCause::Crash => Self::Crash,
+            StopCause::PowerLoss => Self::PowerLoss,
         }
     }
 }

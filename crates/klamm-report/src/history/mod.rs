@@ -29,7 +29,6 @@ use klamm_world::{Input, Output, World};
 
 pub use self::decoded::DecodedPayloads;
 use self::events::Events;
-#[doc(hidden)]
 pub use self::fields::error_name;
 use self::groups::CommittedOffsets;
 use self::logs::Logs;

@@ -10,9 +10,7 @@ use klamm_wire::messages::{BrokerId, CreateTopicsRequest, ProduceRequest, TopicN
 use klamm_wire::{ApiKey, BatchBuilder, Request};
 use klamm_world::recording::RecordingWriter;
 use klamm_world::request_list::RequestCounts;
-use klamm_world::{
-    BrokerSpec, ClientRequest, Command, DriverInput, FaultSpec, Input, Output, World, WorldSettings,
-};
+use klamm_world::{BrokerSpec, ClientRequest, Command, Fault, Input, Output, World, WorldSettings};
 
 /// The only topic. Broker 1 leads its first partition.
 pub(crate) const TOPIC: &str = "orders";
@@ -60,16 +58,16 @@ impl Recorder {
         recorder
     }
 
-    pub(crate) fn input(&mut self, input: impl Into<DriverInput>) -> Vec<Output> {
-        let input = input.into();
-        self.writer.driver_input(self.now, &input).unwrap();
+    pub(crate) fn input(&mut self, input: Input) -> Vec<Output> {
+        let input = input;
+        self.writer.input(self.now, &input).unwrap();
         self.drive(input)
     }
 
-    fn drive(&mut self, input: DriverInput) -> Vec<Output> {
+    fn drive(&mut self, input: Input) -> Vec<Output> {
         let mut outputs = Vec::new();
         self.counts.input(&input);
-        self.world.drive(self.now, input, &mut outputs);
+        self.world.handle(self.now, input, &mut outputs);
         self.counts.handled(&self.world, &outputs);
         outputs
     }
@@ -78,8 +76,8 @@ impl Recorder {
         self.input(Input::Command(command));
     }
 
-    pub(crate) fn inject(&mut self, spec: FaultSpec) {
-        self.input(DriverInput::inject(self.world.next_fault_id(), spec));
+    pub(crate) fn inject(&mut self, spec: Fault) {
+        self.input(Input::inject(self.world.next_fault_id(), spec));
     }
 
     pub(crate) fn send(
@@ -135,7 +133,7 @@ impl Recorder {
     /// Advances time.
     pub(crate) fn advance(&mut self, time: Duration) {
         self.now += time;
-        self.drive(Input::Tick.into());
+        self.drive(Input::Tick);
         self.writer.digest(self.now, self.world.trace().digest()).unwrap();
     }
 
@@ -154,7 +152,7 @@ pub(crate) fn lost_record() -> Recorder {
     let mut recorder = Recorder::start();
     recorder.produce(1, &[b"a"]);
     recorder.advance_secs(1);
-    recorder.inject(FaultSpec::lose_unreplicated_records(TopicPartition::new(TOPIC, 0)));
+    recorder.inject(Fault::lose_unreplicated_records(TopicPartition::new(TOPIC, 0)));
     recorder.produce_with_acks(1, 1, &[b"b"]);
     recorder.advance_secs(20);
     recorder.produce(2, &[b"c"]);

@@ -13,7 +13,7 @@ use klamm_wire::messages::{
     ProduceRequest, TopicName, TransactionalId,
 };
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
-use klamm_world::{ClientRequest, DriverInput, Input, Output};
+use klamm_world::{ClientRequest, Input, Output};
 
 use crate::recorder::{Recorder, TOPIC};
 
@@ -134,8 +134,8 @@ impl Generator {
         match self.pick(&["topic", "partition", "group", "transactional id", "none"]) {
             "topic" => filter.on.topic = Some(self.topic().0),
             "partition" => filter.on = filter.on.partition(self.topic().0, self.pick(&[0, 1])),
-            "group" => filter.options.group = Some(self.name()),
-            "transactional id" => filter.options.transactional_id = Some(self.name()),
+            "group" => filter.on.group = Some(self.name()),
+            "transactional id" => filter.on.transactional_id = Some(self.name()),
             _ => {}
         }
         filter
@@ -152,7 +152,7 @@ fn count_of_any_filter_is_the_length_of_its_list() {
     for correlation_id in 100..250 {
         generator.send(&mut recorder, correlation_id);
         if correlation_id % 60 == 0 {
-            recorder.input(DriverInput::TestEnded);
+            recorder.input(Input::TestEnded);
             test_starts.push(EventId(recorder.world.trace().recorded()));
         }
     }

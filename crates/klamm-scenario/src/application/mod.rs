@@ -10,7 +10,7 @@ use std::time::Duration;
 use klamm_common::TopicPartition;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ApiKey, ErrorCode, KafkaVersion, Request, Response};
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 
 pub use self::records::{RecordContent, ScenarioRecord, SuppliedRecords, TooFewRecords};
 use self::rename::{NewNames, Subject};
@@ -162,17 +162,13 @@ impl ApplicationScenario {
 
     /// Returns the number of tombstones and poison pills that the steps write to these partitions.
     pub fn inserted_records(&self, partitions: &[&TopicPartition]) -> usize {
-        let inserts = |inject: &&Inject| matches!(&inject.fault, FaultSpec::InsertRecord { partition, .. } if partitions.contains(&partition));
+        let inserts = |inject: &&Inject| matches!(&inject.fault, Fault::InsertRecord { partition, .. } if partitions.contains(&partition));
         let count = |step: &Step| match step {
             Step::Send { send, .. } if send.tombstone && partitions.contains(&&send.to) => send.records.len(),
             Step::Inject(all) => all.iter().filter(inserts).count(),
             _ => 0,
         };
         self.run.steps.iter().map(|planned| count(&planned.step)).sum()
-    }
-
-    pub const fn step_count(&self) -> usize {
-        self.run.steps.len()
     }
 
     /// Returns the time that the steps take at least.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use klamm_common::TopicPartition;
 use klamm_findings::Finding;
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 
 use super::ApplicationScenario;
 use crate::step::{Inject, LoadSpec, Send, Step};
@@ -77,7 +77,7 @@ impl SuppliedRecords {
             let supplied = self.get(topic, name).and_then(|record| record.content.value.as_deref());
             values.push(supplied.unwrap_or(name.as_bytes()));
         }
-        finding.count_binary_values(&values)
+        finding.count_values(&values)
     }
 
     fn push(&mut self, record: ScenarioRecord) {
@@ -175,7 +175,7 @@ impl Assignment<'_> {
     }
 
     fn add_inserted(&mut self, inject: &Inject) {
-        let FaultSpec::InsertRecord { partition, key, value, .. } = &inject.fault else { return };
+        let Fault::InsertRecord { partition, key, value, .. } = &inject.fault else { return };
         if !self.supplies.contains_key(&*partition.topic) {
             return;
         }
@@ -231,7 +231,7 @@ impl ApplicationScenario {
                 Step::Send { send, .. } => topics.extend([&*send.to.topic]),
                 Step::Load { load, .. } => topics.extend([&*load.to.topic]),
                 Step::Inject(all) => topics.extend(all.iter().filter_map(|inject| match &inject.fault {
-                    FaultSpec::InsertRecord { partition, .. } => Some(&*partition.topic),
+                    Fault::InsertRecord { partition, .. } => Some(&*partition.topic),
                     _ => None,
                 })),
                 _ => {}

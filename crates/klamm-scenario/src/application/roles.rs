@@ -3,7 +3,7 @@
 use std::fmt;
 
 use klamm_sorted::SortedSet;
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 
 use super::ApplicationScenario;
 use super::rename::{self, Subject};
@@ -136,7 +136,7 @@ impl ApplicationScenario {
     /// Returns whether a fault waits for the application to commit.
     pub fn needs_commits(&self) -> bool {
         self.run.steps.iter().any(|planned| match &planned.step {
-            Step::Inject(all) => all.iter().any(|it| matches!(it.fault, FaultSpec::RebalanceMidBatch { .. })),
+            Step::Inject(all) => all.iter().any(|it| matches!(it.fault, Fault::RebalanceMidBatch { .. })),
             _ => false,
         })
     }

@@ -1,46 +1,44 @@
 //! Parses trace event patterns.
 
-use klamm_common::{EventKind, TraceKind, TracePattern};
+use klamm_common::{EventKind, TraceKind};
 
 use super::Planner;
 use super::values::LineValues;
 use crate::error::ScenarioError;
+use crate::event_pattern::EventPattern;
 use crate::expect::Expectation;
 use crate::line::Line;
 use crate::syntax::nearest;
 
 impl Planner<'_> {
     /// Parses a line that names one event.
-    pub(super) fn one_event(&mut self, line: &Line) -> Option<TracePattern> {
-        let mut event = TracePattern::kind(self.event_kind(line, 0)?);
+    pub(super) fn one_event(&mut self, line: &Line) -> Option<EventPattern> {
+        let mut event = EventPattern::new(self.event_kind(line, 0)?);
         if line.args.len() > 1 {
-            event = event.text(line.text(1));
+            event.text = Some(line.text(1));
         }
         if line.get("of").is_some() {
-            let of = self.partition_of(line)?;
-            event = event.partition(of.topic.to_string(), of.partition);
+            event.partition = Some(self.partition_of(line)?);
         }
-        if let Some(node) = self.node_prop(line, "node") {
-            event = event.node(node);
-        }
+        event.node = self.node_prop(line, "node");
         Some(event)
     }
 
     /// Parses two events, each a kind followed by an optional text.
     pub(super) fn happened_before(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let mut events: Vec<TracePattern> = Vec::new();
+        let mut events: Vec<EventPattern> = Vec::new();
         let mut texts = 0;
         for (at, arg) in line.args.iter().enumerate() {
             let text = line.text(at);
             let is_kind = nearest(&text, TraceKind::NAMES.iter().copied()).is_some();
             match events.pop() {
                 Some(event) if !is_kind && texts == 0 => {
-                    events.push(event.text(text));
+                    events.push(EventPattern { text: Some(text), ..event });
                     texts = 1;
                 }
                 last => {
                     events.extend(last);
-                    events.push(TracePattern::kind(self.event_kind(line, at)?));
+                    events.push(EventPattern::new(self.event_kind(line, at)?));
                     texts = 0;
                 }
             }
@@ -53,7 +51,7 @@ impl Planner<'_> {
                 return None;
             }
         }
-        let [first, second] = <[TracePattern; 2]>::try_from(events)
+        let [first, second] = <[EventPattern; 2]>::try_from(events)
             .map_err(|_| {
                 self.diagnostics.push(
                     ScenarioError::new(

@@ -154,6 +154,19 @@ pub(super) const fn is_lasting(fault: &Fault) -> bool {
         ),
         Fault::Network(fault) => !matches!(fault, NetworkFault::Reset { .. }),
         Fault::Cluster(fault) => matches!(fault, ClusterFault::HoldIsr { .. }),
-        Fault::Request(_) | Fault::Disk { .. } | Fault::Breakpoint(_) => true,
+        Fault::Request(_)
+        | Fault::Disk { .. }
+        | Fault::Breakpoint(_)
+        | Fault::SchemaRegistry(_)
+        | Fault::BrokersDown
+        | Fault::Freeze
+        | Fault::FreezeReplica { .. }
+        | Fault::DiskCapacity { .. }
+        | Fault::NotEnoughReplicas { .. }
+        | Fault::ExpireCredentials
+        | Fault::RemoveLeader { .. }
+        | Fault::StaleMetadata { .. }
+        | Fault::LimitApiVersion { .. } => true,
+        _ => fault.trigger().is_some(),
     }
 }

@@ -5,7 +5,7 @@ use klamm_wire::ApiKey;
 use klamm_world::fault::{
     Link, NetworkFault, NodeFault, Peer, RequestAction, RequestFault, RequestMatch, RequestOrigin,
 };
-use klamm_world::{Fault, FaultId, FaultSpec, World};
+use klamm_world::{Fault, FaultId, World};
 use serde_json::{Value, json};
 
 /// The maximum number of faults that a snapshot lists.
@@ -15,7 +15,7 @@ const MAX_FAULTS: usize = 100;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ActiveFaults {
     /// The latest faults, in the order of their ids.
-    latest: Vec<(FaultId, FaultSpec)>,
+    latest: Vec<(FaultId, Fault)>,
     /// The number of earlier faults.
     pub(super) omitted: usize,
 }
@@ -30,9 +30,9 @@ impl ActiveFaults {
     pub(super) fn to_json(&self) -> Value {
         let mut faults = Vec::new();
         for (id, spec) in &self.latest {
-            let mut fault = spec.as_basic().and_then(fields).unwrap_or_else(|| json!({ "kind": "other" }));
+            let mut fault = fields(spec).unwrap_or_else(|| json!({ "kind": "other" }));
             fault["id"] = json!(id.0);
-            fault["text"] = json!(spec.describe());
+            fault["text"] = json!(spec.to_string());
             faults.push(fault);
         }
         faults.into()
@@ -52,7 +52,7 @@ fn fields(fault: &Fault) -> Option<Value> {
         Fault::Network(NetworkFault::Partition { groups, .. }) => {
             Some(json!({ "kind": "cut", "links": links_between(groups) }))
         }
-        Fault::Request(fault) => held_fetches(fault),
+        Fault::Request(fault) if !fault.on.names_coordinator_key() => held_fetches(fault),
         _ => None,
     }
 }
@@ -77,7 +77,7 @@ fn links_between(groups: &[Vec<Peer>]) -> Vec<Value> {
 }
 
 /// Renders a fault that holds every Fetch request of one follower to one leader, or every response.
-fn held_fetches(RequestFault { on, action }: &RequestFault) -> Option<Value> {
+fn held_fetches(RequestFault { on, action, .. }: &RequestFault) -> Option<Value> {
     let (Some(RequestOrigin::Node(follower)), Some(leader)) = (on.from, on.to) else { return None };
     let holds_all = action.holds() && *on == RequestMatch::api(ApiKey::Fetch).from_node(follower).to(leader);
     let holds = if *action == RequestAction::Hold { "requests" } else { "responses" };

@@ -506,7 +506,7 @@ fn has_disk_fault(world: &World, broker: NodeId) -> bool {
 pub(super) fn brokers_with_disk_faults(world: &World) -> SortedSet<NodeId> {
     let mut brokers: SortedSet<NodeId> = world.corrupted_nodes().collect();
     for (_, spec) in world.armed_faults() {
-        if let Some(Fault::Disk { node, fault }) = spec.as_basic()
+        if let Fault::Disk { node, fault } = spec
             && !matches!(fault, DiskFault::AtPowerLoss { .. } | DiskFault::Full { .. })
         {
             brokers.insert(*node);

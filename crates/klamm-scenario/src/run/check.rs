@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, TopicPartition, TraceEvent, TracePattern};
+use klamm_common::{NodeId, TopicPartition, TraceEvent};
 use klamm_metadata::{BrokerRegistration, LeaderRecoveryState};
 use klamm_sorted::DynSort as _;
 
@@ -11,6 +11,7 @@ use super::quorum::controller_capability;
 use super::step_error::StepError;
 use super::{Runner, time};
 use crate::backend::{Backend, Capability};
+use crate::event_pattern::EventPattern;
 use crate::expect::{BrokerFact, Expectation, GroupFact, PartitionFact, RecordPattern, ReplicaFact};
 use crate::report::{Failure, Record};
 
@@ -185,7 +186,7 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns the index and text of each matching trace event since the first step.
-    fn find(&self, event: &TracePattern) -> std::vec::IntoIter<(usize, String)> {
+    fn find(&self, event: &EventPattern) -> std::vec::IntoIter<(usize, String)> {
         self.events(|found| event.matches(found), ToString::to_string).into_iter()
     }
 
@@ -207,7 +208,7 @@ impl<T: Backend> Runner<T> {
 
     /// Formats the events that differ from the pattern in only one respect, as lines to append to
     /// the actual value.
-    fn near_misses(&self, event: &TracePattern) -> String {
+    fn near_misses(&self, event: &EventPattern) -> String {
         let show = |found: &TraceEvent| {
             let node = found.node.map_or_else(|| "-".to_owned(), |node| node.to_string());
             format!(

@@ -142,10 +142,8 @@ impl<T: Backend> Runner<T> {
             let TraceKind::Group(GroupEvent::MemberRemoved { group, member, cause }) = event.kind else {
                 continue;
             };
-            let has_expired = matches!(
-                RemovalCause::from_text(cause),
-                Some(RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired)
-            );
+            let has_expired =
+                matches!(cause, RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired);
             if has_expired && !self.is_own_member(&group, &member) {
                 *counts.entry(group).or_default() += 1;
             }

@@ -3,7 +3,7 @@
 use klamm_common::NodeId;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::fault::{ClusterFault, NetworkFault, NodeFault};
-use klamm_world::{Command, Fault, FaultId, FaultInfo, FaultSpec};
+use klamm_world::{Command, Fault, FaultId, FaultStatus};
 
 use super::Runner;
 use crate::backend::Backend;
@@ -42,33 +42,24 @@ impl<T: Backend> Runner<T> {
             self.release_names(all);
         }
         let first_id: Option<FaultId> = self.backend.next_fault_id();
-        let is_cut: bool = all
-            .iter()
-            .all(|inject| matches!(inject.fault.as_basic(), Some(Fault::Network(NetworkFault::Cut { .. }))));
+        let is_cut: bool =
+            all.iter().all(|inject| matches!(inject.fault, Fault::Network(NetworkFault::Cut { .. })));
         for inject in all {
             let Some(id) = self.backend.next_fault_id() else { break };
-            let basic = inject.fault.as_basic();
-            let checked = match basic {
-                Some(fault) => self.backend.check_fault(fault),
-                None => self.check_spec(&inject.fault),
-            };
-            if let Err(error) = checked {
-                return vec![Failure::new(inject.fault.describe(), "a valid fault", error)];
+            if let Err(error) = self.backend.check_fault(&inject.fault) {
+                return vec![Failure::new(inject.fault.to_string(), "a valid fault", error)];
             }
-            if let Some(&Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart }) = basic {
+            if let Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } = inject.fault {
                 self.end_silence(node);
             }
-            if let Some(command) = basic.and_then(lifecycle_command) {
+            if let Some(command) = lifecycle_command(&inject.fault) {
                 self.run_lifecycle_command(command);
                 continue;
             }
             let known_warnings = self.backend.with_world(|world| world.fault_warnings().len()).unwrap_or(0);
-            match basic {
-                Some(fault) => self.backend.command(Command::Inject { id, fault: Box::new(fault.clone()) }),
-                None => self.backend.inject_spec(id, inject.fault.clone()),
-            }
+            self.backend.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
             if let Some(rejection) = self.backend.take_rejected_faults().pop() {
-                return vec![Failure::new(inject.fault.describe(), "a valid fault", rejection)];
+                return vec![Failure::new(inject.fault.to_string(), "a valid fault", rejection)];
             }
             let warnings = self.backend.with_world(|world| world.fault_warnings()[known_warnings..].to_vec());
             self.client_results.extend(warnings.into_iter().flatten().map(Into::into));
@@ -76,7 +67,7 @@ impl<T: Backend> Runner<T> {
                 id,
                 name: inject.name.clone(),
                 may_not_fire: inject.may_not_fire,
-                is_network: matches!(basic, Some(Fault::Network(_))),
+                is_network: matches!(inject.fault, Fault::Network(_)),
                 cut: first_id.filter(|_| is_cut),
                 line: self.line,
             });
@@ -96,16 +87,10 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    fn check_spec(&self, spec: &FaultSpec) -> Result<(), String> {
-        let checked =
-            self.backend.with_world(|world| world.check_spec(spec).map_err(|error| error.to_string()));
-        checked.unwrap_or_else(|| Err("this fault requires a klamm cluster".to_owned()))
-    }
-
     /// Reconnects a node to the network after a silent power loss.
     fn end_silence(&mut self, node: NodeId) {
-        let silence = FaultSpec::from(NetworkFault::silence(node));
-        let is_silence = |id: &FaultId| self.status(*id).is_some_and(|it| it.armed && it.spec == silence);
+        let silence = Fault::from(NetworkFault::silence(node));
+        let is_silence = |id: &FaultId| self.status(*id).is_some_and(|it| it.armed && it.fault == silence);
         if let Some(id) =
             self.faults.iter().filter(|fault| fault.is_network).map(|fault| fault.id).find(is_silence)
         {
@@ -170,7 +155,7 @@ impl<T: Backend> Runner<T> {
         }
     }
 
-    fn status(&self, id: FaultId) -> Option<FaultInfo> {
+    fn status(&self, id: FaultId) -> Option<FaultStatus> {
         self.backend.fault(id)
     }
 
@@ -196,27 +181,25 @@ impl<T: Backend> Runner<T> {
             // In a file, a lasting node or cluster fault that was healed before it fired is not
             // reported.
             let is_lasting = matches!(
-                status.spec.as_basic(),
-                Some(
-                    Fault::Cluster(ClusterFault::HoldIsr { .. })
-                        | Fault::Node { fault: NodeFault::Slow { .. } | NodeFault::Certificate { .. }, .. }
-                )
+                status.fault,
+                Fault::Cluster(ClusterFault::HoldIsr { .. })
+                    | Fault::Node { fault: NodeFault::Slow { .. } | NodeFault::Certificate { .. }, .. }
             );
             if is_lasting && !self.is_live && !status.armed {
                 continue;
             }
             // Faults with the same name are reported once.
             if fault.name.as_deref().is_none_or(|name| reported_names.insert(name)) {
-                failures.push(self.unfired_failure(fault, &status.spec));
+                failures.push(self.unfired_failure(fault, &status.fault));
             }
         }
         failures
     }
 
-    fn unfired_failure(&self, fault: &InjectedFault, spec: &FaultSpec) -> Failure {
+    fn unfired_failure(&self, fault: &InjectedFault, spec: &Fault) -> Failure {
         let description = match &fault.name {
-            Some(name) => format!("fault `{name}` ({})", spec.describe()),
-            None => format!("fault ({})", spec.describe()),
+            Some(name) => format!("fault `{name}` ({spec})"),
+            None => format!("fault ({spec})"),
         };
         let missing_topic = self.missing_topic_hint(spec);
         let separator = if missing_topic.is_some() { ", and " } else { ": " };
@@ -235,8 +218,8 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns a hint if a request fault names a topic that does not exist, as after a typo.
-    fn missing_topic_hint(&self, spec: &FaultSpec) -> Option<String> {
-        let fault = spec.request_fault()?;
+    fn missing_topic_hint(&self, spec: &Fault) -> Option<String> {
+        let Fault::Request(fault) = spec else { return None };
         let (topic, topics) = (fault.on.topic.as_ref()?, self.backend.topics());
         // Without a running controller, the topics are unknown.
         if topics.contains_key(topic) || self.backend.metadata(|_| ()).is_none() {

@@ -154,9 +154,7 @@ pub enum Requirement<'a> {
 /// Returns what a step requires beyond client requests.
 fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
     match step {
-        Step::Inject(all) => {
-            all.iter().filter_map(|inject| inject.fault.as_basic()).map(Requirement::Fault).collect()
-        }
+        Step::Inject(all) => all.iter().map(|inject| Requirement::Fault(&inject.fault)).collect(),
         Step::Link { .. } => vec![Requirement::Link],
         Step::Advance(time)
         | Step::Expect { when: When::Always(time), .. }
@@ -169,7 +167,6 @@ fn requirements_of(step: &Step) -> Vec<Requirement<'_>> {
 
 impl RunSetup<'_> {
     /// Creates the cluster in simulated time.
-    #[doc(hidden)]
     pub fn simulate(&self) -> SimulatedBackend {
         SimulatedBackend::new(self.cluster, self.seed, self.link_delay)
     }

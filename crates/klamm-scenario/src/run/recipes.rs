@@ -6,7 +6,7 @@ use std::time::Duration;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_world::fault::NodeFault;
 use klamm_world::recipe::{self, Action, Condition, ObservedCluster as _, RecreationStage, TopicDefinition};
-use klamm_world::{Command, Fault, FaultSpec};
+use klamm_world::{Command, Fault};
 
 use super::step_error::StepError;
 use super::{Runner, observe};
@@ -118,19 +118,21 @@ impl<T: Backend> Runner<T> {
 
     fn apply(&mut self, actions: &[Action]) -> Vec<Failure> {
         for &action in actions {
-            let fault: FaultSpec = match action {
+            let fault: Fault = match action {
                 Action::Stop(broker) => {
                     match self.broker_role_fault(broker, true).zip(self.backend.next_fault_id()) {
-                        Some((fault, id)) => self.backend.inject_spec(id, fault),
+                        Some((fault, id)) => {
+                            self.backend.command(Command::Inject { id, fault: Box::new(fault) })
+                        }
                         None => self.backend.command(Command::Stop(broker)),
                     }
                     continue;
                 }
                 Action::Crash(node) => self
                     .broker_role_fault(node, false)
-                    .unwrap_or_else(|| Fault::Node { node, fault: NodeFault::Crash }.into()),
-                Action::Start(node) => Fault::Node { node, fault: NodeFault::Start }.into(),
-                Action::ExpireSession(node) => Fault::Node { node, fault: NodeFault::ExpireSession }.into(),
+                    .unwrap_or_else(|| Fault::Node { node, fault: NodeFault::Crash }),
+                Action::Start(node) => Fault::Node { node, fault: NodeFault::Start },
+                Action::ExpireSession(node) => Fault::Node { node, fault: NodeFault::ExpireSession },
             };
             let failures = self.inject(&[Inject { name: None, fault, may_not_fire: false }]);
             if !failures.is_empty() {
@@ -141,7 +143,7 @@ impl<T: Backend> Runner<T> {
     }
 
     /// Returns the fault that ends the broker of a combined node without its controller.
-    fn broker_role_fault(&self, broker: NodeId, is_graceful: bool) -> Option<FaultSpec> {
+    fn broker_role_fault(&self, broker: NodeId, is_graceful: bool) -> Option<Fault> {
         self.backend.with_world(|world| world.broker_role_fault(broker, is_graceful)).flatten()
     }
 }

@@ -23,9 +23,7 @@ impl Rewrites {
         for event in events.unwrap_or_default() {
             let Some(node) = event.node else { continue };
             let (partition, offset): (&TopicPartition, i64) = match &event.kind {
-                TraceKind::NodeStopped { cause }
-                    if StopCause::from_text(cause) == Some(StopCause::PowerLoss) =>
-                {
+                TraceKind::NodeStopped { cause } if *cause == StopCause::PowerLoss => {
                     rewrites.reverted.insert(node);
                     continue;
                 }

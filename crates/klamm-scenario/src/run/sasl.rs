@@ -7,7 +7,7 @@ use klamm_common::{NodeId, Rng, Timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{ResponseKind, SaslAuthenticateResponse};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 use klamm_world::sasl::{Authenticator, Credentials, Progress, VersionedRequest, renew_after};
 
 use super::ADMIN_CLIENT;
@@ -326,8 +326,8 @@ impl<T: Backend> Transport for SaslBackend<T> {
 
     fn send_conditions(&mut self, client: u32, broker: NodeId) -> SendConditions {
         let is_connected = self.inner_backend.connection(client, broker).is_some();
-        let fails_after_handling = |spec: &FaultSpec| match spec {
-            FaultSpec::Request { options, .. } => options.errors_after_handling,
+        let fails_after_handling = |spec: &Fault| match spec {
+            Fault::Request(fault) => fault.errors_after_handling,
             _ => false,
         };
         let conditions = self.inner_backend.with_world(|world| {

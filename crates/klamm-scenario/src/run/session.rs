@@ -221,7 +221,7 @@ impl<T: Backend> Session<T> {
                 .map(|(name, status)| (name.to_string(), !status.group.members.is_empty()))
                 .collect(),
             has_active_faults: match backend
-                .with_world(|world| world.fault_infos().iter().any(|fault| fault.armed))
+                .with_world(|world| world.faults().iter().any(|fault| fault.armed))
             {
                 Some(has_active_faults) => has_active_faults,
                 None => self.runner.has_armed(),

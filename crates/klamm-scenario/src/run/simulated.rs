@@ -8,8 +8,8 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request, StrBytes};
 use klamm_world::observer::Observer as WorldObserver;
 use klamm_world::{
-    BrokerSpec, CapturedMessage, ClientRequest, Command, DriverInput, FaultId, FaultSpec, IdleClose, Input,
-    LinkSettings, Output, ResponseCorruption, World, WorldSettings,
+    BrokerSpec, CapturedMessage, ClientRequest, Command, IdleClose, Input, LinkSettings, Output,
+    ResponseCorruption, World, WorldSettings,
 };
 
 use super::observer::Observer;
@@ -76,7 +76,7 @@ impl SimulatedBackend {
             wall_epoch: WallTime(WALL_EPOCH),
             trace_capacity: TRACE_CAPACITY,
             kafka_version: cluster.release,
-            eras: cluster.legacy,
+            legacy_behaviors: cluster.legacy,
             ..WorldSettings::default()
         };
         Self { next_connection: 0, ..Self::from_world(World::new(settings, SortedMap::new())) }
@@ -138,7 +138,7 @@ impl SimulatedBackend {
     /// Takes the messages captured since the last call, or since
     /// [`IncrementalRunner::open`](crate::IncrementalRunner::open).
     pub fn take_captured_messages(&mut self) -> Vec<CapturedMessage> {
-        self.world.take_flights()
+        self.world.take_captured_messages()
     }
 
     /// See [`World::replace_observer`].
@@ -166,17 +166,17 @@ impl SimulatedBackend {
     }
 
     fn tick(&mut self, at: Timestamp) {
-        self.drive(at, Input::Tick.into());
+        self.drive(at, Input::Tick);
     }
 
-    fn input(&mut self, input: impl Into<DriverInput>) {
-        self.drive(self.world.now(), input.into());
+    fn input(&mut self, input: Input) {
+        self.drive(self.world.now(), input);
     }
 
-    fn drive(&mut self, at: Timestamp, input: DriverInput) {
-        let observed_input = input.as_basic().filter(|_| self.observer.is_some()).cloned();
+    fn drive(&mut self, at: Timestamp, input: Input) {
+        let observed_input = self.observer.is_some().then(|| input.clone());
         let mut out = Vec::new();
-        self.world.drive(at, input, &mut out);
+        self.world.handle(at, input, &mut out);
         self.close_idle_connections(&mut out);
         self.flush(&mut out);
         if let Some(observer) = &mut self.observer {
@@ -370,10 +370,6 @@ impl Backend for SimulatedBackend {
 
     fn command(&mut self, command: Command) {
         self.input(Input::Command(command));
-    }
-
-    fn inject_spec(&mut self, id: FaultId, spec: FaultSpec) {
-        self.input(DriverInput::inject(id, spec));
     }
 
     fn step(&mut self, end: Timestamp) -> bool {

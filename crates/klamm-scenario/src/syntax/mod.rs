@@ -1,5 +1,6 @@
 //! Parses source text into lines: KDL extended with durations, validated against the grammar table.
 
+pub(crate) mod former_line;
 pub mod grammar;
 mod hints;
 mod old_names;

@@ -239,13 +239,6 @@ fn response_faults_accept_their_old_names() {
 }
 
 #[test]
-fn fault_rejects_an_action_given_under_both_names() {
-    let errors =
-        check("a.kdl", "scenario \"A\"\nfault Produce delay-response=1s delay-answer=2s\n").unwrap_err();
-    assert_eq!(errors.iter().next().unwrap().message, "`fault` requires exactly one action");
-}
-
-#[test]
 fn fail_over_elects_the_next_replica_immediately() {
     let head = "topic t replicas=\"2,3,1\"\nproducer p\nproduce p a\n";
     let report = assert_passes(&format!("{head}fail-over t-0"));

@@ -106,7 +106,7 @@ fn configure_stores(
     settings.config.retain(|key, _| !is_store_property(key));
     let listener_key = format!("listener.name.{}.{CLIENT_AUTH}", settings.listener_name.to_lowercase());
     let is_configured = [CLIENT_AUTH, &listener_key].iter().any(|key| settings.config.contains_key(*key));
-    if !protocol.has_login() && !settings.users.is_empty() && !is_configured {
+    if !protocol.has_sasl() && !settings.users.is_empty() && !is_configured {
         settings.config.insert(listener_key, "required".to_owned());
     }
     for (key, value) in [

@@ -1,7 +1,7 @@
 //! The state in which a cluster with existing data starts.
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_world::{FaultSpec, World};
+use klamm_world::{Fault, World};
 
 /// What a start does and waits for, in addition to starting the nodes.
 #[derive(Debug, Clone, Default)]
@@ -9,7 +9,7 @@ pub struct InitialState {
     /// The brokers and controllers that are not started.
     pub down: Vec<NodeId>,
     /// The faults that are injected before any node starts.
-    pub faults: Vec<FaultSpec>,
+    pub faults: Vec<Fault>,
     /// The replicas that are expected to join their ISRs.
     pub in_sync: Vec<(TopicPartition, NodeId)>,
 }

@@ -1,10 +1,10 @@
 //! Secures a cluster with a single option, generating its certificates and each client's
 //! configuration.
 
+pub use klamm_types::SecurityProtocol;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::Path;
-use std::str::FromStr;
 
 #[cfg(feature = "authority")]
 use crate::config::certificates::issue_certificates;
@@ -12,58 +12,6 @@ use crate::config::sasl_config::{
     User, has_tls, listener_requires_sasl, password_mechanism, protocol, secure_first_listener,
 };
 use crate::config::settings::{ServerSettings, StartError};
-
-/// A security protocol other than `PLAINTEXT` for connections between clients and brokers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SecurityProtocol {
-    /// SASL authentication without encryption.
-    SaslPlaintext,
-    /// TLS. Users authenticate with client certificates.
-    Ssl,
-    /// SASL authentication over TLS.
-    SaslSsl,
-}
-
-impl SecurityProtocol {
-    /// All variants.
-    pub const ALL: [Self; 3] = [Self::SaslPlaintext, Self::Ssl, Self::SaslSsl];
-
-    /// Returns the `security.protocol` value.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::SaslPlaintext => "SASL_PLAINTEXT",
-            Self::Ssl => "SSL",
-            Self::SaslSsl => "SASL_SSL",
-        }
-    }
-
-    /// Returns whether the protocol uses TLS.
-    pub const fn has_tls(self) -> bool {
-        matches!(self, Self::Ssl | Self::SaslSsl)
-    }
-
-    /// Returns whether the protocol uses SASL.
-    pub const fn has_login(self) -> bool {
-        matches!(self, Self::SaslPlaintext | Self::SaslSsl)
-    }
-}
-
-impl fmt::Display for SecurityProtocol {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-impl FromStr for SecurityProtocol {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let found = Self::ALL.into_iter().find(|protocol| protocol.name().eq_ignore_ascii_case(text));
-        found.ok_or_else(|| {
-            format!("invalid security protocol {text:?}: expected ssl, sasl_plaintext or sasl_ssl")
-        })
-    }
-}
 
 /// A client's TLS material, in PEM format.
 #[derive(Clone, PartialEq, Eq)]
@@ -99,7 +47,7 @@ impl ClientSettings {
     pub fn librdkafka(&self, bootstrap_servers: &str) -> BTreeMap<String, String> {
         let mut config =
             vec![("bootstrap.servers", bootstrap_servers), ("security.protocol", self.protocol.name())];
-        if self.protocol.has_login() {
+        if self.protocol.has_sasl() {
             config.extend([
                 ("sasl.mechanism", self.mechanism),
                 ("sasl.username", &self.user.name),
@@ -134,7 +82,7 @@ impl ServerSettings {
     /// listener. Empty if that listener does not require SASL.
     pub fn clients(&self) -> Vec<ClientSettings> {
         match protocol(&self.config, &self.listener_name).parse::<SecurityProtocol>() {
-            Ok(protocol) if protocol.has_login() => {
+            Ok(protocol) if protocol.has_sasl() => {
                 let mechanism = password_mechanism(&self.config, &self.listener_name);
                 let client = |user| ClientSettings { user, protocol, mechanism, certificates: None };
                 self.users.iter().cloned().map(client).collect()
@@ -169,7 +117,7 @@ impl ServerSettings {
 
     /// Returns the users for which [`Self::secure`] returns settings.
     pub fn client_users(&self, protocol: SecurityProtocol) -> Vec<User> {
-        if self.users.is_empty() && !protocol.has_login() {
+        if self.users.is_empty() && !protocol.has_sasl() {
             return vec![User { name: "client".to_owned(), password: String::new() }];
         }
         self.users.clone()

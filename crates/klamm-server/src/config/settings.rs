@@ -1,6 +1,5 @@
 //! Server settings and startup errors.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -11,6 +10,8 @@ use std::time::Duration;
 use klamm_common::config::{broker, declared_replication_factor};
 use klamm_common::{Accepted, NodeId, WallTime};
 use klamm_sorted::SortedMap;
+pub use klamm_types::TopicSpec;
+use klamm_types::{Error, ErrorKind};
 use klamm_world::LinkSettings;
 
 use crate::config::initial_state::InitialState;
@@ -287,33 +288,6 @@ impl FromStr for ListenerSpec {
     }
 }
 
-/// A topic to create, at startup or later.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct TopicSpec {
-    /// The topic name.
-    pub name: String,
-    /// The number of partitions, or -1 for the broker's default.
-    pub partitions: i32,
-    /// The replication factor, or -1 for the broker's default.
-    pub replication: i16,
-    /// The topic configs.
-    pub config: BTreeMap<String, String>,
-}
-
-impl TopicSpec {
-    /// Creates the spec of a topic with the cluster's default configs.
-    pub fn new(name: impl Into<String>, partitions: i32, replication: i16) -> Self {
-        Self { name: name.into(), partitions, replication, config: BTreeMap::new() }
-    }
-
-    /// Sets a topic config, such as `retention.ms`.
-    #[must_use]
-    pub fn config(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
-        self.config.insert(key.into(), value.into());
-        self
-    }
-}
-
 /// An error that prevented a cluster from starting. The user can fix each of them.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
@@ -360,14 +334,9 @@ pub enum StartError {
         /// The node's error message.
         message: String,
     },
-    /// A topic could not be created or deleted.
-    #[error("{}", crate::error_phrase::describe_topic_error(.topic, .message))]
-    Topic {
-        /// The topic name.
-        topic: String,
-        /// Kafka's error and message, and a hint on how to fix it.
-        message: String,
-    },
+    /// An initial topic or record was not accepted.
+    #[error(transparent)]
+    Setup(#[from] Error),
     /// The cluster did not become ready in time.
     #[error("the cluster was not ready after {after:?}: {state}")]
     NotReady {
@@ -376,6 +345,16 @@ pub enum StartError {
         /// The cluster's state at that time.
         state: String,
     },
+}
+
+impl From<StartError> for Error {
+    fn from(error: StartError) -> Self {
+        match error {
+            StartError::Setup(error) => error,
+            StartError::NotReady { after, .. } => Self::Timeout { after, state: error.to_string() },
+            _ => Self::new(ErrorKind::StartFailed, error),
+        }
+    }
 }
 
 #[cfg(test)]

@@ -10,8 +10,9 @@ use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 use klamm_wire::record::recompress::Codecs;
 use klamm_world::clients::ConsumerUse;
+use klamm_world::fault::LinkExt as _;
 use klamm_world::fault::{NetworkFault, OUTSIDE};
-use klamm_world::{ClientRequest, DriverInput, Fault, Input, Output};
+use klamm_world::{ClientRequest, Fault, Input, Output};
 
 use super::State;
 use crate::net::outbox::{CloseReason, Outbox};
@@ -60,7 +61,7 @@ impl State {
     /// test.
     pub(crate) fn fail_handshake(&mut self, reason: &str) {
         if self.world.failed_handshakes().len() < MAX_FAILED_HANDSHAKES {
-            self.input(DriverInput::HandshakeFailed(reason.to_owned().into()));
+            self.input(Input::HandshakeFailed(reason.to_owned().into()));
         }
     }
 
@@ -150,7 +151,7 @@ impl State {
     pub(super) fn mark_killed_connections(&self, outputs: &[Output]) {
         for output in outputs {
             if let Output::NodeStopped { node, cause } = *output
-                && StopCause::from_text(cause) != Some(StopCause::Shutdown)
+                && cause != StopCause::Shutdown
             {
                 // A machine that comes back resets the connections that it no longer knows.
                 let is_silent = self.world.silencing_fault(node).is_some();

@@ -51,8 +51,8 @@ impl State {
     /// and returns `true`.
     pub(crate) fn heal_everything(&mut self) -> bool {
         self.command(Command::HealAll);
-        if !self.world.fault_infos().is_empty() {
-            self.input(klamm_world::DriverInput::ReleaseClients);
+        if !self.world.faults().is_empty() {
+            self.input(klamm_world::Input::ReleaseClients);
         }
         let Overrides { links, wall_clocks, may_have_lost_messages } = std::mem::take(&mut self.overrides);
         let link = self.world.settings().link;

@@ -39,7 +39,7 @@ impl AdvanceProgress {
 pub(crate) fn slow_advance_reason(world: &World) -> String {
     let mut remedies = Vec::new();
     for fault in world.faults_preventing_idle_skip() {
-        remedies.push(format!("heal fault {} ({})", fault.id, fault.spec.describe()));
+        remedies.push(format!("heal fault {} ({})", fault.id, fault.fault));
     }
     if !remedies.is_empty() {
         return format!("A fault prevents skipping idle time; first {}", remedies.join(", and "));
@@ -48,8 +48,8 @@ pub(crate) fn slow_advance_reason(world: &World) -> String {
     for node in world.nodes().iter().filter(|node| node.state != NodeState::Up) {
         suspects += &format!(", or nodes keep retrying node {}, which is {}", node.node, node.state);
     }
-    for fault in world.fault_infos().iter().filter(|fault| fault.held > 0) {
-        suspects += &format!(", or nodes wait for fault {} ({})", fault.id, fault.spec.describe());
+    for fault in world.faults().iter().filter(|fault| fault.held > 0) {
+        suspects += &format!(", or nodes wait for fault {} ({})", fault.id, fault.fault);
     }
     format!("Only idle time can be skipped; {suspects}")
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use klamm_common::{Timestamp, TraceEvent};
 use klamm_world::recording::mask_input;
-use klamm_world::{Command, DriverInput, Input, Output};
+use klamm_world::{Command, Input, Output};
 
 use super::{Driver, State};
 use crate::recording::recorder::NoRecording;
@@ -16,12 +16,12 @@ pub(super) struct HeldInput {
     /// The world's time before the input.
     previous: Timestamp,
     now: Timestamp,
-    input: DriverInput,
+    input: Input,
 }
 
 impl State {
     /// Records an input before the world handles it.
-    pub(super) fn record_input(&mut self, now: Timestamp, input: &DriverInput) {
+    pub(super) fn record_input(&mut self, now: Timestamp, input: &Input) {
         if self.recorder.is_none() && self.memory_recorder.is_err() && self.publisher.is_none() {
             return;
         }
@@ -49,12 +49,12 @@ impl State {
         let outcomes = self.world.take_sasl_outcomes();
         let Some(held) = self.held_input.take() else { return };
         for outcome in outcomes {
-            self.write_input(held.previous, &DriverInput::SaslOutcome(Box::new(outcome)));
+            self.write_input(held.previous, &Input::SaslOutcome(Box::new(outcome)));
         }
         self.write_input(held.now, &held.input);
     }
 
-    fn write_input(&mut self, now: Timestamp, input: &DriverInput) {
+    fn write_input(&mut self, now: Timestamp, input: &Input) {
         if let Some(recorder) = &mut self.recorder {
             recorder.input(now, input);
         }
@@ -86,10 +86,10 @@ impl State {
 }
 
 /// Returns whether an input adds a connection or a simulated client that must authenticate.
-fn starts_sasl(input: &DriverInput) -> bool {
-    match input.as_basic() {
-        Some(Input::Connect { login, .. }) => login.is_some(),
-        Some(Input::Command(Command::AddClient(spec))) => {
+fn starts_sasl(input: &Input) -> bool {
+    match input {
+        Input::Connect { login, .. } => login.is_some(),
+        Input::Command(Command::AddClient(spec)) => {
             spec.settings().is_some_and(|settings| settings.login.is_some())
         }
         _ => false,

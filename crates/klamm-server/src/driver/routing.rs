@@ -3,7 +3,7 @@
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{ConnectionId, NodeId};
 use klamm_world::fault::RequestAction;
-use klamm_world::{FaultSpec, Output};
+use klamm_world::{Fault, Output};
 
 use super::State;
 use crate::net::listener::ListenerState;
@@ -37,7 +37,7 @@ impl State {
                 }
                 self.set_listeners(node, ListenerState::Open);
             }
-            Output::NodeStopped { node, cause } => self.on_node_stopped(node, StopCause::from_text(cause)),
+            Output::NodeStopped { node, cause } => self.on_node_stopped(node, cause),
             Output::NodeFailed { node, message } => self.on_node_failed(node, message),
             #[cfg(feature = "oauth")]
             Output::KeyMissing { url, key } => self.jwks_sources.on_unknown_key((url, key), self.world.now()),
@@ -58,10 +58,10 @@ impl State {
         }
     }
 
-    fn on_node_stopped(&mut self, node: NodeId, cause: Option<StopCause>) {
+    fn on_node_stopped(&mut self, node: NodeId, cause: StopCause) {
         let is_silent = self.world.silencing_fault(node).is_some();
         self.set_listeners(node, if is_silent { ListenerState::Silent } else { ListenerState::Closed });
-        if let Some(error) = self.disk_errors.first(node).filter(|_| cause == Some(StopCause::Shutdown)) {
+        if let Some(error) = self.disk_errors.first(node).filter(|_| cause == StopCause::Shutdown) {
             tracing::error!("node {node} has stopped after a disk error");
             self.failures.insert(node, error);
         }
@@ -73,8 +73,7 @@ impl State {
     }
 
     fn close_reason(&mut self, connection: ConnectionId, broker: NodeId) -> CloseReason {
-        let fired =
-            self.world.fault_infos().iter().filter(|info| closes(&info.spec)).map(|it| it.fired).sum();
+        let fired = self.world.faults().iter().filter(|info| closes(&info.fault)).map(|it| it.fired).sum();
         if std::mem::replace(&mut self.fault_closes, fired) != fired {
             return CloseReason::Closed("closed by an injected fault");
         }
@@ -97,9 +96,9 @@ impl State {
 }
 
 /// Returns whether a fault can close the connection of the request at which it fires.
-fn closes(fault: &FaultSpec) -> bool {
-    let Some(fault) = fault.request_fault() else {
-        return matches!(fault, FaultSpec::LimitApiVersion { .. });
+fn closes(fault: &Fault) -> bool {
+    let Fault::Request(fault) = fault else {
+        return matches!(fault, Fault::LimitApiVersion { .. });
     };
     matches!(
         fault.action,

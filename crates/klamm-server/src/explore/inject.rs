@@ -10,7 +10,7 @@ use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, Writabl
 use klamm_wire::{ApiKey, BatchIter, ErrorCode, Request, StrBytes};
 use klamm_world::fault::{ClusterFault, RequestAction, RequestMatch};
 use klamm_world::recipe;
-use klamm_world::{ClientRequest, Fault, FaultError, FaultId, FaultSpec, Input, World};
+use klamm_world::{ClientRequest, Fault, FaultError, FaultId, Input, World};
 
 use super::sightings::Target;
 use crate::driver::State;
@@ -33,14 +33,14 @@ pub(super) fn begin(
 ) -> Result<Option<FaultId>, FaultError> {
     let topic = sighting.point.topic.text.clone();
     let fault = match action {
-        Action::BrokersDown => FaultSpec::BrokersDown,
-        Action::BrokersUnresponsive => FaultSpec::brokers_unresponsive(),
-        Action::ExpireCredentials => FaultSpec::ExpireCredentials,
+        Action::BrokersDown => Fault::BrokersDown,
+        Action::BrokersUnresponsive => Fault::brokers_unresponsive(),
+        Action::ExpireCredentials => Fault::ExpireCredentials,
         Action::CrashWhileWritesFail if !sighting.traits.has_acks_all => {
             let writes = RequestMatch::api(ApiKey::Produce).from_clients().topic(topic);
             writes.then(RequestAction::Error(ErrorCode::NotLeaderOrFollower)).into()
         }
-        Action::NotEnoughReplicas | Action::CrashWhileWritesFail => FaultSpec::not_enough_replicas(topic),
+        Action::NotEnoughReplicas | Action::CrashWhileWritesFail => Fault::not_enough_replicas(topic),
         _ => return Ok(None),
     };
     state.inject(fault).map(Some)
@@ -54,7 +54,7 @@ pub(super) fn inject(
     target: &Target,
     request: &ClientRequest,
 ) -> Result<Option<NodeId>, FaultError> {
-    let on_request = |action| FaultSpec::from(filter_for(request).then(action));
+    let on_request = |action| Fault::from(filter_for(request).then(action));
     let (group, partition) = (target.group.clone(), target.partition());
     // An error for a write fails only the point's partition. The others concern a whole group or
     // transaction.
@@ -63,13 +63,10 @@ pub(super) fn inject(
         if request.api_key == ApiKey::Produce {
             filter = filter.topic_partition(&target.partition());
         }
-        FaultSpec::from(filter.then(RequestAction::Error(code)))
+        Fault::from(filter.then(RequestAction::Error(code)))
     };
     let expire = |member: &StrBytes| {
-        FaultSpec::from(Fault::from(ClusterFault::ExpireMember {
-            group: group.clone(),
-            member: member.clone(),
-        }))
+        Fault::from(ClusterFault::ExpireMember { group: group.clone(), member: member.clone() })
     };
     let fault = match (action, &request.request) {
         (Action::LoseResponse, _) => on_request(RequestAction::CloseAfter),
@@ -84,10 +81,10 @@ pub(super) fn inject(
         (Action::Failover, _) => return fail_over(state, partition, request).map(Some),
         (Action::Rebalance, Request::OffsetCommit(commit)) => expire(&commit.member_id),
         (Action::Rebalance, Request::TxnOffsetCommit(commit)) => expire(&commit.member_id),
-        (Action::Rebalance, _) => Fault::from(ClusterFault::ForceRebalance { group }).into(),
+        (Action::Rebalance, _) => Fault::from(ClusterFault::ForceRebalance { group }),
         (Action::MoveCoordinator, body) => {
             let (partition, to) = coordinator_move(&state.world, body, &group)?;
-            Fault::from(ClusterFault::MoveLeader { partition, to }).into()
+            Fault::from(ClusterFault::MoveLeader { partition, to })
         }
         (Action::BrokerOutage, Request::Produce(_) | Request::Fetch(_)) => {
             return take_down_leader(state, &partition).map(|()| None);
@@ -97,18 +94,16 @@ pub(super) fn inject(
             return take_down_leader(state, &partition).map(|()| None);
         }
         (Action::TransactionTimeout, Request::EndTxn(end)) => {
-            FaultSpec::time_out_transaction(end.transactional_id.0.clone())
+            Fault::time_out_transaction(end.transactional_id.0.clone())
         }
-        (Action::Tombstone, body) => {
-            FaultSpec::insert_tombstone(partition.clone(), first_key(body, &partition))
-        }
+        (Action::Tombstone, body) => Fault::insert_tombstone(partition.clone(), first_key(body, &partition)),
         (Action::UndecodableRecord, body) => {
-            FaultSpec::insert_poison_pill(partition.clone(), first_key(body, &partition))
+            Fault::insert_poison_pill(partition.clone(), first_key(body, &partition))
         }
         (Action::OffsetGap, _) => {
             return insert_marker(state, &partition, target.sighting.request).map(|()| None);
         }
-        _ => return Err(FaultError::Senseless(format!("{} does not apply to this request", action.name()))),
+        _ => return Err(FaultError::Invalid(format!("{} does not apply to this request", action.name()))),
     };
     state.inject(fault).map(|_| None)
 }
@@ -142,8 +137,8 @@ fn fail_over(
 ) -> Result<NodeId, FaultError> {
     let leader = state.world.check_fail_over(&partition)?;
     if request.api_key == ApiKey::Produce {
-        let fault = FaultSpec::lose_unreplicated_records(partition);
-        state.inject(request.client_id.iter().cloned().fold(fault, FaultSpec::client_id))?;
+        let fault = Fault::lose_unreplicated_records(partition);
+        state.inject(request.client_id.iter().cloned().fold(fault, Fault::client_id))?;
     } else {
         state.apply_actions(&recipe::fail_over(&partition, leader).actions)?;
     }
@@ -156,7 +151,7 @@ fn take_down_leader(state: &mut State, partition: &TopicPartition) -> Result<(),
     for (topic, partitions) in state.world.topics() {
         let mut isrs = (0..partitions).filter_map(|index| Some(state.world.partition(&topic, index)?.isr));
         if isrs.any(|isr| isr.contains(&leader) && isr.len() < OUTAGE_MIN_ISR) {
-            return Err(FaultError::Senseless(format!(
+            return Err(FaultError::Invalid(format!(
                 "broker {leader} cannot stay down, because topic {topic} has fewer than {OUTAGE_MIN_ISR} \
                  in-sync replicas"
             )));
@@ -191,7 +186,7 @@ fn first_key(request: &Request, partition: &TopicPartition) -> Option<Bytes> {
 /// must differ between calls.
 fn insert_marker(state: &mut State, partition: &TopicPartition, number: u64) -> Result<(), FaultError> {
     let status = |state: &State| state.world.partition(&partition.topic, partition.partition);
-    let failed = || FaultError::Senseless(format!("the leader of {partition} did not append the marker"));
+    let failed = || FaultError::Invalid(format!("the leader of {partition} did not append the marker"));
     let (broker, end) = status(state).and_then(|it| it.leader.zip(it.log_end())).ok_or_else(failed)?;
     let topic = WritableTxnMarkerTopic {
         name: partition.topic.clone().into(),

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, Entry, Step};
+use klamm_types::Error;
 use klamm_world::fault::{ClusterFault, Link, NetworkFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
 use super::{Source, real_time_ms};
-use crate::config::settings::StartError;
 use crate::driver::{Driver, State};
 use crate::server::maintenance;
 use crate::topics::{self, TopicLayout};
@@ -59,7 +59,7 @@ pub(crate) async fn run(driver: Arc<Driver>, mut fired: mpsc::UnboundedReceiver<
     }
 }
 
-async fn wait(driver: &Arc<Driver>, lasting: &Lasting) -> Result<(), StartError> {
+async fn wait(driver: &Arc<Driver>, lasting: &Lasting) -> Result<(), Error> {
     let name = &lasting.step.point.topic.text;
     match lasting.step.action.base() {
         Action::CrashKeepMember => {}
@@ -85,7 +85,7 @@ async fn wait(driver: &Arc<Driver>, lasting: &Lasting) -> Result<(), StartError>
     }
 }
 
-fn end(state: &mut State, lasting: &Lasting, result: Result<(), StartError>) {
+fn end(state: &mut State, lasting: &Lasting, result: Result<(), Error>) {
     let Some(mut explorer) = state.explorer.take() else { return };
     match lasting.fault {
         // Otherwise a retry could succeed before the service is killed.

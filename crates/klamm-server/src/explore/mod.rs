@@ -164,6 +164,7 @@ pub(crate) async fn before_service(driver: &Arc<Driver>, deadline: Duration) -> 
     });
     let Some(topic) = missing_topic else { return Ok(()) };
     let Err(error) = topics::delete(driver, &topic, deadline).await else { return Ok(()) };
+    let error = StartError::Setup(error);
     let is_reported = driver
         .inspect("explore", |state| state.explored_dir().is_some_and(|dir| dir.report_inapplicable(&error)));
     if is_reported { Ok(()) } else { Err(error) }
@@ -181,9 +182,7 @@ fn begin(
     let deletes = matches!(action.base(), Action::LateTopic | Action::RecreateTopic);
     let topic = topics::describe(&state.world, name).filter(|_| deletes);
     if deletes && topic.is_none() {
-        return Err(FaultError::Senseless(format!(
-            "the topic {name} does not exist; create it with --topic"
-        )));
+        return Err(FaultError::Invalid(format!("the topic {name} does not exist; create it with --topic")));
     }
     let fault = inject::begin(state, action.base(), sighting)?;
     let deleted = topic.as_ref().map(|topic| MissingTopic::new(topic.spec.name.clone()));

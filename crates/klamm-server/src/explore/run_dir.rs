@@ -115,7 +115,7 @@ impl RunDir {
     }
 
     /// Reports that a fault could not be carried out. Returns whether that succeeded.
-    pub(super) fn report_inapplicable(&self, error: &StartError) -> bool {
+    pub(super) fn report_inapplicable(&self, error: &dyn std::fmt::Display) -> bool {
         fs::write(self.path.join(run_dir::INAPPLICABLE), error.to_string()).is_ok()
     }
 

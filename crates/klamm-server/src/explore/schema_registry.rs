@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_explore_plan::{Action, Api, Point, Sighting};
 use klamm_world::fault::{SchemaRegistryAction, SchemaRegistryMatch, SchemaRegistryRequest};
-use klamm_world::{FaultError, FaultSpec};
+use klamm_world::{Fault, FaultError};
 
 use super::sightings::Target;
 use crate::driver::State;
@@ -56,19 +56,21 @@ fn classify(request: &SchemaRegistryRequest) -> Option<(Api, &str)> {
 }
 
 /// Returns the fault that applies an action to this request and, for an outage, to its retries.
-fn fault(action: Action, request: &SchemaRegistryRequest) -> Result<FaultSpec, FaultError> {
+fn fault(action: Action, request: &SchemaRegistryRequest) -> Result<Fault, FaultError> {
     let (count, action) = match action {
         Action::RegistryDown => (ATTEMPTS_WHILE_DOWN, SchemaRegistryAction::Down),
         Action::RegistryError => (1, SchemaRegistryAction::Status(503)),
         Action::RegistryRateLimit => (1, SchemaRegistryAction::Status(429)),
         Action::RegistrySlow => (1, SchemaRegistryAction::Delay(DELAY)),
         Action::Delay { millis } => (1, SchemaRegistryAction::Delay(Duration::from_millis(millis.into()))),
-        _ => return Err(FaultError::Senseless(format!("{} does not apply to this request", action.name()))),
+        _ => return Err(FaultError::Invalid(format!("{} does not apply to this request", action.name()))),
     };
-    let mut on = SchemaRegistryMatch::default();
-    on.method = Some(request.method.clone());
-    on.path = Some(request.path.clone());
-    on.user = Some(request.user.clone());
-    on.count = Some(count);
-    Ok(FaultSpec::SchemaRegistry(on.then(action)))
+    let on = SchemaRegistryMatch {
+        method: Some(request.method.clone()),
+        path: Some(request.path.clone()),
+        user: Some(request.user.clone()),
+        skip: 0,
+        count: Some(count),
+    };
+    Ok(Fault::SchemaRegistry(on.then(action)))
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 use klamm_common::{ConnectionId, Timestamp};
 use klamm_wire::Response;
 use klamm_world::clients::MemberKey;
-use klamm_world::{ClientRequest, DriverInput, World};
+use klamm_world::{ClientRequest, Input, World};
 
 use self::fetches::Fetches;
 use self::members::Members;
@@ -107,12 +107,12 @@ impl Waits {
     }
 
     /// Returns the input that expires the next member that has not reconnected in time.
-    pub(crate) fn pop_due(&mut self, world: &World, now: Timestamp) -> Option<DriverInput> {
+    pub(crate) fn pop_due(&mut self, world: &World, now: Timestamp) -> Option<Input> {
         while self.next_deadline()? <= now {
             let disconnected = self.members.pop_disconnected()?;
             if disconnected.has_exited(world.client_table()) {
                 let MemberKey { group, id } = disconnected.member;
-                return Some(DriverInput::MemberDisconnected { group, member: id });
+                return Some(Input::MemberDisconnected { group, member: id });
             }
         }
         None

@@ -7,7 +7,7 @@ use std::sync::mpsc::Sender;
 
 use klamm_common::{Timestamp, host_port};
 use klamm_world::recording::{RecordingError, RecordingReader, RecordingWriter};
-use klamm_world::{DriverInput, Output, World, WorldSettings};
+use klamm_world::{Input, Output, World, WorldSettings};
 
 use crate::net::endpoint::Listener;
 
@@ -45,9 +45,9 @@ impl InputPublisher {
         Ok(Self { writer: Some(writer), sender })
     }
 
-    pub(crate) fn input(&mut self, now: Timestamp, input: &DriverInput) {
+    pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
         let Some(writer) = &mut self.writer else { return };
-        if let Err(error) = writer.driver_input(now, input).and_then(|()| writer.flush()) {
+        if let Err(error) = writer.input(now, input).and_then(|()| writer.flush()) {
             tracing::debug!(%error, "mirror disconnected");
             self.writer = None;
         }
@@ -122,11 +122,11 @@ impl Mirror {
     pub fn feed(
         &mut self,
         bytes: Vec<u8>,
-        mut observe: impl FnMut(&DriverInput, &[Output]),
+        mut observe: impl FnMut(&Input, &[Output]),
     ) -> Result<(), RecordingError> {
         self.reader.source_mut().0.extend(bytes);
         while let Some((now, input)) = self.reader.next_input()? {
-            self.world.drive(now, input.clone(), &mut self.outputs);
+            self.world.handle(now, input.clone(), &mut self.outputs);
             observe(&input, &self.outputs);
             self.outputs.clear();
         }

@@ -76,7 +76,7 @@ impl CaptureBuffer {
 
     /// Moves new messages from the world to the buffer, and returns the index of the next message.
     fn collect(&mut self, world: &mut World) -> u64 {
-        self.messages.extend(world.take_flights());
+        self.messages.extend(world.take_captured_messages());
         let excess = self.messages.len().saturating_sub(MAX_MESSAGES);
         self.messages.drain(..excess);
         self.dropped += excess as u64;

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use klamm_common::Timestamp;
 use klamm_world::recording::RecordingWriter;
-use klamm_world::{DriverInput, Input, World, WorldSettings};
+use klamm_world::{Input, World, WorldSettings};
 
 /// Minimum cluster time between two digests.
 const DIGEST_INTERVAL: Duration = Duration::from_millis(10);
@@ -36,11 +36,11 @@ impl<W: Write> Recorder<W> {
     }
 
     /// Records an input. Ticks are omitted, because the next input carries the time.
-    pub(crate) fn input(&mut self, now: Timestamp, input: &DriverInput) {
-        if matches!(input, DriverInput::Basic(Input::Tick)) {
+    pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
+        if matches!(input, Input::Tick) {
             return;
         }
-        self.write(|writer| writer.driver_input(now, input));
+        self.write(|writer| writer.input(now, input));
     }
 
     /// Called after every input, recorded or not. Writes a digest if one is due and there are new

@@ -15,7 +15,7 @@ pub enum Extent {
     All,
     /// The complete entries, for the recording of a killed process or a file that is still being
     /// written.
-    WhatIsWhole,
+    CompleteEntries,
 }
 
 /// The result of a replay.
@@ -97,7 +97,7 @@ fn run(
     let reader = RecordingReader::start(source)?;
     let mut replay = Replay::start(match extent {
         Extent::All => reader,
-        Extent::WhatIsWhole => reader.allow_truncated(),
+        Extent::CompleteEntries => reader.allow_truncated(),
     });
     observe(replay.world_mut());
     while replay.step()? {

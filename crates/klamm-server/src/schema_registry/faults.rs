@@ -3,7 +3,7 @@
 use hyper::StatusCode;
 use klamm_schema_registry::Response;
 use klamm_world::fault::{SchemaRegistryAction, SchemaRegistryRequest};
-use klamm_world::{DriverInput, SchemaRegistryInput};
+use klamm_world::{Input, SchemaRegistryInput};
 
 use crate::driver::Driver;
 
@@ -20,7 +20,7 @@ pub(super) async fn apply(driver: &Driver, request: SchemaRegistryRequest, from_
     let (action, now) = driver.with("schemas", |state| {
         state.explored_registry_request(&request, from_service);
         if state.world.has_schema_registry_faults() {
-            state.input(DriverInput::SchemaRegistry(SchemaRegistryInput::Request(request)));
+            state.input(Input::SchemaRegistry(SchemaRegistryInput::Request(request)));
             state.flush_explored_recording();
         }
         (state.world.take_schema_registry_action(), state.clock.now())

@@ -15,7 +15,7 @@ use std::io;
 use std::sync::Arc;
 
 use klamm_schema_registry::{Change, Registry, Request, Response};
-use klamm_world::{DriverInput, SchemaRegistryInput};
+use klamm_world::{Input, SchemaRegistryInput};
 use parking_lot::Mutex;
 use socket2::Socket;
 
@@ -133,7 +133,7 @@ fn report(driver: &Driver, changes: &[Change]) -> io::Result<()> {
     let changes = changes.iter().map(serde_json::to_string).collect::<Result<Vec<_>, _>>()?;
     driver.with("schemas", |state| {
         for change in changes {
-            state.input(DriverInput::SchemaRegistry(SchemaRegistryInput::Change(change.into())));
+            state.input(Input::SchemaRegistry(SchemaRegistryInput::Change(change.into())));
         }
         state.flush_explored_recording();
     });

@@ -14,7 +14,7 @@ use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{BatchIter, Request};
 use klamm_world::recording::RecordingReader;
-use klamm_world::{DriverInput, Input, SchemaRegistryInput};
+use klamm_world::{Input, SchemaRegistryInput};
 use serde_json::{Value, json};
 
 /// The limits of the table, which keeps the latest keys and values.
@@ -54,11 +54,11 @@ pub fn report_schemas(recording: &[u8]) -> Option<String> {
     // The report itself states that a recording is truncated or corrupt.
     while let Ok(Some((_, input))) = reader.next_input() {
         match (input, &mut run) {
-            (DriverInput::SchemaRegistry(SchemaRegistryInput::Start), None) => run = Some(Run::default()),
-            (DriverInput::SchemaRegistry(SchemaRegistryInput::Change(change)), Some(run)) => {
+            (Input::SchemaRegistry(SchemaRegistryInput::Start), None) => run = Some(Run::default()),
+            (Input::SchemaRegistry(SchemaRegistryInput::Change(change)), Some(run)) => {
                 run.changes.extend(serde_json::from_str::<Change>(&change).ok());
             }
-            (DriverInput::Basic(Input::Request(request)), Some(run)) => {
+            (Input::Request(request), Some(run)) => {
                 if let Request::Produce(produce) = &request.request {
                     run.add_records(produce);
                 }

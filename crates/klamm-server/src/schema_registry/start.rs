@@ -8,7 +8,7 @@ use klamm_common::host_port;
 use klamm_explore_plan::run_dir::SERVICE_LISTENER;
 use klamm_schema_registry::Request;
 use klamm_sorted::SortedMap;
-use klamm_world::{DriverInput, SchemaRegistryInput};
+use klamm_world::{Input, SchemaRegistryInput};
 use parking_lot::Mutex;
 use socket2::Socket;
 use tokio::sync::{mpsc, watch};
@@ -72,7 +72,7 @@ impl BoundRegistry {
         alive: &mpsc::Sender<()>,
         stop: &watch::Sender<bool>,
     ) -> Result<Arc<HostedRegistry>, StartError> {
-        driver.with("schemas", |state| state.input(DriverInput::SchemaRegistry(SchemaRegistryInput::Start)));
+        driver.with("schemas", |state| state.input(Input::SchemaRegistry(SchemaRegistryInput::Start)));
         let store = self.load(driver)?;
         let url = |port: &Port| format!("http://{}", host_port(&self.host, port.address.port()));
         let registry = Arc::new(HostedRegistry {

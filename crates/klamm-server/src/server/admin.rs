@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_metadata::Acl;
+use klamm_types::Error;
 
 use super::Server;
 use crate::config::sasl_config::User;
-use crate::config::settings::{StartError, TopicSpec};
+use crate::config::settings::TopicSpec;
 use crate::net::listener;
 use crate::net::local_request::AdminConnection;
 use crate::runtime::enter;
@@ -18,9 +19,9 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// Returns [`StartError::Topic`] if Kafka's rules reject the topic, or it is not ready within
+    /// Returns an error if Kafka's rules reject the topic, or it is not ready within
     /// `deadline` of real time.
-    pub async fn create_topic(&self, topic: &TopicSpec, deadline: Duration) -> Result<(), StartError> {
+    pub async fn create_topic(&self, topic: &TopicSpec, deadline: Duration) -> Result<(), Error> {
         enter(topics::add(&self.core.driver, topic, deadline)).await
     }
 
@@ -28,9 +29,9 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// Returns [`StartError::Topic`] if the topic does not exist, or is not deleted within
+    /// Returns an error if the topic does not exist, or is not deleted within
     /// `deadline` of real time.
-    pub async fn delete_topic(&self, topic: &str, deadline: Duration) -> Result<(), StartError> {
+    pub async fn delete_topic(&self, topic: &str, deadline: Duration) -> Result<(), Error> {
         enter(topics::delete(&self.core.driver, topic, deadline)).await
     }
 
@@ -38,8 +39,8 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// Returns [`StartError::Settings`] if the cluster rejects the change or times out.
-    pub async fn alter_user(&self, user: &User) -> Result<(), StartError> {
+    /// Returns an error if the cluster rejects the change or times out.
+    pub async fn alter_user(&self, user: &User) -> Result<(), Error> {
         enter(admin::alter_user(&self.core.driver, user)).await
     }
 
@@ -49,7 +50,7 @@ impl Server {
     /// # Errors
     ///
     /// Like [`Server::alter_user`]. Also fails if the user does not exist.
-    pub async fn delete_user(&self, name: &str) -> Result<(), StartError> {
+    pub async fn delete_user(&self, name: &str) -> Result<(), Error> {
         enter(admin::delete_user(&self.core.driver, name)).await
     }
 
@@ -58,7 +59,7 @@ impl Server {
     /// # Errors
     ///
     /// Like [`Server::alter_user`]. Also fails if the cluster has no authorizer.
-    pub async fn create_acl(&self, acl: &Acl) -> Result<(), StartError> {
+    pub async fn create_acl(&self, acl: &Acl) -> Result<(), Error> {
         enter(admin::create_acl(&self.core.driver, acl)).await
     }
 
@@ -67,7 +68,7 @@ impl Server {
     /// # Errors
     ///
     /// Like [`Server::create_acl`]. Also fails if the ACL does not exist.
-    pub async fn delete_acl(&self, acl: &Acl) -> Result<(), StartError> {
+    pub async fn delete_acl(&self, acl: &Acl) -> Result<(), Error> {
         enter(admin::delete_acl(&self.core.driver, acl)).await
     }
 

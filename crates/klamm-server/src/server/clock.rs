@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
-use klamm_world::{DriverInput, Input};
+use klamm_world::Command;
+use klamm_world::Input;
 
 use super::Server;
 use crate::clock::Clock;
@@ -65,18 +66,18 @@ impl Server {
 
     /// Advances the cluster clock to `at`, applies `input`, and sends a checkpoint to the mirror. A
     /// broker's listener opens or closes shortly afterwards.
-    pub fn play(&self, at: Timestamp, input: impl Into<DriverInput>) {
-        let (driver, input) = (&self.core.driver, input.into());
-        if let DriverInput::Inject { id, spec, .. } = &input
+    pub fn play(&self, at: Timestamp, input: Input) {
+        let driver = &self.core.driver;
+        if let Input::Command(Command::Inject { id, fault: spec }) = &input
             && let Some(node) = spec.broker_with_new_address()
         {
             let inject = |spec| {
-                driver.play(at, DriverInput::inject(*id, spec));
+                driver.play(at, Input::inject(*id, spec));
                 Ok(())
             };
             if let Err(error) = self.core.inject_at_new_address(node, (**spec).clone(), inject) {
                 tracing::error!(%error, "fault rejected");
-                driver.play(at, Input::Tick.into());
+                driver.play(at, Input::Tick);
             }
         } else {
             driver.play(at, input);

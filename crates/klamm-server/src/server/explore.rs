@@ -53,7 +53,7 @@ impl Server {
         if let Some(step) = plan.0.iter().find(|step| {
             step.needs_service() || matches!(step.action.base(), Action::Custom | Action::DependencyDown)
         }) {
-            return Err(klamm_world::FaultError::Senseless(format!(
+            return Err(klamm_world::FaultError::Invalid(format!(
                 "the fault {} needs klamm to start the application; replay it with klamm explore --service",
                 step.action.name()
             )));

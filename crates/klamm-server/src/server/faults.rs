@@ -2,7 +2,7 @@
 
 use klamm_common::{NodeId, TopicPartition};
 use klamm_world::fault::{ClusterFault, NodeFault};
-use klamm_world::{Command, Fault, FaultError, FaultId, FaultSpec, World};
+use klamm_world::{Command, Fault, FaultError, FaultId, World};
 
 use super::tasks::listen;
 use super::{Core, Server};
@@ -22,28 +22,18 @@ impl Server {
     ///
     /// Returns an error if the fault is invalid, in which case it has no effect, or if a node
     /// that it starts cannot listen on its port.
-    pub fn inject(&self, fault: Fault) -> Result<FaultId, FaultError> {
+    pub fn inject(&self, fault: impl Into<Fault>) -> Result<FaultId, FaultError> {
+        let fault = fault.into();
+        let inject = |fault| self.core.driver.with("fault", |state| state.inject(fault));
+        if let Some(node) = fault.broker_with_new_address() {
+            return self.core.inject_at_new_address(node, fault, inject);
+        }
         match fault {
             Fault::Cluster(ClusterFault::AddController { node }) => self.core.add_controller(node, fault),
             Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } => {
                 self.core.inject_start(node, fault)
             }
-            _ => self.core.driver.with("fault", |state| state.inject(fault)),
-        }
-    }
-
-    /// Like [`Server::inject`], for any kind of fault.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the fault is invalid or cannot apply.
-    pub fn inject_spec(&self, spec: impl Into<FaultSpec>) -> Result<FaultId, FaultError> {
-        let spec = spec.into();
-        let inject = |spec| self.core.driver.with("fault", |state| state.inject(spec));
-        match (spec.broker_with_new_address(), spec) {
-            (Some(node), spec) => self.core.inject_at_new_address(node, spec, inject),
-            (None, FaultSpec::Basic(fault)) => self.inject(fault),
-            (None, spec) => inject(spec),
+            _ => inject(fault),
         }
     }
 
@@ -106,14 +96,14 @@ impl Core {
             state.inject(fault).map(|id| (id, !was_up && state.world.is_up(node)))
         })?;
         if has_started {
-            block_on(self.until_accepting(node)).map_err(|error| FaultError::Senseless(error.to_string()))?;
+            block_on(self.until_accepting(node)).map_err(|error| FaultError::Invalid(error.to_string()))?;
         }
         Ok(id)
     }
 
     /// Opens a listener for a new controller, and injects the `fault` that starts it.
     fn add_controller(&self, node: NodeId, fault: Fault) -> Result<FaultId, FaultError> {
-        let failed = |error| FaultError::Senseless(format!("controller {node} cannot listen: {error}"));
+        let failed = |error| FaultError::Invalid(format!("controller {node} cannot listen: {error}"));
         let UnassignedListener { address, socket, reservation } =
             self.controller_listeners.open(ListenerConfig::default()).map_err(failed)?;
         let id = self.driver.with("fault", |state| {

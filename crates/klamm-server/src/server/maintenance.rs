@@ -3,15 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use klamm_types::{Error, ErrorKind};
 use klamm_world::recipe::{self, ObservedCluster as _};
 use klamm_world::{Command, NodeRole, NodeState, World};
 use tokio::time::timeout;
 
 use super::Server;
 use super::restore::has_recovered;
-use crate::config::settings::StartError;
 use crate::driver::Driver;
-use crate::error_phrase::{FailedChange, FailureReason};
 use crate::runtime::enter;
 use crate::topics;
 
@@ -23,7 +22,7 @@ impl Server {
     ///
     /// Returns an error if a node is paused or a controller is down, or if a broker is not back
     /// within `deadline`, as when the clock is paused.
-    pub async fn rolling_restart(&self, deadline: Duration) -> Result<(), StartError> {
+    pub async fn rolling_restart(&self, deadline: Duration) -> Result<(), Error> {
         let nodes = self.inspect(World::nodes);
         let combined = self.inspect(|world| world.settings().combined.clone());
         for node in &nodes {
@@ -37,12 +36,13 @@ impl Server {
                 }
                 _ => continue,
             };
-            return Err(StartError::Settings(format!(
-                "{} while {role} {} is {}; {remedy} it first",
-                FailedChange::RollingRestart,
-                node.node,
-                node.state
-            )));
+            return Err(Error::new(
+                ErrorKind::Rejected,
+                format!(
+                    "cannot restart the brokers while {role} {} is {}; {remedy} it first",
+                    node.node, node.state
+                ),
+            ));
         }
         if nodes.iter().any(|node| !node.up) {
             for node in nodes.iter().filter(|node| !node.up) {
@@ -60,24 +60,22 @@ impl Server {
     /// # Errors
     ///
     /// Returns an error if the topic does not exist, or a step takes longer than `deadline`.
-    pub async fn recreate_topic(&self, name: &str, deadline: Duration) -> Result<(), StartError> {
+    pub async fn recreate_topic(&self, name: &str, deadline: Duration) -> Result<(), Error> {
         let unknown =
-            || StartError::Topic { topic: name.to_owned(), message: FailureReason::NoTopic.to_string() };
-        let layout = self
-            .inspect(|world| topics::describe(world, name))
-            .ok_or_else(unknown)
-            .map_err(crate::error_phrase::deletion_error)?;
+            || Error::new(ErrorKind::NotFound, format!("cannot delete topic {name}: it does not exist"));
+        let layout = self.inspect(|world| topics::describe(world, name)).ok_or_else(unknown)?;
         self.delete_topic(name, deadline).await?;
         enter(topics::restore(&self.core.driver, &layout, deadline)).await
     }
 }
 
-pub(crate) async fn rolling_restart(driver: &Arc<Driver>, deadline: Duration) -> Result<(), StartError> {
+pub(crate) async fn rolling_restart(driver: &Arc<Driver>, deadline: Duration) -> Result<(), Error> {
     let brokers = driver.inspect("restart", |state| state.world.brokers());
     for stage in recipe::rolling_restart(&brokers) {
         let applied = driver.with("restart", |state| state.apply_actions(&stage.actions));
-        applied
-            .map_err(|error| StartError::Settings(format!("{}: {error}", FailedChange::RollingRestart)))?;
+        applied.map_err(|error| {
+            Error::new(ErrorKind::Rejected, format!("cannot restart the brokers: {error}"))
+        })?;
         let is_met = driver.wait_for("restart", |state| stage.until.is_met(&state.world).then_some(()));
         let timed_out = |_| not_in_sync(driver, &format!("restarting broker {}", stage.broker), deadline);
         timeout(deadline, is_met).await.map_err(timed_out)?;
@@ -89,9 +87,9 @@ pub(crate) async fn rolling_restart(driver: &Arc<Driver>, deadline: Duration) ->
         .map_err(|_| not_in_sync(driver, "restarting the brokers", deadline))
 }
 
-fn not_in_sync(driver: &Driver, action: &str, after: Duration) -> StartError {
+fn not_in_sync(driver: &Driver, action: &str, after: Duration) -> Error {
     let status = driver.read(|state| crate::summarize_state(&state.world));
-    StartError::NotReady { after, state: format!("not all replicas are in sync after {action}\n{status}") }
+    Error::Timeout { after, state: format!("not all replicas are in sync after {action}\n{status}") }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use klamm_common::{Address, NodeId};
 use klamm_sorted::DynSort as _;
-use klamm_world::{FaultError, FaultSpec};
+use klamm_world::{Fault, FaultError};
 
 use super::Core;
 use super::tasks::listen;
@@ -57,11 +57,11 @@ impl Core {
     pub(super) fn inject_at_new_address<T>(
         &self,
         node: NodeId,
-        spec: FaultSpec,
-        inject: impl FnOnce(FaultSpec) -> Result<T, FaultError>,
+        spec: Fault,
+        inject: impl FnOnce(Fault) -> Result<T, FaultError>,
     ) -> Result<T, FaultError> {
-        let cannot = |reason: String| FaultError::Senseless(format!("cannot {spec}: {reason}"));
-        self.driver.inspect("fault", |state| state.world.check_spec(&spec))?;
+        let cannot = |reason: String| FaultError::Invalid(format!("cannot {spec}: {reason}"));
+        self.driver.inspect("fault", |state| state.world.check_fault(&spec))?;
         let is_new = self.endpoints.current().iter().all(|endpoint| endpoint.id != node.0);
         if is_new && self.first_listener.has_tls {
             return Err(cannot("the brokers use TLS; start with more brokers instead".to_owned()));

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::NodeId;
+use klamm_types::{Error, ErrorKind};
 use klamm_world::Command;
 use klamm_world::fault::NetworkFault;
 use tokio::time::timeout;
@@ -30,6 +31,17 @@ pub enum NodeError {
     /// The cluster has stopped or has had a fatal error.
     #[error("the cluster is no longer running: {0}")]
     Dead(String),
+}
+
+impl From<NodeError> for Error {
+    fn from(error: NodeError) -> Self {
+        let kind = match error {
+            NodeError::Unknown(_) => ErrorKind::NotFound,
+            NodeError::Failed { .. } => ErrorKind::StartFailed,
+            NodeError::Dead(_) => ErrorKind::Stopped,
+        };
+        Self::new(kind, error)
+    }
 }
 
 impl Server {

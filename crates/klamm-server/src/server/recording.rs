@@ -63,7 +63,7 @@ impl Server {
     /// not separate two tests, because most requests cause none.
     pub fn end_test(&self) -> klamm_common::EventId {
         self.core.driver.with("end of a test", |state| {
-            state.input(klamm_world::DriverInput::TestEnded);
+            state.input(klamm_world::Input::TestEnded);
             klamm_common::EventId(state.world.trace().recorded())
         })
     }

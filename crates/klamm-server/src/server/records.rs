@@ -6,16 +6,18 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_common::TopicPartition;
+use klamm_types::{Error, ErrorKind};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use klamm_wire::messages::produce_response::PartitionProduceResponse;
 use klamm_wire::messages::{ProduceRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request, Response};
-use klamm_world::DriverInput;
-use klamm_world::fault::FaultSpec;
+use klamm_world::Input;
+use klamm_world::fault::Fault;
 use tokio::time::{sleep, timeout};
 
 use super::Server;
 use crate::ServerSettings;
+use crate::change::Change;
 use crate::config::settings::StartError;
 use crate::net::local_request::send_request;
 use crate::records::file::partition_count;
@@ -84,9 +86,9 @@ impl Server {
 
     fn skip_offsets(&self, partition: &TopicPartition, offset: i64) -> Result<(), String> {
         self.core.driver.with("records", |state| {
-            let skip = FaultSpec::skip_offsets(partition.clone(), offset);
-            state.world.check_spec(&skip).map_err(|error| error.to_string())?;
-            state.input(DriverInput::SkipOffsets { partition: partition.clone(), offset });
+            let skip = Fault::skip_offsets(partition.clone(), offset);
+            state.world.check_fault(&skip).map_err(|error| error.to_string())?;
+            state.input(Input::SkipOffsets { partition: partition.clone(), offset });
             Ok(())
         })
     }
@@ -97,7 +99,8 @@ impl Server {
     /// # Errors
     ///
     /// Returns an error if the leader rejects the batch, or has not accepted it within `deadline`.
-    pub async fn append(&self, batch: &RecordBatch, deadline: Duration) -> Result<i64, StartError> {
+    pub async fn append(&self, batch: &RecordBatch, deadline: Duration) -> Result<i64, Error> {
+        let change = Change::new(format!("{}: cannot write to {}", batch.source, batch.partition), deadline);
         let attempts = async {
             loop {
                 let response = self.produce(batch).await;
@@ -105,19 +108,17 @@ impl Server {
                 match (response, error) {
                     (Some(response), Some(ErrorCode::None)) => return Ok(response.base_offset),
                     (Some(response), Some(error)) if !error.is_retriable() => {
-                        return Err(describe_rejection(error, &response));
+                        return Err(change.rejected(error, describe_rejection(error, &response)));
                     }
                     _ if self.stop_reason().is_some() => {
-                        return Err(ErrorCode::BrokerNotAvailable.to_string());
+                        return Err(change.error(ErrorKind::Stopped, "the cluster is no longer running"));
                     }
                     _ => sleep(RETRY_BACKOFF).await,
                 }
             }
         };
         let result = enter(async { timeout(deadline, attempts).await }).await;
-        result.unwrap_or_else(|_| Err(ErrorCode::RequestTimedOut.to_string())).map_err(|error| {
-            StartError::Settings(format!("{}: cannot write to {}: {error}", batch.source, batch.partition))
-        })
+        result.unwrap_or_else(|_| Err(change.timeout(ErrorCode::RequestTimedOut)))
     }
 
     /// Sends one Produce request, and returns its result, or `None` if no leader responds.

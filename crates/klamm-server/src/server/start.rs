@@ -205,7 +205,7 @@ async fn until_ready(driver: &Arc<Driver>, settings: &ServerSettings) -> Result<
             until_in_sync(driver, initial).await;
         }
         sasl_config::create_scram_credentials(driver, &settings.users).await?;
-        topics::create(driver, &settings.topics).await
+        Ok(topics::create(driver, &settings.topics).await?)
     };
     let failed = driver.wait_for("start", |state| {
         let node =

@@ -90,7 +90,7 @@ fn paused_or_cut_off_broker_completes_no_handshake_until_healed() {
         let id = inject(&server, fault);
         let mut session = ClientConnection::new(config.clone(), "localhost".try_into().unwrap()).unwrap();
         session.write_tls(&mut stream).unwrap();
-        wait_until("the fault fires", || server.inspect(World::unfired_faults).is_empty());
+        wait_until("the fault fires", || server.inspect(World::faults).iter().all(|fault| fault.fired > 0));
         stream.set_read_timeout(Some(SILENCE)).unwrap();
         assert_eq!(read(&mut stream), Err(ErrorKind::WouldBlock));
         stream.set_read_timeout(Some(TIMEOUT)).unwrap();
@@ -113,7 +113,7 @@ fn silent_power_loss_leaves_clients_waiting_until_the_broker_starts() {
     let address: SocketAddr = stream.peer_addr().unwrap();
     let connect = || TcpStream::connect_timeout(&address, SILENCE).map(drop).map_err(|error| error.kind());
     block_on(server.silent_power_loss(1)).unwrap();
-    assert_eq!(server.inspect(World::unfired_faults), []);
+    assert!(server.inspect(World::faults).iter().all(|fault| fault.fired > 0));
     stream.set_read_timeout(Some(SILENCE)).unwrap();
     assert_eq!(read(&mut stream), Err(ErrorKind::WouldBlock));
     assert_eq!(connect(), if cfg!(target_os = "linux") { Err(ErrorKind::TimedOut) } else { Ok(()) });

@@ -5,8 +5,8 @@ use std::fs;
 use klamm_server::{Server, ServerSettings};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::ApiVersionsRequest;
+use klamm_world::Input;
 use klamm_world::recording::RecordingReader;
-use klamm_world::{DriverInput, Input};
 
 use crate::client::{Client, socket};
 
@@ -39,7 +39,7 @@ fn in_memory() -> ServerSettings {
 fn disconnects(recording: &[u8]) -> usize {
     let mut reader = RecordingReader::start(recording).unwrap();
     std::iter::from_fn(|| reader.next_input().unwrap())
-        .filter(|(_, input)| matches!(input, DriverInput::Basic(Input::Disconnect { .. })))
+        .filter(|(_, input)| matches!(input, Input::Disconnect { .. }))
         .count()
 }
 

@@ -137,7 +137,6 @@ pub enum HistoryEvent {
 
 impl HistoryEvent {
     /// The cause of a position that `auto.offset.reset=latest` has chosen.
-    #[doc(hidden)]
     pub const RESET_TO_LATEST: &'static str = "reset to latest";
 }
 

@@ -17,11 +17,11 @@ const VERSION: i16 = 13;
 
 /// A partition's leader according to a client's metadata.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct KnownLeader {
+pub(super) struct KnownLeader {
     /// The leader, or `None` if the partition has none.
-    pub leader: Option<NodeId>,
+    pub(super) leader: Option<NodeId>,
     /// The leader epoch, or -1 if unknown.
-    pub epoch: i32,
+    pub(super) epoch: i32,
 }
 
 #[derive(Debug, Clone, Default)]

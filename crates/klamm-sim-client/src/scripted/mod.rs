@@ -32,7 +32,6 @@ use self::consumer::Consumer;
 pub use self::error::ClientError;
 pub use self::group::{Assignor, MemberState, MemberStatus};
 pub use self::history::{History, HistoryEntry, HistoryEvent};
-pub use self::metadata::KnownLeader;
 pub(crate) use self::op::Ops;
 pub use self::op::{
     ClientOp, CommittedOffset, ConsumedRecord, ConsumerOp, FoundOffset, NewRecord, Offsets, OpId, OpRecord,
@@ -77,11 +76,6 @@ impl ScriptedClient {
 
     pub(crate) const fn settings(&self) -> &ClientSettings {
         &self.base.settings
-    }
-
-    /// Returns the leader of a partition according to the client's metadata.
-    pub(crate) fn known_leader(&self, partition: &TopicPartition) -> Option<KnownLeader> {
-        self.base.metadata.leader(partition)
     }
 
     /// Returns a consumer's positions. Empty for other clients.

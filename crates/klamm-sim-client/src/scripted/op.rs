@@ -373,11 +373,6 @@ impl Ops {
         self.submitted
     }
 
-    /// Returns `true` if all operations have completed.
-    pub(crate) fn is_idle(&self) -> bool {
-        self.records.values().all(|record| record.ended.is_some())
-    }
-
     /// Fails all pending operations.
     pub(crate) fn fail_all(&mut self, at: Timestamp, error: &ClientError) {
         for record in self.records.values_mut().filter(|record| record.ended.is_none()) {

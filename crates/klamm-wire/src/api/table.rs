@@ -226,9 +226,19 @@ mod tests {
             assert!(known.min <= api.min && api.max <= known.max, "{}: {known}", api.name);
             for version in api.min..=api.max {
                 let flexible = version >= api.flexible;
-                assert_eq!(key.request_header_version(version) == 2, flexible, "{} v{version}", api.name);
+                assert_eq!(
+                    crate::messages::request_header_version(key, version) == 2,
+                    flexible,
+                    "{} v{version}",
+                    api.name
+                );
                 let header = if flexible && key != ApiKey::ApiVersions { 1 } else { 0 };
-                assert_eq!(key.response_header_version(version), header, "{} v{version}", api.name);
+                assert_eq!(
+                    crate::messages::response_header_version(key, version),
+                    header,
+                    "{} v{version}",
+                    api.name
+                );
             }
         }
         assert_eq!(Api::by_number(-1), None);

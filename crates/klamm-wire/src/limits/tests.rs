@@ -230,7 +230,7 @@ fn valid_responses_decode_and_corrupted_ones_allocate_little_memory() {
                 .unwrap_or_else(|error| panic!("{key:?} v{version}: {error:#}\n{bytes:?}"));
             assert!(rest.is_empty(), "{key:?} v{version}: decoding left {rest:?} of {bytes:?} unread");
 
-            let mut frame = vec![0; 4 + key.response_header_version(version) as usize];
+            let mut frame = vec![0; 4 + crate::messages::response_header_version(key, version) as usize];
             frame.extend(&bytes);
             let at = random.below(frame.len());
             frame.splice(at..at, [b"\x7f\xff\xff\xff", b"\xff\xff\xff\x7f"][random.below(2)].iter().copied());

@@ -3,46 +3,22 @@
 
 use bytes::{Bytes, BytesMut};
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Message, Request, VersionRange};
+pub use klamm_types::ApiKey;
 
 use super::schemas as messages;
 
 macro_rules! kinds {
-    ($($api:ident $request:ident $response:ident;)*) => {
-        /// A Kafka API key, which identifies the type of a request.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[repr(i16)]
-        #[expect(missing_docs, reason = "the variants have Kafka's names")]
-        pub enum ApiKey {
-            $($api = <messages::$request as Request>::KEY,)*
+    ($($api:ident $key:literal $request:ident $response:ident;)*) => {
+        $(const _: () = assert!(<messages::$request as Request>::KEY == $key);)*
+
+        /// Returns the request header version for a version of an API.
+        pub fn request_header_version(key: ApiKey, version: i16) -> i16 {
+            match key { $(ApiKey::$api => messages::$request::header_version(version),)* }
         }
 
-        impl TryFrom<i16> for ApiKey {
-            type Error = ();
-
-            fn try_from(number: i16) -> Result<Self, ()> {
-                match number {
-                    $(<messages::$request as Request>::KEY => Ok(Self::$api),)*
-                    _ => Err(()),
-                }
-            }
-        }
-
-        impl From<kafka_protocol::messages::ApiKey> for ApiKey {
-            fn from(key: kafka_protocol::messages::ApiKey) -> Self {
-                Self::try_from(key as i16).expect("every API of kafka-protocol is listed here")
-            }
-        }
-
-        impl ApiKey {
-            /// Returns the request header version for a version of this API.
-            pub fn request_header_version(self, version: i16) -> i16 {
-                match self { $(Self::$api => messages::$request::header_version(version),)* }
-            }
-
-            /// Returns the response header version for a version of this API.
-            pub fn response_header_version(self, version: i16) -> i16 {
-                match self { $(Self::$api => messages::$response::header_version(version),)* }
-            }
+        /// Returns the response header version for a version of an API.
+        pub fn response_header_version(key: ApiKey, version: i16) -> i16 {
+            match key { $(ApiKey::$api => messages::$response::header_version(version),)* }
         }
 
         /// A request body, tagged by its API key.
@@ -140,99 +116,7 @@ macro_rules! kinds {
     };
 }
 
-kinds! {
-    Produce ProduceRequest ProduceResponse;
-    Fetch FetchRequest FetchResponse;
-    ListOffsets ListOffsetsRequest ListOffsetsResponse;
-    Metadata MetadataRequest MetadataResponse;
-    OffsetCommit OffsetCommitRequest OffsetCommitResponse;
-    OffsetFetch OffsetFetchRequest OffsetFetchResponse;
-    FindCoordinator FindCoordinatorRequest FindCoordinatorResponse;
-    JoinGroup JoinGroupRequest JoinGroupResponse;
-    Heartbeat HeartbeatRequest HeartbeatResponse;
-    LeaveGroup LeaveGroupRequest LeaveGroupResponse;
-    SyncGroup SyncGroupRequest SyncGroupResponse;
-    DescribeGroups DescribeGroupsRequest DescribeGroupsResponse;
-    ListGroups ListGroupsRequest ListGroupsResponse;
-    SaslHandshake SaslHandshakeRequest SaslHandshakeResponse;
-    ApiVersions ApiVersionsRequest ApiVersionsResponse;
-    CreateTopics CreateTopicsRequest CreateTopicsResponse;
-    DeleteTopics DeleteTopicsRequest DeleteTopicsResponse;
-    DeleteRecords DeleteRecordsRequest DeleteRecordsResponse;
-    InitProducerId InitProducerIdRequest InitProducerIdResponse;
-    OffsetForLeaderEpoch OffsetForLeaderEpochRequest OffsetForLeaderEpochResponse;
-    AddPartitionsToTxn AddPartitionsToTxnRequest AddPartitionsToTxnResponse;
-    AddOffsetsToTxn AddOffsetsToTxnRequest AddOffsetsToTxnResponse;
-    EndTxn EndTxnRequest EndTxnResponse;
-    WriteTxnMarkers WriteTxnMarkersRequest WriteTxnMarkersResponse;
-    TxnOffsetCommit TxnOffsetCommitRequest TxnOffsetCommitResponse;
-    DescribeAcls DescribeAclsRequest DescribeAclsResponse;
-    CreateAcls CreateAclsRequest CreateAclsResponse;
-    DeleteAcls DeleteAclsRequest DeleteAclsResponse;
-    DescribeConfigs DescribeConfigsRequest DescribeConfigsResponse;
-    AlterConfigs AlterConfigsRequest AlterConfigsResponse;
-    AlterReplicaLogDirs AlterReplicaLogDirsRequest AlterReplicaLogDirsResponse;
-    DescribeLogDirs DescribeLogDirsRequest DescribeLogDirsResponse;
-    SaslAuthenticate SaslAuthenticateRequest SaslAuthenticateResponse;
-    CreatePartitions CreatePartitionsRequest CreatePartitionsResponse;
-    CreateDelegationToken CreateDelegationTokenRequest CreateDelegationTokenResponse;
-    RenewDelegationToken RenewDelegationTokenRequest RenewDelegationTokenResponse;
-    ExpireDelegationToken ExpireDelegationTokenRequest ExpireDelegationTokenResponse;
-    DescribeDelegationToken DescribeDelegationTokenRequest DescribeDelegationTokenResponse;
-    DeleteGroups DeleteGroupsRequest DeleteGroupsResponse;
-    ElectLeaders ElectLeadersRequest ElectLeadersResponse;
-    IncrementalAlterConfigs IncrementalAlterConfigsRequest IncrementalAlterConfigsResponse;
-    AlterPartitionReassignments AlterPartitionReassignmentsRequest AlterPartitionReassignmentsResponse;
-    ListPartitionReassignments ListPartitionReassignmentsRequest ListPartitionReassignmentsResponse;
-    OffsetDelete OffsetDeleteRequest OffsetDeleteResponse;
-    DescribeClientQuotas DescribeClientQuotasRequest DescribeClientQuotasResponse;
-    AlterClientQuotas AlterClientQuotasRequest AlterClientQuotasResponse;
-    DescribeUserScramCredentials DescribeUserScramCredentialsRequest DescribeUserScramCredentialsResponse;
-    AlterUserScramCredentials AlterUserScramCredentialsRequest AlterUserScramCredentialsResponse;
-    Vote VoteRequest VoteResponse;
-    BeginQuorumEpoch BeginQuorumEpochRequest BeginQuorumEpochResponse;
-    EndQuorumEpoch EndQuorumEpochRequest EndQuorumEpochResponse;
-    DescribeQuorum DescribeQuorumRequest DescribeQuorumResponse;
-    AlterPartition AlterPartitionRequest AlterPartitionResponse;
-    UpdateFeatures UpdateFeaturesRequest UpdateFeaturesResponse;
-    Envelope EnvelopeRequest EnvelopeResponse;
-    FetchSnapshot FetchSnapshotRequest FetchSnapshotResponse;
-    DescribeCluster DescribeClusterRequest DescribeClusterResponse;
-    DescribeProducers DescribeProducersRequest DescribeProducersResponse;
-    BrokerRegistration BrokerRegistrationRequest BrokerRegistrationResponse;
-    BrokerHeartbeat BrokerHeartbeatRequest BrokerHeartbeatResponse;
-    UnregisterBroker UnregisterBrokerRequest UnregisterBrokerResponse;
-    DescribeTransactions DescribeTransactionsRequest DescribeTransactionsResponse;
-    ListTransactions ListTransactionsRequest ListTransactionsResponse;
-    AllocateProducerIds AllocateProducerIdsRequest AllocateProducerIdsResponse;
-    ConsumerGroupHeartbeat ConsumerGroupHeartbeatRequest ConsumerGroupHeartbeatResponse;
-    ConsumerGroupDescribe ConsumerGroupDescribeRequest ConsumerGroupDescribeResponse;
-    ControllerRegistration ControllerRegistrationRequest ControllerRegistrationResponse;
-    GetTelemetrySubscriptions GetTelemetrySubscriptionsRequest GetTelemetrySubscriptionsResponse;
-    PushTelemetry PushTelemetryRequest PushTelemetryResponse;
-    AssignReplicasToDirs AssignReplicasToDirsRequest AssignReplicasToDirsResponse;
-    ListConfigResources ListConfigResourcesRequest ListConfigResourcesResponse;
-    DescribeTopicPartitions DescribeTopicPartitionsRequest DescribeTopicPartitionsResponse;
-    ShareGroupHeartbeat ShareGroupHeartbeatRequest ShareGroupHeartbeatResponse;
-    ShareGroupDescribe ShareGroupDescribeRequest ShareGroupDescribeResponse;
-    ShareFetch ShareFetchRequest ShareFetchResponse;
-    ShareAcknowledge ShareAcknowledgeRequest ShareAcknowledgeResponse;
-    AddRaftVoter AddRaftVoterRequest AddRaftVoterResponse;
-    RemoveRaftVoter RemoveRaftVoterRequest RemoveRaftVoterResponse;
-    UpdateRaftVoter UpdateRaftVoterRequest UpdateRaftVoterResponse;
-    InitializeShareGroupState InitializeShareGroupStateRequest InitializeShareGroupStateResponse;
-    ReadShareGroupState ReadShareGroupStateRequest ReadShareGroupStateResponse;
-    WriteShareGroupState WriteShareGroupStateRequest WriteShareGroupStateResponse;
-    DeleteShareGroupState DeleteShareGroupStateRequest DeleteShareGroupStateResponse;
-    ReadShareGroupStateSummary ReadShareGroupStateSummaryRequest ReadShareGroupStateSummaryResponse;
-    StreamsGroupHeartbeat StreamsGroupHeartbeatRequest StreamsGroupHeartbeatResponse;
-    StreamsGroupDescribe StreamsGroupDescribeRequest StreamsGroupDescribeResponse;
-    DescribeShareGroupOffsets DescribeShareGroupOffsetsRequest DescribeShareGroupOffsetsResponse;
-    AlterShareGroupOffsets AlterShareGroupOffsetsRequest AlterShareGroupOffsetsResponse;
-    DeleteShareGroupOffsets DeleteShareGroupOffsetsRequest DeleteShareGroupOffsetsResponse;
-    StreamsGroupTopologyDescriptionUpdate StreamsGroupTopologyDescriptionUpdateRequest StreamsGroupTopologyDescriptionUpdateResponse;
-    UnregisterController UnregisterControllerRequest UnregisterControllerResponse;
-}
+klamm_types::with_apis!(kinds);
 
 #[cfg(test)]
 mod tests {

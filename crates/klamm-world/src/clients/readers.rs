@@ -114,7 +114,6 @@ pub struct PartitionReaders<'a> {
 
 impl World {
     /// Returns the consumers that have fetched a partition.
-    #[doc(hidden)]
     pub fn readers_of(&self, partition: &TopicPartition) -> PartitionReaders<'_> {
         let nodes = self.all_nodes();
         let Some(id) = Topics::of(nodes).id(partition) else { return PartitionReaders::default() };

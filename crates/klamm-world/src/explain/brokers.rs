@@ -5,7 +5,7 @@ use klamm_wire::ApiKey;
 
 use super::fencing::Session;
 use super::{Explainer, Fact};
-use crate::fault::{DiskFault, DiskScope, Fault, FaultId, FaultSpec};
+use crate::fault::{DiskFault, DiskScope, Fault, FaultId};
 use crate::status::NodeState;
 
 impl<'a> Explainer<'a> {
@@ -171,20 +171,20 @@ impl<'a> Explainer<'a> {
         self.explain_full_volumes(broker);
         if let Some(event) = self.last_since_start(EventKind::FaultFired, broker)
             && let TraceKind::FaultFired { fault, .. } = event.kind
-            && matches!(self.world.faults.registry.spec(FaultId(fault)), Some(FaultSpec::ReplaceDisk { .. }))
+            && matches!(self.world.faults.registry.get(FaultId(fault)), Some(Fault::ReplaceDisk { .. }))
         {
             self.add_event(Some(event));
         }
-        for (id, spec) in self.world.faults.registry.armed_specs() {
-            let stops_it = match spec.as_basic() {
-                Some(Fault::Disk {
+        for (id, spec) in self.world.faults.registry.armed() {
+            let stops_it = match spec {
+                Fault::Disk {
                     node,
                     fault:
                         DiskFault::Full { scope, .. }
                         | DiskFault::Error { scope, .. }
                         | DiskFault::LostDirectory { scope },
-                }) => *node == broker && self.has_files(broker, scope),
-                _ => *spec == FaultSpec::BrokersDown && !self.world.settings().controllers.contains(&broker),
+                } => *node == broker && self.has_files(broker, scope),
+                _ => *spec == Fault::BrokersDown && !self.world.settings().controllers.contains(&broker),
             };
             if stops_it {
                 self.name_fault(id);
@@ -201,7 +201,7 @@ impl<'a> Explainer<'a> {
         for volume in self.world.volumes(node) {
             let fault = volume.capacity.fault;
             // The fault also fires once when it is injected.
-            let was_exceeded = self.world.fault_info(fault).is_some_and(|info| info.fired > 1);
+            let was_exceeded = self.world.fault(fault).is_some_and(|info| info.fired > 1);
             if volume.is_full() || (has_failed && was_exceeded) {
                 let subject = if volume.capacity.prefix.is_empty() {
                     "The disk".to_owned()
@@ -225,12 +225,12 @@ impl<'a> Explainer<'a> {
 
     /// Returns `true` if a broker's disk has been replaced since the broker was last unfenced.
     pub(super) fn has_empty_disk(&self, broker: NodeId) -> bool {
-        let replacement = FaultSpec::replace_disk(broker);
+        let replacement = Fault::replace_disk(broker);
         for event in self.history() {
             match event.kind {
                 TraceKind::BrokerUnfenced { broker: unfenced } if unfenced == broker => break,
                 TraceKind::FaultFired { fault, .. }
-                    if self.world.faults.registry.spec(FaultId(fault)) == Some(&replacement) =>
+                    if self.world.faults.registry.get(FaultId(fault)) == Some(&replacement) =>
                 {
                     return true;
                 }

@@ -44,7 +44,6 @@ pub struct ExplainedChange {
     /// The change and its reason, on one line.
     pub text: String,
     /// The change apart from its partition, if several partitions can change in this way.
-    #[doc(hidden)]
     pub of_partition: Option<ChangeOfPartition>,
 }
 
@@ -65,14 +64,7 @@ impl ExplainedChange {
     }
 }
 
-impl World {
-    /// Returns the changes in the retained trace after an event. For internal topics, it returns
-    /// only the changes that can lose records.
-    #[doc(hidden)]
-    pub fn changes_after(&self, after: EventId) -> Vec<ExplainedChange> {
-        ChangeReader::default().read(self, after)
-    }
-}
+impl World {}
 
 /// A reader of one world's changes that continues where it stopped, instead of reading the whole
 /// trace again.
@@ -217,7 +209,7 @@ impl ChangeReader {
                  leader {leader} starts at offset {to}"
             ));
         }
-        let reason = match TruncationCause::from_text(cause)? {
+        let reason = match cause {
             TruncationCause::Diverged | TruncationCause::DivergedFromQuorum => {
                 format!("its log diverged from the log of leader {leader}")
             }

@@ -43,7 +43,6 @@ impl<'a> ClientRequests<'a> {
 impl World {
     /// Names the faults that have hit a request or a message of a client within `window`, including
     /// those that have ended. Returns `None` if there are none.
-    #[doc(hidden)]
     pub fn recent_client_faults(&self, window: Duration) -> Option<Explanation> {
         let mut explainer = Explainer::new(self, Scope::default());
         let mut named = Vec::new();
@@ -78,7 +77,7 @@ impl Explainer<'_> {
         for rule in self.world.faults.requests.iter().filter(|rule| selects(rule, broker, api, requests)) {
             let has_unknown_filter = rule.on.connection.is_some()
                 || (rule.on.client_id.is_some() && self.scope.client_id.is_none())
-                || (rule.options.transactional_id.is_some() && requests.transactional_id.is_none())
+                || (rule.on.transactional_id.is_some() && requests.transactional_id.is_none())
                 // Only some clients send these requests.
                 || (rule.on.api.is_some() && HANDSHAKE.contains(&api));
             let selects_other_client = rule
@@ -218,7 +217,7 @@ impl Explainer<'_> {
 
 /// Returns `true` if a rule's filters, except those for the client, accept these requests.
 fn selects(rule: &RequestRule, broker: NodeId, api: ApiKey, requests: ClientRequests<'_>) -> bool {
-    let RequestRule { on, options, .. } = rule;
+    let RequestRule { on, .. } = rule;
     // A client's Metadata request names its topics, but no partition.
     let partition = requests.partition.filter(|_| api != ApiKey::Metadata || on.partition.is_none());
     // The question does not say which partitions a group commits.
@@ -228,8 +227,8 @@ fn selects(rule: &RequestRule, broker: NodeId, api: ApiKey, requests: ClientRequ
         && on.api.is_none_or(|own| own == api)
         && on.to.is_none_or(|to| to == broker)
         && (names(rule, partition) || names_offsets)
-        && options.group.as_deref().is_none_or(|own| requests.group == Some(own))
-        && options
+        && on.group.as_deref().is_none_or(|own| requests.group == Some(own))
+        && on
             .transactional_id
             .as_deref()
             .is_none_or(|own| requests.transactional_id.map_or(api == ApiKey::Produce, |id| id == own))

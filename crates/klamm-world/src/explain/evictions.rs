@@ -96,8 +96,8 @@ impl<'a> Explainer<'a> {
                 self.world.client_table().member(&MemberKey { group: own.clone(), id: member.clone() });
             let is_poll_timeout = known.is_some_and(|member| member.has_poll_timeout);
             let has_left = matches!(
-                RemovalCause::from_text(cause),
-                Some(RemovalCause::Left | RemovalCause::LeftBeforeJoining | RemovalCause::PendingIdExpired)
+                *cause,
+                RemovalCause::Left | RemovalCause::LeftBeforeJoining | RemovalCause::PendingIdExpired
             );
             if own == group && (is_poll_timeout || !has_left) {
                 evictions.push(Eviction { event, member, is_poll_timeout });

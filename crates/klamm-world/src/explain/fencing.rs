@@ -121,7 +121,7 @@ impl Explainer<'_> {
             format!("in {time}, unless it sends a heartbeat first")
         };
         // Without the ELR, the last member of an ISR stays in it.
-        let has_elr = self.world.settings().eras.on(LegacyBehavior::Elr);
+        let has_elr = self.world.settings().legacy_behaviors.on(LegacyBehavior::Elr);
         let isrs = if has_elr { "every ISR" } else { "every ISR that has another member" };
         self.add_fact(
             Fact::Fenced { broker, after: left },

@@ -34,7 +34,6 @@ const MAX_PARTITIONS: usize = 2;
 
 impl World {
     /// Explains which consumers a classic group rejects with `INCONSISTENT_GROUP_PROTOCOL`.
-    #[doc(hidden)]
     pub fn protocol_requirement(&self, id: &StrBytes) -> Option<Explanation> {
         let GroupLookup::Found(details) = self.look_up_group(id) else { return None };
         let assignor = details.view.protocol.filter(|_| details.kind == GroupType::Classic)?;

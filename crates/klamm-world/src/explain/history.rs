@@ -8,7 +8,7 @@ use klamm_common::{EventId, NodeId, Timestamp, TraceEvent, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::routes::Route;
-use crate::fault::{FaultId, FaultSpec};
+use crate::fault::{Fault, FaultId};
 use crate::world::World;
 
 /// The outages and faults up to some event of the trace.
@@ -66,11 +66,11 @@ impl History {
             }
             (TraceKind::NodeStopped { cause }, Some(node)) => {
                 // The trace also records a halt as a shutdown.
-                let predicate = match StopCause::from_text(cause) {
+                let predicate = match *cause {
                     _ if self.outage(node).is_some_and(|outage| outage.is_halt) => "halted",
-                    Some(StopCause::Shutdown) => "shut down",
-                    Some(StopCause::PowerLoss) => "lost power",
-                    Some(StopCause::Crash) | None => "crashed",
+                    StopCause::Shutdown => "shut down",
+                    StopCause::PowerLoss => "lost power",
+                    StopCause::Crash => "crashed",
                 };
                 self.outages.insert(node, Outage::new(event, predicate));
             }
@@ -88,7 +88,7 @@ impl History {
             (TraceKind::FaultFired { fault, .. }, _) => {
                 let id = FaultId(*fault);
                 self.fired.entry(id).or_default();
-                if let Some(FaultSpec::ReplaceDisk { broker }) = world.faults.registry.spec(id) {
+                if let Some(Fault::ReplaceDisk { broker }) = world.faults.registry.get(id) {
                     self.disk_replacements.insert(*broker, event.id);
                 }
             }
@@ -147,7 +147,7 @@ impl History {
                 None => registry.is_armed(*id) || self.healed.contains(id),
             };
             if let Some(spec) =
-                registry.spec(*id).filter(|spec| was_armed && route.is_affected_by(world, spec))
+                registry.get(*id).filter(|spec| was_armed && route.is_affected_by(world, spec))
             {
                 obstacles.push(format!("fault {id}: {spec}"));
             }

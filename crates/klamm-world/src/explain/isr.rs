@@ -150,7 +150,7 @@ impl<'a> Explainer<'a> {
             }
             _ => false,
         });
-        let by_leader = matches!(changed.kind, TraceKind::IsrChanged { cause, .. } if MetadataCause::from_text(cause) == Some(MetadataCause::ProposedByLeader));
+        let by_leader = matches!(changed.kind, TraceKind::IsrChanged { cause, .. } if cause == MetadataCause::ProposedByLeader);
         proposed.filter(|_| by_leader).or(Some(changed))
     }
 

@@ -2,7 +2,6 @@
 
 use klamm_broker::LeaderReasons;
 use klamm_common::trace::EventDetail;
-use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind, is_internal_topic};
 use klamm_wire::ApiKey;
 
@@ -45,8 +44,7 @@ impl Explainer<'_> {
         self.add_event(elected);
         if let Some(TraceEvent { id, kind: TraceKind::LeaderElected { cause, .. }, .. }) = elected
             && let Some(EventDetail::Election { basis, .. }) = trace.detail(*id)
-            && let Some(basis) =
-                describe_basis(leader, basis, MetadataCause::from_text(cause).unwrap_or(MetadataCause::Other))
+            && let Some(basis) = describe_basis(leader, basis, *cause)
         {
             self.add(format!("{}.", capitalize(&basis)));
         }

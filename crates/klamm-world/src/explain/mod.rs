@@ -143,7 +143,6 @@ impl World {
     }
 
     /// Like [`World::why`], for one client or without the history.
-    #[doc(hidden)]
     pub fn why_for(&self, question: &Question, scope: Scope<'_>) -> Option<Explanation> {
         let mut explainer = Explainer::new(self, scope);
         match question {

@@ -6,7 +6,7 @@ use klamm_common::{EventKind, LegacyBehavior, NodeId, TopicPartition, TraceEvent
 use klamm_controller::Candidate;
 
 use super::{Explainer, Fact, capitalize, replicas_are};
-use crate::fault::FaultSpec;
+use crate::fault::Fault;
 use crate::status::PartitionStatus;
 
 fn ids(candidates: &[Candidate], matches: impl Fn(&Candidate) -> bool) -> Vec<NodeId> {
@@ -63,8 +63,8 @@ impl<'a> Explainer<'a> {
     /// Names the faults that have removed a partition's leader. Returns `true` if there are any.
     fn explain_leader_removal(&mut self, at: &TopicPartition) -> bool {
         let mut is_removed = false;
-        for (id, spec) in self.world.faults.registry.armed_specs() {
-            if matches!(spec, FaultSpec::RemoveLeader { partition } if partition == at) {
+        for (id, spec) in self.world.faults.registry.armed() {
+            if matches!(spec, Fault::RemoveLeader { partition } if partition == at) {
                 self.add(
                     "A fault has removed its leader. The controller can elect one when that fault is healed.",
                 );
@@ -102,20 +102,20 @@ impl<'a> Explainer<'a> {
 
     /// Returns `true` if a broker's disk may lack records that were written to it.
     pub(super) fn may_have_lost_data(&self, broker: NodeId) -> bool {
-        let power_loss = TraceKind::NodeStopped { cause: StopCause::PowerLoss.as_str() };
+        let power_loss = TraceKind::NodeStopped { cause: StopCause::PowerLoss };
         let has_lost_power =
             self.last(EventKind::NodeStopped, |event| event.node == Some(broker) && event.kind == power_loss);
         has_lost_power.is_some() || self.has_empty_disk(broker) || self.has_new_disk(broker)
     }
 
     fn has_new_disk(&self, broker: NodeId) -> bool {
-        self.world.faults.registry.infos().any(|fault| fault.spec == FaultSpec::replace_disk(broker))
+        self.world.faults.registry.infos().any(|fault| fault.fault == Fault::replace_disk(broker))
     }
 
     fn has_stopped_cleanly(&self, broker: NodeId) -> bool {
         let halt = self.last(EventKind::NodeHalted, |event| event.node == Some(broker));
         let is_graceful =
-            |stop: &TraceEvent| stop.kind == TraceKind::NodeStopped { cause: StopCause::Shutdown.as_str() };
+            |stop: &TraceEvent| stop.kind == TraceKind::NodeStopped { cause: StopCause::Shutdown };
         self.last_stop(broker)
             .is_some_and(|stop| is_graceful(stop) && halt.is_none_or(|halt| halt.at < stop.at))
     }
@@ -162,7 +162,7 @@ impl<'a> Explainer<'a> {
             return self
                 .add(format!("{subject}, and unclean.leader.election.enable is false for this topic."));
         }
-        if !self.world.settings().eras.on(LegacyBehavior::UncleanSweep) {
+        if !self.world.settings().legacy_behaviors.on(LegacyBehavior::UncleanSweep) {
             return self.add(format!("{subject}, and before Kafka 3.9, enabling unclean.leader.election.enable does not trigger an election."));
         }
         let next = self.working_controller().and_then(|active| {

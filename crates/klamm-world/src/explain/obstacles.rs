@@ -8,6 +8,7 @@ use klamm_wire::ApiKey;
 
 use super::routes::Route;
 use super::{Explainer, Fact};
+use crate::fault::LinkExt as _;
 use crate::fault::armed::{ExtraFilter, RequestRule};
 use crate::fault::{
     DiskFault, DiskOperation, DiskScope, Fault, FaultId, MatchedRequest, MessageFilter, NetworkFault,
@@ -42,7 +43,7 @@ impl Impact {
     pub(super) fn of_rule(rule: &RequestRule) -> Self {
         let is_selective = rule.on.skip > 0 || rule.on.count.is_some() || rule.on.chance.is_some();
         match rule.action {
-            RequestAction::Delay(by) | RequestAction::DelayAnswer(by) | RequestAction::Throttle(by) => {
+            RequestAction::Delay(by) | RequestAction::DelayResponse(by) | RequestAction::Throttle(by) => {
                 Self::of_delay(by)
             }
             RequestAction::Corrupt { .. } => Self::Disturbs,
@@ -165,10 +166,10 @@ impl Explainer<'_> {
         };
         let request =
             MatchedRequest { api: Some(api), client_id: None, connection: None, from: Some(from), to };
-        let names_client = rule.options.group.is_some() || rule.options.transactional_id.is_some();
+        let names_client = rule.on.group.is_some() || rule.on.transactional_id.is_some();
         is_selected
             && !names_client
-            && rule.on.fits(&request)
+            && request.fits(&rule.on)
             && (names(rule, route.partition) || self.shares_request(rule, route))
     }
 
@@ -285,7 +286,7 @@ impl Explainer<'_> {
             EventKind::FaultArmed,
             |event| matches!(event.kind, TraceKind::FaultArmed { fault, .. } if fault == id.0),
         );
-        match (injection, self.world.faults.registry.spec(id)) {
+        match (injection, self.world.faults.registry.get(id)) {
             (Some(_), _) => self.add_event(injection),
             (None, Some(spec)) => self.add(format!("Fault {id} is armed: {spec}.")),
             (None, None) => return,

@@ -320,9 +320,7 @@ fn partition_and_cause(event: &TraceEvent) -> Option<(&TopicPartition, MetadataC
     match &event.kind {
         TraceKind::IsrChanged { partition, cause, .. }
         | TraceKind::ReplicasChanged { partition, cause, .. }
-        | TraceKind::LeaderElected { partition, cause, .. } => {
-            Some((partition, MetadataCause::from_text(cause)?))
-        }
+        | TraceKind::LeaderElected { partition, cause, .. } => Some((partition, *cause)),
         _ => None,
     }
 }

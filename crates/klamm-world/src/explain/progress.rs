@@ -25,7 +25,6 @@ pub enum Outage {
 
 impl World {
     /// Returns what a partition's leader does not let clients do.
-    #[doc(hidden)]
     pub fn outage(&self, at: &TopicPartition) -> Option<Outage> {
         let explainer = Explainer::new(self, Scope::default());
         let Some(leader) = explainer.serving_leader(at) else { return Some(Outage::NoLeader) };
@@ -34,13 +33,11 @@ impl World {
 
     /// Explains what blocks a partition now, or returns `None` if nothing does. A replica that is
     /// down counts only if a write or a reassignment needs it.
-    #[doc(hidden)]
     pub fn blockers(&self, at: &TopicPartition) -> Option<Explanation> {
         self.blockers_within(at, Scope::default())
     }
 
     /// Like [`World::blockers`], with the limits of a scope.
-    #[doc(hidden)]
     pub fn blockers_within(&self, at: &TopicPartition, scope: Scope<'_>) -> Option<Explanation> {
         let mut explainer = Explainer::new(self, scope);
         explainer.progress(at)?;
@@ -49,7 +46,6 @@ impl World {
 
     /// Explains what keeps brokers from giving a new idempotent producer an id, or returns `None`
     /// if nothing does.
-    #[doc(hidden)]
     pub fn producer_id_blockers(&self) -> Option<Explanation> {
         let mut explainer = Explainer::new(self, Scope::default());
         let requests = ClientRequests {
@@ -123,7 +119,7 @@ impl Explainer<'_> {
         if adding.is_empty() && removing.is_empty() {
             return Vec::new();
         }
-        let legacy = self.world.settings().eras;
+        let legacy = self.world.settings().legacy_behaviors;
         let target = without(&status.replicas, removing);
         let required = required_in_sync(&target, adding, removing, legacy);
         let subject = format!("The reassignment of {at} to {}", replicas(&target));

@@ -29,7 +29,7 @@ impl Explainer<'_> {
         let is_cut_off = |voter: &NodeId| {
             *voter != active && self.is_alive(*voter) && !self.is_clear(quorum_fetch(*voter, active))
         };
-        !settings.eras.on(LegacyBehavior::Prevote) && settings.controllers.iter().any(is_cut_off)
+        !settings.legacy_behaviors.on(LegacyBehavior::Prevote) && settings.controllers.iter().any(is_cut_off)
     }
 
     /// Returns `true` if a controller is running, and does not exit with the broker in its process.

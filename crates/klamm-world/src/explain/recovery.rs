@@ -103,7 +103,7 @@ impl Explainer<'_> {
     pub(super) fn explain_unreachable_min_isr(&mut self, at: &TopicPartition, status: &PartitionStatus) {
         let configured = self.world.log_config(at).map_or(0, |config| config.min_insync_replicas);
         // Later releases limit the setting to the number of replicas.
-        let is_capped = self.world.settings().eras.on(LegacyBehavior::StrictMinIsr);
+        let is_capped = self.world.settings().legacy_behaviors.on(LegacyBehavior::StrictMinIsr);
         let target = status.replicas.len() - status.removing_replicas.len();
         if !is_capped && usize::try_from(configured).is_ok_and(|min_isr| min_isr > target) {
             self.explain_too_few_replicas(at, target);
@@ -205,7 +205,7 @@ impl Explainer<'_> {
         {
             return false;
         }
-        let has_elr = self.world.settings().eras.on(LegacyBehavior::Elr);
+        let has_elr = self.world.settings().legacy_behaviors.on(LegacyBehavior::Elr);
         let trusted = if has_elr { self.min_isr(at, status) } else { 1 };
         // The controller fences brokers with equal sessions in the order of their ids.
         let remains =

@@ -4,8 +4,10 @@ use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use crate::World;
+use crate::fault::LinkExt as _;
+use crate::fault::armed::PeerExt as _;
 use crate::fault::{
-    ClusterFault, DiskFault, Fault, FaultSpec, MatchedRequest, MessageFilter, NetworkFault, NodeFault, Peer,
+    ClusterFault, DiskFault, Fault, MatchedRequest, MessageFilter, NetworkFault, NodeFault, Peer,
 };
 
 /// The requests of one API from one node to another, and their responses.
@@ -20,36 +22,32 @@ pub(super) struct Route<'a> {
 
 impl Route<'_> {
     /// Returns `true` if a fault can delay or fail these requests while it is armed.
-    pub(super) fn is_affected_by(self, world: &World, spec: &FaultSpec) -> bool {
+    pub(super) fn is_affected_by(self, world: &World, spec: &Fault) -> bool {
         let Self { api, from, to, partition } = self;
-        if let Some(fault) = spec.request_fault() {
+        if let Fault::Request(fault) = spec {
             let request =
                 MatchedRequest { api: Some(api), client_id: None, connection: None, from: Some(from), to };
             let matches_partition = partition.is_some_and(|at| {
                 fault.on.topic.as_ref().is_none_or(|topic| *topic == at.topic)
                     && fault.on.partition.is_none_or(|index| index == at.partition)
             });
-            return fault.on.fits(&request) && (matches_partition || !fault.on.names_topics());
+            return request.fits(&fault.on) && (matches_partition || !fault.on.names_topics());
         }
         let is_endpoint = |node: NodeId| node == from || node == to;
-        if let FaultSpec::StaleMetadata { broker } = spec {
+        if let Fault::StaleMetadata { broker } = spec {
             return api != ApiKey::BrokerHeartbeat && is_endpoint(*broker);
         }
-        match spec.as_basic() {
-            Some(Fault::Network(fault)) => self.seen_by(world, fault).crosses(fault),
-            Some(Fault::Node { node, fault: NodeFault::Pause }) => {
+        match spec {
+            Fault::Network(fault) => self.seen_by(world, fault).crosses(fault),
+            Fault::Node { node, fault: NodeFault::Pause } => {
                 is_endpoint(*node) || world.settings.combined.controller_of(*node).is_some_and(is_endpoint)
             }
-            Some(Fault::Node { node, fault: NodeFault::Fence }) => {
-                api == ApiKey::BrokerHeartbeat && *node == from
-            }
-            Some(
-                Fault::Node { fault: NodeFault::Certificate { .. }, .. }
-                | Fault::Disk { fault: DiskFault::AtPowerLoss { .. }, .. },
-            ) => false,
-            Some(Fault::Node { node, .. } | Fault::Disk { node, .. }) => is_endpoint(*node),
-            Some(Fault::Breakpoint(breakpoint)) => breakpoint.node.is_some_and(is_endpoint),
-            Some(Fault::Cluster(ClusterFault::HoldIsr { partition: held })) => {
+            Fault::Node { node, fault: NodeFault::Fence } => api == ApiKey::BrokerHeartbeat && *node == from,
+            Fault::Node { fault: NodeFault::Certificate { .. }, .. }
+            | Fault::Disk { fault: DiskFault::AtPowerLoss { .. }, .. } => false,
+            Fault::Node { node, .. } | Fault::Disk { node, .. } => is_endpoint(*node),
+            Fault::Breakpoint(breakpoint) => breakpoint.node.is_some_and(is_endpoint),
+            Fault::Cluster(ClusterFault::HoldIsr { partition: held }) => {
                 api == ApiKey::AlterPartition && partition == Some(held)
             }
             _ => false,

@@ -64,9 +64,9 @@ impl Explainer<'_> {
             else {
                 return false;
             };
-            let cause = TransactionCause::from_text(cause);
+            let cause = *cause;
             transactional_id == id
-                && matches!(cause, Some(TransactionCause::TimedOut | TransactionCause::FencedByNewProducer))
+                && matches!(cause, TransactionCause::TimedOut | TransactionCause::FencedByNewProducer)
         };
         self.add_event(self.last(EventKind::TransactionState, is_bump));
         let connections = self.world.client_table().connections().map(|(_, connection)| connection);

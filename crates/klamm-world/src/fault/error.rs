@@ -1,6 +1,7 @@
 //! Errors for invalid faults.
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_types::{Error, ErrorKind};
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::FaultId;
@@ -16,7 +17,7 @@ pub enum FaultError {
     NoFault(FaultId),
     /// The fault is already healed or exhausted.
     #[error("fault {0} is already healed or exhausted")]
-    Over(FaultId),
+    Ended(FaultId),
     /// The node does not exist.
     #[error("unknown node {node}; {known}")]
     NoNode {
@@ -42,7 +43,7 @@ pub enum FaultError {
     NotPaused(NodeId),
     /// Both ends of the link are the same peer.
     #[error("both ends of the link are {0}; a link needs two different peers")]
-    SameEnds(String),
+    SamePeer(String),
     /// A network partition has a peer in two groups, or fewer than two groups.
     #[error("invalid network partition: {0}")]
     NotAPartition(String),
@@ -76,7 +77,7 @@ pub enum FaultError {
     },
     /// The node is not eligible for the requested role in the partition.
     #[error("node {node} {why} of {partition}")]
-    Unfit {
+    Ineligible {
         /// The requested node.
         node: NodeId,
         /// The partition.
@@ -104,10 +105,16 @@ pub enum FaultError {
     },
     /// klamm does not support the API.
     #[error("klamm does not support the {0:?} API, so the fault would never fire")]
-    NotServed(ApiKey),
+    UnsupportedApi(ApiKey),
+    /// No replica would take over a partition.
+    #[error("cannot fail over {0}: {1}")]
+    CannotFailOver(TopicPartition, String),
+    /// A partition has no running leader, or a group or a transactional id has no coordinator.
+    #[error("{0}")]
+    Unavailable(String),
     /// A parameter is out of range or otherwise invalid.
     #[error("{0}")]
-    Senseless(String),
+    Invalid(String),
     /// The location does not exist on the disk.
     #[error("disk of node {node}: {why}")]
     Disk {
@@ -116,4 +123,35 @@ pub enum FaultError {
         /// A human-readable description of the problem.
         why: String,
     },
+}
+
+impl From<FaultError> for Error {
+    fn from(error: FaultError) -> Self {
+        let kind = match error {
+            FaultError::NoController(_) | FaultError::Unavailable(_) => ErrorKind::Unavailable,
+            FaultError::NoFault(_)
+            | FaultError::NoNode { .. }
+            | FaultError::NoClient(_)
+            | FaultError::NoTopic { .. }
+            | FaultError::NoPartition { .. }
+            | FaultError::NoGroup { .. }
+            | FaultError::NoMember { .. } => ErrorKind::NotFound,
+            FaultError::Ended(_)
+            | FaultError::Down(..)
+            | FaultError::Up(_)
+            | FaultError::Paused(_)
+            | FaultError::NotPaused(_)
+            | FaultError::NoCertificate
+            | FaultError::CannotFailOver(..)
+            | FaultError::Ineligible { .. } => ErrorKind::Rejected,
+            FaultError::IdTaken(_)
+            | FaultError::NotABroker(..)
+            | FaultError::SamePeer(_)
+            | FaultError::NotAPartition(_)
+            | FaultError::UnsupportedApi(_)
+            | FaultError::Invalid(_)
+            | FaultError::Disk { .. } => ErrorKind::InvalidInput,
+        };
+        Self::new(kind, error)
+    }
 }

@@ -18,12 +18,17 @@ pub struct FaultedRequest {
 impl FaultedRequest {
     /// Describes what the fault did, such as `dropped the request`.
     pub fn effect(&self) -> String {
-        let (_, past, object) = self.action.phrase("the request");
-        format!("{past} {object}{}", timing(self.was_handled))
+        self.action.describe_fired("the request") + timing(self.was_handled)
     }
 }
 
 /// Returns the end of the description of an injected error.
 pub(crate) const fn timing(was_handled: bool) -> &'static str {
     if was_handled { " after handling it" } else { "" }
+}
+
+/// Describes what an action has done to a request, for a trace event.
+pub(crate) fn describe_firing(action: RequestAction, request: &str) -> String {
+    let outcome = if action == RequestAction::CloseAfter { ", without sending the response" } else { "" };
+    action.describe_fired(request) + outcome
 }

@@ -2,7 +2,7 @@
 
 use klamm_wire::legacy_errors;
 
-use super::{ClusterFault, CutMode, DiskFault, Fault, FaultSpec, LogWork, NetworkFault, RequestAction};
+use super::{ClusterFault, CutMode, DiskFault, Fault, LogWork, NetworkFault, RequestAction};
 
 /// A release of klamm after which the effects of some faults were corrected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -14,48 +14,43 @@ pub enum FormerRelease {
     V0_4,
 }
 
-impl FaultSpec {
+impl FormerRelease {
     /// Returns `true` if the fault was corrected right after this release, or is built on one that
     /// was.
-    pub(crate) fn was_corrected_after(&self, release: FormerRelease) -> bool {
-        match release {
-            FormerRelease::V0_3 => self.was_corrected_after_0_3(),
-            FormerRelease::V0_4 => self.was_corrected_after_0_4(),
+    pub(crate) fn precedes_correction_of(self, fault: &Fault) -> bool {
+        match self {
+            Self::V0_3 => was_corrected_after_0_3(fault),
+            Self::V0_4 => was_corrected_after_0_4(fault),
         }
     }
+}
 
-    const fn was_corrected_after_0_3(&self) -> bool {
-        self.request_fault().is_some()
-            || matches!(
-                self,
-                Self::NotEnoughReplicas { .. }
-                    | Self::ExpireCredentials
-                    | Self::Redeliver { .. }
-                    | Self::Basic(
-                        Fault::Breakpoint(_)
-                            | Fault::Disk { fault: DiskFault::Slow { .. }, .. }
-                            | Fault::Network(
-                                NetworkFault::Cut { fate: CutMode::Lost, .. }
-                                    | NetworkFault::Partition { fate: CutMode::Lost, .. }
-                            )
-                    )
+const fn was_corrected_after_0_3(fault: &Fault) -> bool {
+    matches!(
+        fault,
+        Fault::Request(_)
+            | Fault::NotEnoughReplicas { .. }
+            | Fault::ExpireCredentials
+            | Fault::Redeliver { .. }
+            | Fault::Breakpoint(_)
+            | Fault::Disk { fault: DiskFault::Slow { .. }, .. }
+            | Fault::Network(
+                NetworkFault::Cut { fate: CutMode::Lost, .. }
+                    | NetworkFault::Partition { fate: CutMode::Lost, .. }
             )
-    }
+    )
+}
 
-    fn was_corrected_after_0_4(&self) -> bool {
-        if let Some(fault) = self.request_fault() {
-            return matches!(fault.action, RequestAction::Error(error) if legacy_errors::is_replaced(error));
-        }
-        matches!(
-            self,
-            Self::TimeOutTransaction { .. }
-                | Self::TimeOutNextTransaction { .. }
-                | Self::RebalanceMidBatch { .. }
-                | Self::Redeliver { .. }
-                | Self::Basic(Fault::Cluster(ClusterFault::Log {
-                    work: LogWork::ApplyRetention | LogWork::Compact,
-                    ..
-                }))
-        )
+fn was_corrected_after_0_4(fault: &Fault) -> bool {
+    if let Fault::Request(fault) = fault {
+        return matches!(fault.action, RequestAction::Error(error) if legacy_errors::is_replaced(error));
     }
+    matches!(
+        fault,
+        Fault::TimeOutTransaction { .. }
+            | Fault::TimeOutNextTransaction { .. }
+            | Fault::RebalanceMidBatch { .. }
+            | Fault::Redeliver { .. }
+            | Fault::Cluster(ClusterFault::Log { work: LogWork::ApplyRetention | LogWork::Compact, .. })
+    )
 }

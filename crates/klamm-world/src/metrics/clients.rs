@@ -23,7 +23,6 @@ pub struct ClientSeries {
 impl World {
     /// Returns the metrics that clients recently pushed to a broker, in a stable order, or `None`
     /// if the node is not a running broker.
-    #[doc(hidden)]
     pub fn client_metrics(&self, node: NodeId) -> Option<Vec<ClientSeries>> {
         let slot = &self.slots[self.slot(node)?];
         let Some(Node::Broker(broker)) = slot.node.as_ref().filter(|_| slot.inbox.paused.is_none()) else {

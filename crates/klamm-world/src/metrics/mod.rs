@@ -79,7 +79,6 @@ impl IntoNumber for bool {
 impl World {
     /// Returns a node's metrics, or `None` if its process is down or paused and so could not be
     /// scraped.
-    #[doc(hidden)]
     pub fn metrics(&self, node: NodeId) -> Option<Vec<Series>> {
         let slot = &self.slots[self.slot(node)?];
         if slot.inbox.paused.is_some() {
@@ -107,7 +106,6 @@ impl World {
 
     /// Returns the metrics that `kafka_exporter` reports: topics, partitions and groups, as a
     /// client sees them.
-    #[doc(hidden)]
     pub fn exporter_metrics(&self) -> Vec<Series> {
         let mut collector = Collector::default();
         exporter::gather(self, &mut collector);

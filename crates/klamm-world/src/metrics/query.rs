@@ -79,7 +79,6 @@ impl World {
     }
 
     /// Returns every metric that currently has a numeric value, in the order of `METRICS`.
-    #[doc(hidden)]
     pub fn all_metrics(&self) -> Vec<(&'static Metric, MetricResult)> {
         let mut all: SortedMap<_, Vec<_>> = SortedMap::new();
         for (node, series) in self.collect_series(None).into_iter().chain(self.exported()) {

@@ -1,4 +1,4 @@
-//! The reason in a [`DriverInput::HandshakeFailed`](crate::DriverInput::HandshakeFailed).
+//! The reason in a [`Input::HandshakeFailed`](crate::Input::HandshakeFailed).
 //!
 //! Recordings store it as text, so the phrases here are part of their format and must not change.
 

@@ -8,10 +8,11 @@ use klamm_wire::{ApiKey, Request};
 
 use super::Recorded;
 use super::codec::{Decoded, Decoder, Encoder, invalid};
+use super::fault::{is_original_kind, put_original_kind, take_original_kind};
 use super::value::Value;
 use crate::fault::release::FormerRelease;
-use crate::fault::{FaultId, FaultSpec};
-use crate::input::{ClientRequest, Command, DriverInput, Input};
+use crate::fault::{Fault, FaultId};
+use crate::input::{ClientRequest, Command, Input};
 
 /// The disk error kinds, in the order of their tags.
 const DISK_ERRORS: [DiskErrorKind; 4] =
@@ -21,36 +22,36 @@ const DISK_ERRORS: [DiskErrorKind; 4] =
 const DIGEST: u64 = 7;
 /// The input tag of a command.
 const COMMAND: u64 = 4;
-/// The command tag of [`Command::Inject`].
+/// The command tag of [`Command::Inject`] for the kinds of faults that the first release had.
 const INJECT: u64 = 8;
-/// The command tag of [`DriverInput::Inject`].
-const INJECT_SPEC: u64 = 14;
+/// The command tag of [`Command::Inject`] for any fault.
+const INJECT_ANY: u64 = 14;
 /// The command tags of the faults that were corrected after a release, oldest first. Under a lower
-/// tag, such a fault is a [`DriverInput::InjectUncorrected`].
+/// tag, such a fault is a [`Input::InjectUncorrected`].
 const INJECT_CORRECTED: [(FormerRelease, u64); 2] = [(FormerRelease::V0_3, 15), (FormerRelease::V0_4, 16)];
-/// The input tag of [`DriverInput::SchemaRegistry`].
+/// The input tag of [`Input::SchemaRegistry`].
 const SCHEMA_REGISTRY: u64 = 10;
-/// The input tag of [`DriverInput::HandshakeFailed`].
+/// The input tag of [`Input::HandshakeFailed`].
 const HANDSHAKE_FAILED: u64 = 11;
-/// The input tag of [`DriverInput::MemberDisconnected`].
+/// The input tag of [`Input::MemberDisconnected`].
 const MEMBER_DISCONNECTED: u64 = 12;
-/// The input tag of [`DriverInput::TestEnded`].
+/// The input tag of [`Input::TestEnded`].
 const TEST_ENDED: u64 = 13;
-/// The input tag of [`DriverInput::ReleaseClients`].
+/// The input tag of [`Input::ReleaseClients`].
 const RELEASE_CLIENTS: u64 = 14;
-/// The input tag of [`DriverInput::SkipOffsets`].
+/// The input tag of [`Input::SkipOffsets`].
 const SKIP_OFFSETS: u64 = 15;
-/// The input tag of [`DriverInput::SaslOutcome`].
+/// The input tag of [`Input::SaslOutcome`].
 const SASL_OUTCOME: u64 = 16;
 
 /// Returns the command tag of a fault with the effect that it has today, or had in `former`.
-fn injection_tag(spec: &FaultSpec, former: Option<FormerRelease>) -> u64 {
-    let mut result = INJECT_SPEC;
+fn injection_tag(fault: &Fault, former: Option<FormerRelease>) -> u64 {
+    let mut result = INJECT_ANY;
     for (release, tag) in INJECT_CORRECTED {
         if former == Some(release) {
             break;
         }
-        if spec.was_corrected_after(release) {
+        if release.precedes_correction_of(fault) {
             result = tag;
         }
     }
@@ -58,55 +59,16 @@ fn injection_tag(spec: &FaultSpec, former: Option<FormerRelease>) -> u64 {
 }
 
 /// Returns the input that injects a fault with the effect that it had under a command tag.
-fn injection(recorded_tag: u64, id: FaultId, spec: FaultSpec) -> DriverInput {
+fn injection(recorded_tag: u64, id: FaultId, fault: Fault) -> Input {
     for (release, tag) in INJECT_CORRECTED {
-        if recorded_tag < tag && spec.was_corrected_after(release) {
-            return DriverInput::InjectUncorrected { release, id, spec: Box::new(spec) };
+        if recorded_tag < tag && release.precedes_correction_of(&fault) {
+            return Input::InjectUncorrected { release, id, fault: Box::new(fault) };
         }
     }
-    DriverInput::inject(id, spec)
+    Input::inject(id, fault)
 }
 
 impl Encoder {
-    pub(super) fn driver_input(&mut self, input: &DriverInput) -> Result<(), String> {
-        match input {
-            DriverInput::Basic(input) => return self.input(input),
-            DriverInput::ReleaseClients => self.varint(RELEASE_CLIENTS),
-            DriverInput::Inject { id, spec } => {
-                self.varint(COMMAND);
-                self.injection(injection_tag(spec, None), *id, spec);
-            }
-            DriverInput::InjectUncorrected { release, id, spec } => {
-                self.varint(COMMAND);
-                self.injection(injection_tag(spec, Some(*release)), *id, spec);
-            }
-            DriverInput::SchemaRegistry(input) => {
-                self.varint(SCHEMA_REGISTRY);
-                input.put(self);
-            }
-            DriverInput::MemberDisconnected { group, member } => {
-                self.varint(MEMBER_DISCONNECTED);
-                group.put(self);
-                member.put(self);
-            }
-            DriverInput::SkipOffsets { partition, offset } => {
-                self.varint(SKIP_OFFSETS);
-                partition.put(self);
-                offset.put(self);
-            }
-            DriverInput::TestEnded => self.varint(TEST_ENDED),
-            DriverInput::SaslOutcome(outcome) => {
-                self.varint(SASL_OUTCOME);
-                outcome.put(self);
-            }
-            DriverInput::HandshakeFailed(reason) => {
-                self.varint(HANDSHAKE_FAILED);
-                reason.put(self);
-            }
-        }
-        Ok(())
-    }
-
     pub(super) fn input(&mut self, input: &Input) -> Result<(), String> {
         match input {
             Input::Tick => self.varint(0),
@@ -168,6 +130,34 @@ impl Encoder {
                 self.varint(9);
                 fault.put(self);
             }
+            Input::ReleaseClients => self.varint(RELEASE_CLIENTS),
+            Input::InjectUncorrected { release, id, fault } => {
+                self.varint(COMMAND);
+                self.injection(injection_tag(fault, Some(*release)), *id, fault);
+            }
+            Input::SchemaRegistry(input) => {
+                self.varint(SCHEMA_REGISTRY);
+                input.put(self);
+            }
+            Input::MemberDisconnected { group, member } => {
+                self.varint(MEMBER_DISCONNECTED);
+                group.put(self);
+                member.put(self);
+            }
+            Input::SkipOffsets { partition, offset } => {
+                self.varint(SKIP_OFFSETS);
+                partition.put(self);
+                offset.put(self);
+            }
+            Input::TestEnded => self.varint(TEST_ENDED),
+            Input::SaslOutcome(outcome) => {
+                self.varint(SASL_OUTCOME);
+                outcome.put(self);
+            }
+            Input::HandshakeFailed(reason) => {
+                self.varint(HANDSHAKE_FAILED);
+                reason.put(self);
+            }
         }
         Ok(())
     }
@@ -219,17 +209,14 @@ impl Encoder {
                 self.varint(7);
                 self.varint((*id).into());
             }
-            Command::Inject { id, fault } => {
-                let spec = FaultSpec::Basic((**fault).clone());
-                match injection_tag(&spec, None) {
-                    INJECT_SPEC => {
-                        self.varint(INJECT);
-                        id.put(self);
-                        fault.put(self);
-                    }
-                    tag => self.injection(tag, *id, &spec),
+            Command::Inject { id, fault } => match injection_tag(fault, None) {
+                INJECT_ANY if is_original_kind(fault) => {
+                    self.varint(INJECT);
+                    id.put(self);
+                    put_original_kind(fault, self);
                 }
-            }
+                tag => self.injection(tag, *id, fault),
+            },
             Command::Heal(id) => {
                 self.varint(9);
                 id.put(self);
@@ -253,10 +240,10 @@ impl Encoder {
         Ok(())
     }
 
-    fn injection(&mut self, tag: u64, id: FaultId, spec: &FaultSpec) {
+    fn injection(&mut self, tag: u64, id: FaultId, fault: &Fault) {
         self.varint(tag);
         id.put(self);
-        spec.put(self);
+        fault.put(self);
     }
 
     fn node_command(&mut self, tag: u64, node: NodeId) {
@@ -272,32 +259,8 @@ impl Decoder {
                 Ok(digest) => Ok(Recorded::Digest(digest)),
                 Err(_) => invalid("digest is truncated"),
             },
-            tag => self.driver_input(tag).map(Recorded::Input),
+            tag => self.input(tag).map(Recorded::Input),
         }
-    }
-
-    fn driver_input(&mut self, tag: u64) -> Decoded<DriverInput> {
-        Ok(match tag {
-            COMMAND => match self.varint()? {
-                INJECT => injection(INJECT, Value::take(self)?, FaultSpec::Basic(Value::take(self)?)),
-                tag if tag == INJECT_SPEC || INJECT_CORRECTED.iter().any(|(_, known)| *known == tag) => {
-                    injection(tag, Value::take(self)?, Value::take(self)?)
-                }
-                tag => Input::Command(self.command(tag)?).into(),
-            },
-            SCHEMA_REGISTRY => DriverInput::SchemaRegistry(Value::take(self)?),
-            SASL_OUTCOME => DriverInput::SaslOutcome(Value::take(self)?),
-            HANDSHAKE_FAILED => DriverInput::HandshakeFailed(Value::take(self)?),
-            MEMBER_DISCONNECTED => {
-                DriverInput::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? }
-            }
-            SKIP_OFFSETS => {
-                DriverInput::SkipOffsets { partition: Value::take(self)?, offset: Value::take(self)? }
-            }
-            RELEASE_CLIENTS => DriverInput::ReleaseClients,
-            TEST_ENDED => DriverInput::TestEnded,
-            tag => self.input(tag)?.into(),
-        })
     }
 
     fn input(&mut self, tag: u64) -> Decoded<Input> {
@@ -325,6 +288,22 @@ impl Decoder {
                 name: self.text()?,
             },
             9 => Input::WrongCertificate { fault: Value::take(self)? },
+            COMMAND => match self.varint()? {
+                INJECT => injection(INJECT, Value::take(self)?, take_original_kind(self)?),
+                tag if tag == INJECT_ANY || INJECT_CORRECTED.iter().any(|(_, known)| *known == tag) => {
+                    injection(tag, Value::take(self)?, Value::take(self)?)
+                }
+                tag => Input::Command(self.command(tag)?),
+            },
+            SCHEMA_REGISTRY => Input::SchemaRegistry(Value::take(self)?),
+            SASL_OUTCOME => Input::SaslOutcome(Value::take(self)?),
+            HANDSHAKE_FAILED => Input::HandshakeFailed(Value::take(self)?),
+            MEMBER_DISCONNECTED => {
+                Input::MemberDisconnected { group: Value::take(self)?, member: Value::take(self)? }
+            }
+            SKIP_OFFSETS => Input::SkipOffsets { partition: Value::take(self)?, offset: Value::take(self)? },
+            RELEASE_CLIENTS => Input::ReleaseClients,
+            TEST_ENDED => Input::TestEnded,
             other => return invalid(format!("unknown input tag {other}")),
         })
     }

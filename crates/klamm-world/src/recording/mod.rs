@@ -19,6 +19,7 @@
 mod client;
 mod client_spec;
 mod codec;
+pub(crate) mod fault;
 mod handshake;
 mod input;
 mod origin;
@@ -41,7 +42,7 @@ use klamm_common::Timestamp;
 use klamm_wire::record::crc::crc32c_of_two;
 
 use self::codec::{Decoder, Encoder};
-use crate::input::{DriverInput, Input};
+use crate::input::Input;
 use crate::settings::WorldSettings;
 
 const MAGIC: &[u8; 8] = b"KLAMMREC";
@@ -155,26 +156,14 @@ impl<W: Write> RecordingWriter<W> {
         Ok(writer)
     }
 
-    /// Appends an input. An [`Input::Tick`] needs recording only as the last input, where it marks
-    /// the end of the run.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the write fails, or if a request cannot be encoded in its API version.
-    pub fn input(&mut self, now: Timestamp, input: &Input) -> io::Result<()> {
-        self.encode_elapsed(now);
-        self.encoder.input(input).map_err(io::Error::other)?;
-        self.entry()
-    }
-
     /// Like [`RecordingWriter::input`], for any input.
     ///
     /// # Errors
     ///
     /// Same as [`RecordingWriter::input`].
-    pub fn driver_input(&mut self, now: Timestamp, input: &DriverInput) -> io::Result<()> {
+    pub fn input(&mut self, now: Timestamp, input: &Input) -> io::Result<()> {
         self.encode_elapsed(now);
-        self.encoder.driver_input(input).map_err(io::Error::other)?;
+        self.encoder.input(input).map_err(io::Error::other)?;
         self.entry()
     }
 
@@ -228,7 +217,7 @@ impl<W: Write> RecordingWriter<W> {
 #[expect(clippy::large_enum_variant, reason = "nearly all of them are inputs")]
 pub enum Recorded {
     /// An input that was passed to the world.
-    Input(DriverInput),
+    Input(Input),
     /// The digest of the trace at that time.
     Digest(u64),
 }
@@ -323,7 +312,7 @@ impl<R: Read> RecordingReader<R> {
     /// # Errors
     ///
     /// Returns an error if the source cannot be read, or an entry is truncated or corrupt.
-    pub fn next_input(&mut self) -> Result<Option<(Timestamp, DriverInput)>, RecordingError> {
+    pub fn next_input(&mut self) -> Result<Option<(Timestamp, Input)>, RecordingError> {
         loop {
             match self.next_recorded()? {
                 Some((now, Recorded::Input(input))) => return Ok(Some((now, input))),

@@ -7,7 +7,7 @@ use klamm_common::Timestamp;
 use klamm_sorted::SortedMap;
 
 use super::{Recorded, RecordingError, RecordingOrigin, RecordingReader, TEXT_DIGESTED};
-use crate::input::{DriverInput, Input, Output};
+use crate::input::{Input, Output};
 use crate::world::{ForkError, World};
 
 /// The result of comparing a replay with the recorded run.
@@ -124,7 +124,7 @@ impl<R: Read> Replay<R> {
         self.outputs.clear();
         let until = match &recorded {
             // The time after `from` is skipped instead of being simulated.
-            Recorded::Input(DriverInput::Basic(Input::Pass { from })) => now.min(*from),
+            Recorded::Input(Input::Pass { from }) => now.min(*from),
             _ => now,
         };
         if let Some(at) = self.world.next_deadline().filter(|at| *at < until) {
@@ -132,7 +132,7 @@ impl<R: Read> Replay<R> {
             self.world.handle(at, Input::Tick, &mut self.outputs);
             return Ok(true);
         }
-        if let Recorded::Input(DriverInput::Basic(input)) = &recorded {
+        if let Recorded::Input(input) = &recorded {
             on_input(input);
         }
         self.apply(now, recorded);
@@ -148,7 +148,7 @@ impl<R: Read> Replay<R> {
 
     fn apply(&mut self, now: Timestamp, recorded: Recorded) {
         match recorded {
-            Recorded::Input(input) => self.world.drive(now, input, &mut self.outputs),
+            Recorded::Input(input) => self.world.handle(now, input, &mut self.outputs),
             Recorded::Digest(digest) => {
                 self.world.handle(now, Input::Tick, &mut self.outputs);
                 self.compare(now, digest);

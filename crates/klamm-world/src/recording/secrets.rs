@@ -3,7 +3,7 @@
 //! A masked input has the size of the original, and has the same effect in a replay:
 //!
 //! - No broker's behaviour depends on a secret configuration value, apart from authentication.
-//! - For that, the recording has the [outcome](DriverInput::SaslOutcome) of each SASL token.
+//! - For that, the recording has the [outcome](Input::SaslOutcome) of each SASL token.
 //! - The HMAC of a delegation token is replaced with its HMAC under the masked key.
 
 use bytes::Bytes;
@@ -14,7 +14,7 @@ use klamm_metadata::tokens::TokenKey;
 use klamm_sim_client::scripted::ClientOp;
 use klamm_wire::{Request, StrBytes};
 
-use crate::input::{Command, DriverInput, Input};
+use crate::input::{Command, Input};
 use crate::settings::WorldSettings;
 use crate::world::World;
 
@@ -39,8 +39,8 @@ pub fn mask_settings(settings: &WorldSettings) -> WorldSettings {
 
 /// Returns what to record instead of the input that `world` handles next, or `None` if the input
 /// cannot have a secret.
-pub fn mask_input(world: &World, input: &DriverInput) -> Option<DriverInput> {
-    let mut input = input.as_basic().filter(|input| can_have_secret(input))?.clone();
+pub fn mask_input(world: &World, input: &Input) -> Option<Input> {
+    let mut input = can_have_secret(input).then(|| input.clone())?;
     match &mut input {
         Input::Command(Command::AddClient(spec)) => {
             let credentials = spec.settings_mut()?.login.as_mut()?;
@@ -52,16 +52,14 @@ pub fn mask_input(world: &World, input: &DriverInput) -> Option<DriverInput> {
         }
         input => mask_request(world, request_of(input)?),
     }
-    Some(input.into())
+    Some(input)
 }
 
 /// Masks the secrets that a request sets for a broker's plugins, before the world handles it.
 /// Nothing can read them back, and the trace would show them, because it hides only the keys that
 /// it knows.
-pub fn mask_plugin_secrets(input: &mut DriverInput) {
-    if let DriverInput::Basic(input) = input
-        && let Some(request) = request_of(input)
-    {
+pub fn mask_plugin_secrets(input: &mut Input) {
+    if let Some(request) = request_of(input) {
         let is_unknown = |name: &str| broker_key(name).or_else(|| listener_key(name)).is_none();
         mask_configs(request, |name| is_unknown(name) && is_secret_config(name));
     }

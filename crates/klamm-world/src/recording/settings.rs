@@ -20,7 +20,7 @@ impl Encoder {
             own_certificates,
             config,
             kafka_version,
-            eras,
+            legacy_behaviors,
             link,
             wall_epoch,
             load_times,
@@ -50,8 +50,8 @@ impl Encoder {
         }
         // Encoded by name, because the discriminants change when a release or a switch is added.
         self.bytes(kafka_version.name().as_bytes());
-        self.varint(eras.old().count() as u64);
-        for (behavior, on) in eras.old() {
+        self.varint(legacy_behaviors.old().count() as u64);
+        for (behavior, on) in legacy_behaviors.old() {
             self.bytes(format!("{behavior}={on}").as_bytes());
         }
         self.link(*link);
@@ -112,7 +112,7 @@ impl Decoder {
                 .text()?
                 .parse()
                 .or_else(|error: UnknownRelease| invalid(error.to_string()))?,
-            eras: self.eras()?,
+            legacy_behaviors: self.legacy_behaviors()?,
             link: self.link()?,
             wall_epoch: WallTime(self.signed()?),
             load_times: SortedMap::new(),
@@ -147,11 +147,11 @@ impl Decoder {
         Ok(settings)
     }
 
-    fn eras(&mut self) -> Decoded<LegacyBehaviors> {
-        let mut eras = LegacyBehaviors::NEWEST;
+    fn legacy_behaviors(&mut self) -> Decoded<LegacyBehaviors> {
+        let mut legacy_behaviors = LegacyBehaviors::NEWEST;
         for text in self.list(Self::text)? {
-            eras.set(&text).or_else(|error| invalid(error.to_string()))?;
+            legacy_behaviors.set(&text).or_else(|error| invalid(error.to_string()))?;
         }
-        Ok(eras)
+        Ok(legacy_behaviors)
     }
 }

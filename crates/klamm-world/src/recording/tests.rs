@@ -36,7 +36,9 @@ fn settings() -> WorldSettings {
         own_certificates: true,
         config: [("a.b".to_owned(), "c".to_owned())].into(),
         kafka_version: KafkaVersion::V3_6,
-        eras: LegacyBehaviors::NEWEST.with_old(LegacyBehavior::Elr).with_old(LegacyBehavior::TruncateToHw),
+        legacy_behaviors: LegacyBehaviors::NEWEST
+            .with_old(LegacyBehavior::Elr)
+            .with_old(LegacyBehavior::TruncateToHw),
         link: LinkSettings { latency: Duration::from_micros(3), jitter: Duration::from_secs(9) },
         wall_epoch: WallTime(-1),
         load_times: [("t".to_owned(), 1 << 41)].into(),
@@ -54,10 +56,10 @@ fn client_op(op: ClientOp) -> Input {
 
 /// Returns one fault of every kind, covering every type of field.
 fn faults() -> Vec<crate::Fault> {
+    use crate::fault::*;
     use klamm_common::{BreakpointKind, TopicPartition};
     use klamm_wire::ErrorCode;
 
-    use crate::fault::*;
     let (t, ms) = (TopicPartition::new("t", 7), Duration::from_millis(1_234));
     let node = |fault| Fault::Node { node: NodeId(-3), fault };
     let disk = |fault| Fault::Disk { node: NodeId(2), fault };
@@ -73,7 +75,7 @@ fn faults() -> Vec<crate::Fault> {
     let actions = [
         RequestAction::Error(ErrorCode::UnknownServerError),
         RequestAction::Delay(ms),
-        RequestAction::DelayAnswer(ms),
+        RequestAction::DelayResponse(ms),
         RequestAction::Drop,
         RequestAction::DropResponse,
         RequestAction::Hold,
@@ -323,7 +325,7 @@ fn settings_and_inputs_round_trip() {
     let mut reader = RecordingReader::start(&file[..]).unwrap();
     assert_eq!(*reader.settings(), settings());
     for (now, expected) in inputs() {
-        assert_eq!(reader.next_input().unwrap(), Some((now, expected.into())));
+        assert_eq!(reader.next_input().unwrap(), Some((now, expected)));
     }
     assert_eq!(reader.next_input().unwrap(), None);
 }
@@ -332,43 +334,40 @@ fn settings_and_inputs_round_trip() {
 fn fault_specs_round_trip() {
     use crate::fault::{RequestAction, RequestMatch};
     use crate::fault::{SchemaRegistryAction, SchemaRegistryMatch, SchemaRegistryRequest};
-    use crate::{FaultSpec, SchemaRegistryInput};
+    use crate::{Fault, SchemaRegistryInput};
 
     let on = || SchemaRegistryMatch { path: Some("/subjects".into()), skip: 1, ..Default::default() };
     let partition = || klamm_common::TopicPartition::new("t", 1);
     let address = klamm_common::Address { host: "new".into(), port: 19092 };
     let specs = [
-        FaultSpec::lose_ack("t"),
-        FaultSpec::request(
-            RequestMatch::any().then(RequestAction::Error(klamm_wire::ErrorCode::RequestTimedOut)),
-            crate::fault::RequestFaultOptions {
-                group: Some("g".into()),
-                transactional_id: Some("tx".into()),
-                errors_after_handling: true,
-            },
-        ),
-        FaultSpec::lose_unreplicated_records(partition()).nth(2),
-        FaultSpec::rebalance_mid_batch("g").client_id("c"),
-        FaultSpec::time_out_next_transaction("x"),
-        FaultSpec::time_out_transaction("x"),
-        FaultSpec::redeliver("g", 3),
-        FaultSpec::remove_leader(partition()),
-        FaultSpec::stale_metadata(NodeId(2)),
-        FaultSpec::Freeze,
-        FaultSpec::FreezeReplica { broker: NodeId(2), partition: partition() },
-        FaultSpec::limit_api_version(NodeId(2), ApiKey::Produce, 7),
-        FaultSpec::group_request("g", RequestMatch::any().nth(2).then(RequestAction::Hold)),
-        FaultSpec::insert_tombstone(partition(), Some("k".into())),
-        FaultSpec::insert_poison_pill(partition(), None),
-        FaultSpec::restart_at_new_address(NodeId(2)).with_address(address),
-        FaultSpec::replace_disk(NodeId(2)),
-        FaultSpec::EndBrokerRole { broker: NodeId(2), is_graceful: true },
-        FaultSpec::disk_capacity(NodeId(2), 1 << 40, Some("d1".to_owned())),
-        FaultSpec::skip_offsets(TopicPartition::new("t", 1), 1 << 40),
-        FaultSpec::add_broker(NodeId(4), Some("b".into())),
-        FaultSpec::SchemaRegistry(on().then(SchemaRegistryAction::Down)),
-        FaultSpec::SchemaRegistry(on().then(SchemaRegistryAction::Delay(Duration::from_secs(2)))).nth(3),
-        FaultSpec::SchemaRegistry(on().then(SchemaRegistryAction::Status(429))),
+        Fault::lose_ack("t"),
+        Fault::Request(crate::fault::RequestFault {
+            on: RequestMatch::any().group("g").transactional_id("tx"),
+            action: RequestAction::Error(klamm_wire::ErrorCode::RequestTimedOut),
+            errors_after_handling: true,
+        }),
+        Fault::lose_unreplicated_records(partition()).nth(2),
+        Fault::rebalance_mid_batch("g").client_id("c"),
+        Fault::time_out_next_transaction("x"),
+        Fault::time_out_transaction("x"),
+        Fault::redeliver("g", 3),
+        Fault::remove_leader(partition()),
+        Fault::stale_metadata(NodeId(2)),
+        Fault::Freeze,
+        Fault::FreezeReplica { broker: NodeId(2), partition: partition() },
+        Fault::limit_api_version(NodeId(2), ApiKey::Produce, 7),
+        RequestMatch::any().group("g").nth(2).then(RequestAction::Hold).into(),
+        Fault::insert_tombstone(partition(), Some("k".into())),
+        Fault::insert_poison_pill(partition(), None),
+        Fault::restart_at_new_address(NodeId(2)).with_address(address),
+        Fault::replace_disk(NodeId(2)),
+        Fault::EndBrokerRole { broker: NodeId(2), is_graceful: true },
+        Fault::disk_capacity(NodeId(2), 1 << 40, Some("d1".to_owned())),
+        Fault::skip_offsets(TopicPartition::new("t", 1), 1 << 40),
+        Fault::add_broker(NodeId(4), Some("b".into())),
+        Fault::SchemaRegistry(on().then(SchemaRegistryAction::Down)),
+        Fault::SchemaRegistry(on().then(SchemaRegistryAction::Delay(Duration::from_secs(2)))).nth(3),
+        Fault::SchemaRegistry(on().then(SchemaRegistryAction::Status(429))),
     ];
     let request = SchemaRegistryRequest { method: "GET".into(), path: "/".into(), user: "a".into() };
     let events = [
@@ -376,11 +375,11 @@ fn fault_specs_round_trip() {
         SchemaRegistryInput::Change("{}".into()),
         SchemaRegistryInput::Request(request),
     ];
-    let faults = specs.into_iter().map(|spec| DriverInput::inject(FaultId(7), spec));
-    let inputs: Vec<_> = faults.chain(events.map(DriverInput::SchemaRegistry)).collect();
+    let faults = specs.into_iter().map(|spec| Input::inject(FaultId(7), spec));
+    let inputs: Vec<_> = faults.chain(events.map(Input::SchemaRegistry)).collect();
     let mut writer = RecordingWriter::start(Vec::new(), &settings()).unwrap();
     for input in &inputs {
-        writer.driver_input(Timestamp(1), input).unwrap();
+        writer.input(Timestamp(1), input).unwrap();
     }
     let mut reader = RecordingReader::start(&writer.get_ref()[..]).unwrap();
     for expected in inputs {
@@ -459,15 +458,13 @@ fn recording_from_first_release_is_readable() {
     let mut count = 0;
     while let Some((_, input)) = reader.next_input().unwrap() {
         let input = match input {
-            DriverInput::InjectUncorrected { id, spec, .. } => DriverInput::inject(id, *spec),
-            DriverInput::Basic(Input::Command(Command::Inject { fault, .. }))
-                if matches!(*fault, crate::Fault::Request(_)) =>
-            {
+            Input::InjectUncorrected { id, fault, .. } => Input::inject(id, *fault),
+            Input::Command(Command::Inject { fault, .. }) if matches!(*fault, crate::Fault::Request(_)) => {
                 panic!("{fault} must keep its former effect")
             }
             input => input,
         };
-        let input = without_id(input.as_basic().unwrap().clone());
+        let input = without_id(input);
         assert!(known.contains(&input), "{input:?}");
         count += 1;
     }

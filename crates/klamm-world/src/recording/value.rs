@@ -1,5 +1,5 @@
-//! Encoding and decoding of faults. A variant's tag and the order of its fields must never change
-//! once released.
+//! Encoding and decoding of values, such as the parts of a fault. A variant's tag and the order of
+//! its fields must never change once released.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::codec::{Decoded, Decoder, Encoder, invalid};
 use crate::fault::{
-    Breakpoint, Chance, ClusterFault, CutMode, DiskFault, DiskLocation, DiskOperation, DiskScope, Fault,
-    FaultId, FaultSpec, Link, LogWork, MessageFilter, NetworkFault, NodeFault, Peer, PowerLossPolicy,
-    RequestAction, RequestFault, RequestFaultOptions, RequestMatch, RequestOrigin, SchemaRegistryAction,
-    SchemaRegistryFault, SchemaRegistryMatch, SchemaRegistryRequest, Trigger, WrongCertificate,
+    Breakpoint, Chance, ClusterFault, CutMode, DiskFault, DiskLocation, DiskOperation, DiskScope, FaultId,
+    Link, LogWork, MessageFilter, NetworkFault, NodeFault, Peer, PowerLossPolicy, RequestAction,
+    RequestOrigin, SchemaRegistryAction, SchemaRegistryFault, SchemaRegistryMatch, SchemaRegistryRequest,
+    Trigger, WrongCertificate,
 };
 use crate::input::SchemaRegistryInput;
 
@@ -198,9 +198,6 @@ fields! {
     ClientId { 0 }
     ConnectionId { 0 }
     TopicPartition { topic, partition }
-    RequestFault { on, action }
-    RequestFaultOptions { group, transactional_id, errors_after_handling }
-    RequestMatch { api, client_id, connection, from, to, topic, partition, skip, count, chance }
     Link { from, to, both_ways }
     Breakpoint { at, node, partition, nth }
     Trigger { client_id, nth }
@@ -210,57 +207,54 @@ fields! {
     SchemaRegistryRequest { method, path, user }
 }
 
-/// Implements `Value` for enums, with a tag per variant. Tuple variants name their fields by
-/// position, as in `Error { 0: error }`.
+/// An enum with a tag for each variant.
+pub(super) trait Tagged: Sized {
+    fn tag(&self) -> u64;
+    fn put_fields(&self, to: &mut Encoder);
+    fn take_fields(tag: u64, from: &mut Decoder) -> Decoded<Self>;
+}
+
+/// Implements `Tagged`. Tuple variants name their fields by position, as in `Error { 0: error }`.
+macro_rules! tags {
+    ($type:ident { $($tag:literal $variant:ident { $($field:tt: $name:ident),* })* }) => {
+        impl $crate::recording::value::Tagged for $type {
+            fn tag(&self) -> u64 {
+                match self { $(Self::$variant { .. } => $tag,)* }
+            }
+
+            fn put_fields(&self, _to: &mut Encoder) {
+                match self { $(Self::$variant { $($field: $name),* } => { $($name.put(_to);)* })* }
+            }
+
+            fn take_fields(tag: u64, _from: &mut Decoder) -> Decoded<Self> {
+                Ok(match tag {
+                    $($tag => Self::$variant { $($field: Value::take(_from)?),* },)*
+                    other => return invalid(format!(concat!("unknown ", stringify!($type), " tag {}"), other)),
+                })
+            }
+        }
+    };
+}
+
+/// Implements `Value` for enums, as the variant's tag followed by its fields.
 macro_rules! variants {
-    ($($type:ident { $($tag:literal $variant:ident { $($field:tt: $name:ident),* })* })*) => {$(
+    ($($type:ident $variants:tt)*) => {$(
+        $crate::recording::value::tags!($type $variants);
+
         impl Value for $type {
             fn put(&self, to: &mut Encoder) {
-                match self {
-                    $(Self::$variant { $($field: $name),* } => {
-                        to.varint($tag);
-                        $($name.put(to);)*
-                    })*
-                }
+                to.varint($crate::recording::value::Tagged::tag(self));
+                $crate::recording::value::Tagged::put_fields(self, to);
             }
 
             fn take(from: &mut Decoder) -> Decoded<Self> {
-                Ok(match from.varint()? {
-                    $($tag => Self::$variant { $($field: Value::take(from)?),* },)*
-                    other => return invalid(format!(concat!("unknown ", stringify!($type), " tag {}"), other)),
-                })
+                $crate::recording::value::Tagged::take_fields(from.varint()?, from)
             }
         }
     )*};
 }
 
 variants! {
-    FaultSpec {
-        0 Basic { 0: fault }
-        1 LoseUnreplicatedRecords { partition: partition, on: on }
-        2 RebalanceMidBatch { group: group, on: on }
-        3 TimeOutNextTransaction { transactional_id: transactional_id, on: on }
-        4 TimeOutTransaction { transactional_id: transactional_id }
-        5 Redeliver { group: group, records: records }
-        6 InsertRecord { partition: partition, key: key, value: value }
-        7 RestartAtNewAddress { node: node, address: address }
-        8 AddBroker { node: node, rack: rack, address: address }
-        9 SchemaRegistry { 0: fault }
-        10 BrokersDown {}
-        11 NotEnoughReplicas { topic: topic }
-        12 ExpireCredentials {}
-        13 RemoveLeader { partition: partition }
-        14 StaleMetadata { broker: broker }
-        15 LimitApiVersion { broker: broker, api: api, version: version }
-        16 GroupRequest { group: group, fault: fault }
-        17 Request { fault: fault, options: options }
-        18 ReplaceDisk { broker: broker }
-        19 EndBrokerRole { broker: broker, is_graceful: is_graceful }
-        20 DiskCapacity { node: node, bytes: bytes, directory: directory }
-        21 SkipOffsets { partition: partition, offset: offset }
-        22 Freeze {}
-        23 FreezeReplica { broker: broker, partition: partition }
-    }
     SchemaRegistryAction {
         0 Down {}
         1 Delay { 0: by }
@@ -271,14 +265,6 @@ variants! {
         1 Change { 0: change }
         2 Request { 0: request }
     }
-    Fault {
-        0 Request { 0: fault }
-        1 Node { node: node, fault: fault }
-        2 Network { 0: fault }
-        3 Disk { node: node, fault: fault }
-        4 Cluster { 0: fault }
-        5 Breakpoint { 0: breakpoint }
-    }
     RequestOrigin {
         0 Clients {}
         1 Nodes {}
@@ -288,11 +274,11 @@ variants! {
     RequestAction {
         0 Error { 0: error }
         1 Delay { 0: by }
-        2 DelayAnswer { 0: by }
+        2 DelayResponse { 0: by }
         3 Drop {}
-        4 DropAnswer {}
+        4 DropResponse {}
         5 Hold {}
-        6 HoldAnswer {}
+        6 HoldResponse {}
         7 CloseBefore {}
         8 CloseAfter {}
         9 Truncate { bytes: bytes }
@@ -332,7 +318,7 @@ variants! {
     MessageFilter {
         0 All {}
         1 Requests {}
-        2 Answers {}
+        2 Responses {}
     }
     NetworkFault {
         0 Cut { link: link, messages: messages, fate: fate }
@@ -388,4 +374,4 @@ variants! {
     }
 }
 
-pub(super) use {fields, variants};
+pub(super) use {fields, tags, variants};

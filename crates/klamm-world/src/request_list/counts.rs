@@ -8,7 +8,7 @@ use klamm_wire::request_transactions::any_transactional_id_matches;
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::{FetchSessions, RequestFilter, Resources};
-use crate::{ClientRequest, DriverInput, Input, Output, World};
+use crate::{ClientRequest, Input, Output, World};
 
 /// All that a filter reads from a request, except for its topics. The names are copies, because a
 /// slice would keep the request's records in memory.
@@ -36,12 +36,12 @@ impl RequestKey {
         Self { api: sent.api_key, broker, client_id, groups, transactional_ids }
     }
 
-    fn matches(&self, RequestFilter { on, options, .. }: &RequestFilter) -> bool {
+    fn matches(&self, RequestFilter { on, .. }: &RequestFilter) -> bool {
         on.api.is_none_or(|api| api == self.api)
             && on.to.is_none_or(|to| to == self.broker)
             && allows(on.client_id.as_ref(), self.client_id.as_slice())
-            && allows(options.group.as_ref(), &self.groups)
-            && allows(options.transactional_id.as_ref(), &self.transactional_ids)
+            && allows(on.group.as_ref(), &self.groups)
+            && allows(on.transactional_id.as_ref(), &self.transactional_ids)
     }
 }
 
@@ -134,18 +134,16 @@ impl Default for RequestCounts {
 
 impl RequestCounts {
     /// Observes an input before the world handles it.
-    pub fn input(&mut self, input: &DriverInput) {
+    pub fn input(&mut self, input: &Input) {
         match input {
-            DriverInput::Basic(Input::Connect { connection, broker, host, .. })
-                if *host.host != *IN_PROCESS_HOST =>
-            {
+            Input::Connect { connection, broker, host, .. } if *host.host != *IN_PROCESS_HOST => {
                 self.connections.insert(*connection, *broker);
             }
-            DriverInput::Basic(Input::Disconnect { connection }) => {
+            Input::Disconnect { connection } => {
                 self.connections.remove(connection);
             }
-            DriverInput::Basic(Input::Request(sent)) => self.arriving = Some(sent.clone()),
-            DriverInput::TestEnded => self.is_test_ending = true,
+            Input::Request(sent) => self.arriving = Some(sent.clone()),
+            Input::TestEnded => self.is_test_ending = true,
             _ => {}
         }
     }

@@ -5,7 +5,8 @@ use std::fmt;
 use klamm_common::{EventId, NodeId};
 
 use super::Resources;
-use crate::fault::{RequestFaultOptions, RequestMatch, RequestOrigin};
+use crate::fault::matching::{names_keys, validate_keys};
+use crate::fault::{RequestMatch, RequestOrigin};
 use crate::{ClientRequest, World};
 
 /// The filters of a list of requests. A request must match all of them.
@@ -13,8 +14,6 @@ use crate::{ClientRequest, World};
 #[non_exhaustive]
 pub struct RequestFilter {
     pub on: RequestMatch,
-    /// The group and the transactional id.
-    pub options: RequestFaultOptions,
     /// The trace event that ended the previous test. Earlier requests do not match.
     pub since: Option<EventId>,
 }
@@ -38,7 +37,7 @@ impl RequestFilter {
         if on.connection.is_some() || (on.partition.is_some() && on.topic.is_none()) {
             return Err("a list cannot select a connection, or a partition without its topic".into());
         }
-        self.options.validate(on.api)?;
+        validate_keys(on)?;
         match on.to {
             Some(to) if !world.nodes().iter().any(|node| node.node == to) => {
                 Err(format!("broker {} does not exist", to.0))
@@ -61,17 +60,17 @@ impl RequestFilter {
             && on.to.is_none_or(|to| to == broker)
             && (on.client_id.is_none() || on.client_id == sent.client_id)
             && (!on.names_topics() || resources.matches(on))
-            && self.options.matches(&sent.request)
+            && names_keys(&sent.request, on)
     }
 }
 
 impl fmt::Display for RequestFilter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.on)?;
-        if let Some(group) = &self.options.group {
+        if let Some(group) = &self.on.group {
             write!(f, " of group {group}")?;
         }
-        if let Some(id) = &self.options.transactional_id {
+        if let Some(id) = &self.on.transactional_id {
             write!(f, " of transactional id {id}")?;
         }
         Ok(())

@@ -10,27 +10,23 @@ use crate::fault::CutMode;
 impl World {
     /// Starts capturing network messages. Traffic in skipped idle time ([`World::skip_idle`]) is
     /// not captured.
-    #[doc(hidden)]
     pub fn watch_network(&mut self) {
         self.capture.get_or_insert_default();
     }
 
     /// Lets a [fork](World::fork) of `original` capture the further messages that it would.
-    #[doc(hidden)]
     pub fn continue_capture_of(&mut self, original: &Self) {
         self.capture = original.capture.as_ref().map(|capture| Box::new(capture.continuation()));
     }
 
     /// Stops capturing messages and discards those already captured.
-    #[doc(hidden)]
     pub fn ignore_network(&mut self) {
         self.capture = None;
     }
 
     /// Drains the messages captured since the last call. If there were too many, only the newest
     /// are kept. The result is empty unless [`World::watch_network`] was called.
-    #[doc(hidden)]
-    pub fn take_flights(&mut self) -> Vec<CapturedMessage> {
+    pub fn take_captured_messages(&mut self) -> Vec<CapturedMessage> {
         self.capture.as_mut().map(|capture| std::mem::take(&mut capture.messages).into()).unwrap_or_default()
     }
 

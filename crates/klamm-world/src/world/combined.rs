@@ -6,15 +6,14 @@ use klamm_common::trace::cause::StopCause;
 
 use super::World;
 use crate::event::Event;
-use crate::fault::{FaultId, FaultSpec};
+use crate::fault::{Fault, FaultId};
 use crate::input::Output;
 use crate::node::Shutdown;
 
 impl World {
     /// Returns the fault that ends a broker without its controller, or `None` if it has none.
-    #[doc(hidden)]
-    pub fn broker_role_fault(&self, broker: NodeId, is_graceful: bool) -> Option<FaultSpec> {
-        self.settings.combined.controller_of(broker).map(|_| FaultSpec::EndBrokerRole { broker, is_graceful })
+    pub fn broker_role_fault(&self, broker: NodeId, is_graceful: bool) -> Option<Fault> {
+        self.settings.combined.controller_of(broker).map(|_| Fault::EndBrokerRole { broker, is_graceful })
     }
 
     pub(super) fn end_broker_role(&mut self, broker: NodeId, is_graceful: bool, out: &mut Vec<Output>) {

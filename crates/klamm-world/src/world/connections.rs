@@ -112,7 +112,6 @@ impl World {
     /// Returns the codecs that a request's records must be recompressed with before they are
     /// stored. Returns `None` if they can be stored as they are, or were already recompressed
     /// ([`InspectedBatch::recoded`](klamm_wire::record::inspect::InspectedBatch)).
-    #[doc(hidden)]
     pub fn codecs(&mut self, request: &ClientRequest) -> Option<Codecs> {
         let (Request::Produce(produce), Some(inspected)) = (&request.request, &request.inspected) else {
             return None;
@@ -125,7 +124,6 @@ impl World {
 
     /// Returns the SASL authentication stage of a connection, which determines what its client
     /// sends next.
-    #[doc(hidden)]
     pub fn login_stage(&mut self, connection: ConnectionId) -> SaslState {
         let broker = self.connections.get(connection).map(|connection| connection.broker);
         match broker.and_then(|broker| self.slot(broker)).and_then(|slot| self.slots[slot].node.as_ref()) {

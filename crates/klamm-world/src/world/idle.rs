@@ -17,6 +17,7 @@ use klamm_wire::ApiKey;
 use super::World;
 use crate::input::Output;
 use crate::node::Node;
+use crate::recording::fault::is_original_kind;
 use crate::requests::Timing;
 
 /// The shortest idle period that is skipped.
@@ -73,13 +74,11 @@ impl World {
     /// Returns the end of the idle period that starts now, at most `end`. The cluster is not idle
     /// while a message is in transit, a fault could fire on the periodic traffic, a node's
     /// monotonic clock differs from world time, or a link has jitter.
-    #[doc(hidden)]
     pub fn idle_until(&self, end: Timestamp) -> Timestamp {
         self.find_idle(end).map_or(self.now, |(until, _)| until)
     }
 
     /// Like [`World::idle_until`], but also finds a period that is too short to be skipped.
-    #[doc(hidden)]
     pub fn only_idle_traffic_until(&self, end: Timestamp) -> Timestamp {
         self.find_idle_of_any_length(end).map_or(self.now, |(until, _)| until)
     }
@@ -87,7 +86,6 @@ impl World {
     /// Skips the idle period up to `end` if it lasts at least one second, and records that in the
     /// trace. Returns `true` if time advanced. Events due at the new time have not been processed
     /// yet.
-    #[doc(hidden)]
     pub fn skip_idle(&mut self, end: Timestamp) -> bool {
         let Some((until, cycles)) = self.find_idle(end).filter(|(until, _)| *until >= self.now + MIN_SKIP)
         else {
@@ -132,7 +130,8 @@ impl World {
 
     /// Returns the end of the idle period that starts now, and its cycles.
     fn find_idle(&self, end: Timestamp) -> Option<(Timestamp, Vec<Cycle>)> {
-        let has_faults = self.faults.registry.armed().next().is_some();
+        // Recordings depend on which faults count.
+        let has_faults = self.faults.registry.armed().any(|(_, fault)| is_original_kind(fault));
         let earliest = if has_faults { self.now + MIN_SKIP_WITH_FAULTS } else { self.now };
         if end < earliest {
             return None;

@@ -27,7 +27,6 @@ pub struct IdleClose {
 impl World {
     /// Closes the connections whose request has waited for `connections.max.idle.ms`, and adds them
     /// to `closed`.
-    #[doc(hidden)]
     pub fn close_idle_connections(&mut self, closed: &mut Vec<IdleClose>, out: &mut Vec<Output>) {
         for (connection, broker) in Vec::from_iter(self.connections.iter()) {
             let can_step = self.slot(broker).is_some_and(|slot| self.slots[slot].inbox.can_step(self.now));

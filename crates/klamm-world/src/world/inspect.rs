@@ -21,7 +21,6 @@ impl World {
     }
 
     /// Returns what the clients have done.
-    #[doc(hidden)]
     pub const fn client_table(&self) -> &ClientTable {
         &self.client_table
     }
@@ -41,7 +40,6 @@ impl World {
 
     /// Returns `true` if the controller's registration of a broker belongs to its running process.
     /// Until then, the roles in the metadata are those of its previous incarnation.
-    #[doc(hidden)]
     pub fn is_registered(&self, node: NodeId) -> bool {
         let registered = self.metadata().and_then(|image| image.cluster.epoch(node));
         self.broker(node).is_some_and(|broker| Some(broker.epoch()) == registered)
@@ -49,7 +47,6 @@ impl World {
 
     /// Returns the time since the active controller received a heartbeat from a broker, or `None`
     /// if the broker has no session.
-    #[doc(hidden)]
     pub fn since_heartbeat(&self, broker: NodeId) -> Option<Duration> {
         let active = self.active_controller()?;
         let received = self.controller(active)?.last_heartbeat(broker)?;
@@ -57,38 +54,32 @@ impl World {
     }
 
     /// Returns the `broker.session.timeout.ms` of the active controller.
-    #[doc(hidden)]
     pub fn broker_session_timeout(&self) -> Option<Duration> {
         self.controller(self.active_controller()?).map(Controller::session_timeout)
     }
 
     /// Returns `true` if another broker is fenced or shutting down in a running broker's metadata.
-    #[doc(hidden)]
     pub fn regards_as_inactive(&self, node: NodeId, other: NodeId) -> bool {
         self.broker(node).is_some_and(|broker| !broker.image().cluster.is_active(other))
     }
 
     /// Returns `true` if a running broker's replica is in a failed log directory.
-    #[doc(hidden)]
     pub fn is_replica_offline(&self, node: NodeId, partition: &TopicPartition) -> bool {
         self.broker(node).is_some_and(|broker| broker.is_replica_offline(partition))
     }
 
     /// Returns the offsets of the batches of a running replica that a fault has corrupted.
-    #[doc(hidden)]
     pub fn corrupt_batches(&self, node: NodeId, partition: &TopicPartition) -> Vec<Range<i64>> {
         let broker = self.broker(node).filter(|_| self.faults.may_be_corrupt);
         broker.map(|broker| broker.corrupt_batches(partition)).unwrap_or_default()
     }
 
     /// Returns the segments of a running replica, oldest first.
-    #[doc(hidden)]
     pub fn segments(&self, node: NodeId, partition: &TopicPartition) -> Option<Vec<SegmentInfo>> {
         self.broker(node)?.segments(partition)
     }
 
     /// Shows how a running replica finds an offset, if it has that offset.
-    #[doc(hidden)]
     pub fn look_up_offset(
         &self,
         node: NodeId,
@@ -99,21 +90,18 @@ impl World {
     }
 
     /// Returns the configuration of a partition's log on the first broker that hosts it.
-    #[doc(hidden)]
     pub fn log_config(&self, partition: &TopicPartition) -> Option<&LogConfig> {
         self.brokers().find_map(|(_, broker)| broker.log_config(partition))
     }
 
     /// Looks up a group on the leader of its partition of `__consumer_offsets`. Unlike
     /// [`World::group`], this does not visit the other groups.
-    #[doc(hidden)]
     pub fn look_up_group(&self, group: &StrBytes) -> GroupLookup {
         self.all_nodes().look_up_group(group)
     }
 
     /// Returns the number of [`World::committed_records`] from offset `first` on, without decoding
     /// them.
-    #[doc(hidden)]
     pub fn count_committed_records(
         &self,
         node: NodeId,
@@ -125,7 +113,6 @@ impl World {
 
     /// Returns the id of a transaction that has committed, but whose marker has not been replicated
     /// in `partition` yet.
-    #[doc(hidden)]
     pub fn committing_transaction(&self, partition: &TopicPartition) -> Option<StrBytes> {
         let mut transactions = self.brokers().flat_map(|(_, broker)| broker.transactions());
         let (id, _) = transactions.find(|(_, view)| {

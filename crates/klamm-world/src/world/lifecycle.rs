@@ -81,7 +81,6 @@ impl World {
     }
 
     /// Describes the damaged checkpoint files that a running broker found when it started.
-    #[doc(hidden)]
     pub fn recovery_warnings(&self, broker: NodeId) -> Vec<String> {
         self.broker(broker).map(Broker::recovery_warnings).unwrap_or_default()
     }
@@ -99,7 +98,7 @@ impl World {
         } else {
             return Ok(());
         };
-        Err(FaultError::Senseless(reason))
+        Err(FaultError::Invalid(reason))
     }
 
     /// Returns `true` if any node's disk is backed by files.
@@ -169,7 +168,7 @@ impl World {
         } else {
             disk.crash();
         }
-        self.trace.record(self.now, Some(id), TraceKind::NodeStopped { cause: exit.as_str() });
+        self.trace.record(self.now, Some(id), TraceKind::NodeStopped { cause: exit });
         self.observe_step();
         self.schedule.set_cause(self.trace.effect());
         if self.faults.disks {
@@ -191,7 +190,7 @@ impl World {
                 self.send(id, caller, Body::Failure { call, error: SendError::Disconnected });
             }
         }
-        out.push(Output::NodeStopped { node: id, cause: exit.as_str() });
+        out.push(Output::NodeStopped { node: id, cause: exit });
         if let Some(pause) = self.slots[slot].inbox.reset()
             && self.paused_by(pause).is_empty()
         {
@@ -217,7 +216,7 @@ impl World {
             config: self.settings.config.clone(),
             keys: self.keys.clone(),
             kafka_version: self.settings.kafka_version,
-            legacy: self.settings.eras,
+            legacy: self.settings.legacy_behaviors,
             is_combined: self.settings.combined.controller_of(id).is_some(),
             holds_expiry: self.freeze().is_some(),
             load_times: self.settings.load_times.clone(),
@@ -232,6 +231,6 @@ impl World {
         settings.addresses.clone_from(&self.settings.controller_addresses);
         settings.config.clone_from(&self.settings.config);
         settings.stopped_before_offset = self.previous_metadata_end;
-        settings.with_release(self.settings.kafka_version, self.settings.eras)
+        settings.with_release(self.settings.kafka_version, self.settings.legacy_behaviors)
     }
 }

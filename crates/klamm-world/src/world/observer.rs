@@ -15,7 +15,6 @@ use crate::observer::{ObservedMessage, Observer, Payload, Requester};
 impl World {
     /// Installs or removes the observer, and returns the previous one. It does not see skipped idle
     /// time.
-    #[doc(hidden)]
     pub fn replace_observer(&mut self, observer: Option<Box<dyn Observer>>) -> Option<Box<dyn Observer>> {
         std::mem::replace(&mut self.observer, observer)
     }

@@ -7,7 +7,7 @@ use klamm_metadata::ScramImage;
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
 
-use crate::fault::{FaultId, FaultSpec, SchemaRegistryAction, SchemaRegistryRequest};
+use crate::fault::{Fault, FaultId, SchemaRegistryAction, SchemaRegistryRequest};
 use crate::input::SchemaRegistryInput;
 use crate::world::World;
 
@@ -29,26 +29,22 @@ impl World {
     }
 
     /// Returns all changes of the Schema Registry in order, each as a JSON object.
-    #[doc(hidden)]
     pub fn schema_changes(&self) -> &[StrBytes] {
         &self.schema_registry.changes
     }
 
     /// Returns whether a fault of the Schema Registry is armed. If not, the driver need not report
     /// requests.
-    #[doc(hidden)]
     pub fn has_schema_registry_faults(&self) -> bool {
         !self.schema_registry.faults.is_empty()
     }
 
     /// Takes the action that the driver must apply to the request that it has just reported.
-    #[doc(hidden)]
     pub const fn take_schema_registry_action(&mut self) -> Option<SchemaRegistryAction> {
         self.schema_registry.action.take()
     }
 
     /// Returns the users' SCRAM credentials, or `None` if no node is running.
-    #[doc(hidden)]
     pub fn scram_credentials(&self) -> Option<&ScramImage> {
         let from_broker =
             || self.settings.brokers.iter().find_map(|broker| Some(self.broker(broker.node)?.image()));
@@ -72,8 +68,8 @@ impl World {
     ) -> Option<SchemaRegistryAction> {
         let injected = &self.faults.registry;
         let (id, action, is_last) = self.schema_registry.faults.iter_mut().find_map(|(id, matched)| {
-            let FaultSpec::SchemaRegistry(fault) = injected.spec(*id)? else { return None };
-            if !fault.on.matches(request) {
+            let Fault::SchemaRegistry(fault) = injected.get(*id)? else { return None };
+            if !request.fits(&fault.on) {
                 return None;
             }
             *matched += 1;
@@ -84,12 +80,7 @@ impl World {
             self.schema_registry.faults.remove(&id);
             self.faults.registry.disarm(id);
         }
-        self.fired(id, None, || {
-            let mut text = String::new();
-            // Writing to a string cannot fail.
-            let _ = action.write(&mut text, request);
-            text
-        });
+        self.fired(id, None, || action.describe(request));
         Some(action)
     }
 }

@@ -4,9 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::{ClientTraceEvent, ConnectionId, NodeId, TopicPartition, WallTime};
-use klamm_sim_client::scripted::{
-    ClientOp, History, HistoryEvent, KnownLeader, MemberStatus, OpId, OpRecord,
-};
+use klamm_sim_client::scripted::{ClientOp, History, HistoryEvent, MemberStatus, OpId, OpRecord};
 use klamm_sim_client::{
     Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, OutgoingRequest, ProducerReport,
     TransactionalReport,
@@ -213,6 +211,11 @@ impl World {
 
 /// History and state of scripted clients.
 impl World {
+    /// Returns the id that the next simulated client gets.
+    pub const fn next_client_id(&self) -> ClientId {
+        self.next_client
+    }
+
     /// Returns the history of all scripted clients in chronological order, limited to
     /// [`WorldSettings::client_history`](crate::WorldSettings::client_history) entries.
     pub const fn client_history(&self) -> &History {
@@ -227,24 +230,11 @@ impl World {
 
     /// Returns the id of a client's next operation, which is the number of operations started so
     /// far.
-    #[doc(hidden)]
     pub fn next_client_op(&self, client: ClientId) -> Option<OpId> {
         self.client(client).map(Client::next_op)
     }
 
-    /// Returns `true` if all operations of all scripted clients have completed.
-    #[doc(hidden)]
-    pub fn clients_are_idle(&self) -> bool {
-        self.clients.iter().all(Client::is_idle)
-    }
-
-    /// Returns a partition's leader according to a scripted client's metadata.
-    pub fn client_known_leader(&self, client: ClientId, partition: &TopicPartition) -> Option<KnownLeader> {
-        self.client(client)?.known_leader(partition)
-    }
-
     /// Returns the `client.id` of each running simulated client.
-    #[doc(hidden)]
     pub fn client_names(&self) -> BTreeMap<ClientId, StrBytes> {
         self.clients.iter().map(|client| (client.id(), client.name())).collect()
     }
@@ -260,7 +250,6 @@ impl World {
     }
 
     /// Returns the running scripted consumer that has this member id.
-    #[doc(hidden)]
     pub fn client_of_member(&self, member_id: &str) -> Option<ClientId> {
         let mut running = self.clients.iter().filter(|client| !self.stopped_clients.contains(&client.id()));
         running

@@ -176,7 +176,6 @@ impl World {
     }
 
     /// Returns a node's incarnation, or `None` if it is down.
-    #[doc(hidden)]
     pub fn incarnation(&self, node: NodeId) -> Option<u32> {
         let slot = &self.slots[self.slot(node)?];
         slot.node.is_some().then_some(slot.incarnation)

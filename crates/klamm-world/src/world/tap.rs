@@ -10,14 +10,12 @@ use crate::tap::{ClientMessage, ClientTraffic, Tapped, Traffic};
 
 impl World {
     /// Starts recording every request that reaches a node and every response that it sends.
-    #[doc(hidden)]
     pub fn attach_tap(&mut self) {
         self.tap.get_or_insert_default();
     }
 
     /// Replaces the contents of the buffer with the messages tapped since the last call. There are
     /// none unless [`World::attach_tap`] was called.
-    #[doc(hidden)]
     pub fn take_tapped(&mut self, buffer: &mut Vec<Tapped>) {
         buffer.clear();
         if let Some(tap) = &mut self.tap {
@@ -27,14 +25,12 @@ impl World {
 
     /// Returns the node that stepped in the last call to [`World::step_next`], or `None` if no node
     /// did.
-    #[doc(hidden)]
     pub const fn stepped(&self) -> Option<NodeId> {
         self.stepped
     }
 
     /// Returns the messages of the simulated clients since the last call. The first call starts
     /// copying them.
-    #[doc(hidden)]
     pub fn take_client_traffic(&mut self) -> Vec<ClientTraffic> {
         self.client_traffic.replace(Vec::new()).unwrap_or_default()
     }

@@ -166,7 +166,10 @@ fn crashed_broker_closes_connections_and_drops_their_requests() {
     harness.at(5, Input::Command(Command::Crash(NodeId(1))));
     assert_eq!(
         harness.out,
-        [Output::Close { connection: CLIENT }, Output::NodeStopped { node: NodeId(1), cause: "crash" }]
+        [
+            Output::Close { connection: CLIENT },
+            Output::NodeStopped { node: NodeId(1), cause: klamm_common::trace::cause::StopCause::Crash }
+        ]
     );
     assert_eq!(harness.run(), []);
     harness.at(

@@ -75,10 +75,10 @@ fn retention_deletes_records_after_advancing_a_week() {
     assert_eq!(log_starts(), [1; 3]);
     assert_eq!(cluster.partition("t", 0).unwrap().isr.len(), 3);
     assert_eq!(client.produce("t", 0, &["next"], -1), Ok(1));
-    let skipped = |world: &klamm::World| {
+    let skipped = |world: &klamm_world::World| {
         world.trace().events().filter(|event| event.kind.name() == "IdleTimeSkipped").count()
     };
-    assert!(cluster.inspect(skipped) > 0);
+    assert!(cluster.engine().inspect(skipped) > 0);
 }
 
 #[test]

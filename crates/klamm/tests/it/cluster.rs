@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::net::TcpListener;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use klamm::{Cluster, Error, StartError, TopicSpec};
+use klamm::{Cluster, Error, ErrorKind, TopicSpec};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::ResponseKind;
 
@@ -113,7 +113,7 @@ fn wait_for_new_leader_rejects_unknown_partition_or_broker() {
     let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
     let error = |topic, old: i32| cluster.wait_for_new_leader(topic, 0, old).unwrap_err().to_string();
     assert_eq!(error("u", 1), "partition u-0 does not exist; the topics are t");
-    assert_eq!(error("t", 4), "broker 4 does not exist; the highest broker id is 3");
+    assert_eq!(error("t", 4), "broker 4 does not exist; the brokers are 1, 2, 3");
 }
 
 #[test]
@@ -218,7 +218,7 @@ fn stopped_broker_keeps_its_port_reserved() {
         Client::try_connect(&address).unwrap();
     }
     cluster.clock().advance(Duration::from_secs(10));
-    cluster.wait_until(klamm::World::is_ready).unwrap();
+    cluster.wait_until(klamm::state::World::is_ready).unwrap();
     Client::connect(&address).api_versions();
 }
 
@@ -229,11 +229,11 @@ fn cluster_resumes_from_existing_data_directory() {
         || Cluster::builder().brokers(3).topic("t", 1, 3).data_dir(dir.path()).start_blocking().unwrap();
     let cluster = build();
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["kept"], -1).unwrap();
-    let id = cluster.inspect(|world| world.cluster_id().clone());
+    let id = cluster.engine().inspect(|world| world.cluster_id().clone());
     cluster.stop();
 
     let cluster = build();
-    assert_eq!(cluster.inspect(|world| world.cluster_id().clone()), id);
+    assert_eq!(cluster.engine().inspect(|world| world.cluster_id().clone()), id);
     let mut client = Client::connect(&leader(&cluster, "t", 0));
     assert_eq!(client.fetch("t", 0, 0), ["kept"]);
     assert_eq!(client.produce("t", 0, &["more"], -1), Ok(1));
@@ -258,7 +258,7 @@ fn crashed_cluster_restarts_without_waiting_for_session_timeout() {
     drop(cluster);
 
     let cluster = build().unwrap();
-    let started_at = cluster.inspect(|world| world.settings().wall_epoch.millis());
+    let started_at = cluster.engine().inspect(|world| world.settings().wall_epoch.millis());
     let cluster_time = Duration::from_millis(u64::try_from(started_at).unwrap()) + cluster.clock().elapsed();
     let real = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     assert!(
@@ -278,7 +278,9 @@ fn errors_include_hints() {
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = taken.local_addr().unwrap().port();
     let result = Cluster::builder().brokers(1).port(port).start_blocking();
-    assert!(matches!(result, Err(Error::Start(StartError::Bind { address, .. })) if address.port() == port));
+    let in_use = result.unwrap_err();
+    assert_eq!(in_use.kind(), ErrorKind::StartFailed);
+    assert!(in_use.to_string().contains(&format!(":{port}")), "{in_use}");
     let message = error(Cluster::builder().brokers(2).topic("t", 1, 3).start_blocking());
     assert!(
         message.starts_with("cannot create topic t: ") && message.contains("INVALID_REPLICATION_FACTOR"),
@@ -290,12 +292,9 @@ fn errors_include_hints() {
     assert!(message.contains("retention.ms"), "{message}");
 
     let cluster = Cluster::builder().brokers(1).topic("t", 2, 1).start_blocking().unwrap();
-    assert_eq!(
-        cluster.broker(4).unwrap_err().to_string(),
-        "broker 4 does not exist; the highest broker id is 1"
-    );
+    assert_eq!(cluster.broker(4).unwrap_err().to_string(), "broker 4 does not exist; the brokers are 1");
     let from_ten = Cluster::builder().brokers(2).first_broker_id(10).start_blocking().unwrap();
-    assert!(matches!(from_ten.broker(1), Err(Error::NoBroker { broker: 1, last: 11 })));
+    assert_eq!(from_ten.broker(1).unwrap_err().kind(), ErrorKind::NotFound);
     assert_eq!(
         cluster.partition("t", 2).unwrap_err().to_string(),
         "partition t-2 does not exist; the topic has partitions 0 to 1"

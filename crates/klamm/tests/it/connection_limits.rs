@@ -26,7 +26,7 @@ fn waiting(cluster: &blocking::Cluster, address: &str) -> Client {
         let reasons = world.why(&Question::Client("waiting".into())).map(|explanation| explanation.reasons);
         reasons.unwrap_or_default().iter().any(|reason| reason.sentence.contains("max.connections"))
     };
-    cluster.wait_until(is_explained).unwrap();
+    cluster.wait_until(|_| cluster.engine().inspect(is_explained)).unwrap();
     client
 }
 

@@ -187,7 +187,7 @@ impl Consumer {
 }
 
 fn close(cluster: &Cluster, client: &Client) {
-    let open = cluster.inspect(klamm::World::connections);
+    let open = cluster.inspect(klamm::state::World::connections);
     client.half_close();
     cluster.wait_until(|world| world.connections() < open).unwrap();
 }

@@ -91,14 +91,14 @@ fn controller_pause_and_crash_affect_its_connections() {
     let mut client = Client::connect(&address);
     describe(&mut client);
     let pause = Fault::Node { node: klamm::NodeId(101), fault: NodeFault::Pause };
-    cluster.command(Command::Inject { id: FaultId(0), fault: Box::new(pause) });
+    cluster.engine().command(Command::Inject { id: FaultId(0), fault: Box::new(pause) });
     let request = DescribeClusterRequest::default().with_endpoint_type(2);
     client.send(ApiKey::DescribeCluster, 1, &request.into());
     client.stream.set_read_timeout(Some(Duration::from_millis(100))).unwrap();
     let error = client.stream.peek(&mut [0]).unwrap_err();
     assert!(matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut), "{error}");
     client.stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
-    cluster.command(Command::Heal(FaultId(0)));
+    cluster.engine().command(Command::Heal(FaultId(0)));
     assert!(matches!(client.receive(), ResponseKind::DescribeCluster(_)));
 
     controller.crash().unwrap();
@@ -117,7 +117,7 @@ fn added_controller_accepts_connections() {
     assert_eq!(cluster.bootstrap_controllers(), cluster.controller(100).unwrap().address());
 
     cluster.faults().add_controller(103).unwrap();
-    cluster.wait_until(klamm_world::World::is_ready).unwrap();
+    cluster.wait_until(klamm::state::World::is_ready).unwrap();
     let addresses = [100, 103].map(|id| cluster.controller(id).unwrap().address());
     assert_eq!(cluster.bootstrap_controllers(), addresses.join(","));
     for address in &addresses {
@@ -137,7 +137,7 @@ fn properties_give_combined_nodes_and_start_only_without_their_plugin() {
     let error = builder.clone().start_blocking().unwrap_err().to_string();
     assert!(error.ends_with("--accept replica.selector.class"), "{error}");
     let cluster = builder.accept("replica.selector.class").start_blocking().unwrap();
-    let combined = cluster.inspect(|world| world.settings().combined.brokers());
+    let combined = cluster.engine().inspect(|world| world.settings().combined.brokers());
     assert_eq!(Vec::from_iter(combined.iter().map(|broker| broker.0)), [1, 2]);
 }
 

@@ -126,7 +126,7 @@ fn log_missing_from_metadata_is_renamed_as_stray() {
     cluster.broker(3).unwrap().restart().unwrap();
     // The session of the previous incarnation must expire first.
     cluster.clock().advance(Duration::from_secs(10));
-    cluster.wait_until(klamm::World::is_ready).unwrap();
+    cluster.wait_until(klamm::state::World::is_ready).unwrap();
     // Files are renamed by write-behind I/O. Dropping the cluster waits for it.
     drop(cluster);
     let found = logs(dir.path(), 3, "t-0");

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use klamm::{Cluster, DiskFault, DiskOperation, DiskScope, ErrorCode};
+use klamm::fault::{DiskFault, DiskOperation, DiskScope};
+use klamm::{Cluster, ErrorCode};
 use klamm_common::{NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
@@ -29,7 +30,7 @@ fn segment(data: &Path, node: NodeId, partition: &str) -> PathBuf {
 
 /// Returns `true` if a broker is the leader of a partition of `t` and has applied the leader
 /// change.
-fn leads(world: &klamm::World, node: NodeId, index: i32) -> bool {
+fn leads(world: &klamm::state::World, node: NodeId, index: i32) -> bool {
     world.partition("t", index).is_some_and(|partition| {
         let epoch = partition.logs.get(&node).map(|log| log.leader_epoch);
         partition.leader == Some(node) && epoch == Some(partition.leader_epoch)
@@ -62,7 +63,7 @@ fn bit_rot_is_detected_on_restart_and_refetched_from_leader() {
     speed_up_clock(&cluster);
     cluster.broker(follower).unwrap().crash().unwrap();
     cluster.node(follower.0).start().unwrap();
-    let caught_up = |world: &klamm::World| {
+    let caught_up = |world: &klamm::state::World| {
         let partition = world.partition("t", 0);
         partition.is_some_and(|partition| {
             partition.isr.len() == 3 && partition.logs.get(&follower).is_some_and(|log| log.log_end == 3)
@@ -123,7 +124,7 @@ fn failed_log_directory_does_not_affect_other_directories() {
     fault.heal();
     speed_up_clock(&cluster);
     cluster.broker(1).unwrap().restart().unwrap();
-    let caught_up = |world: &klamm::World| {
+    let caught_up = |world: &klamm::state::World| {
         world.partition("t", lost).is_some_and(|partition| {
             partition.isr.len() == 2 && partition.logs.get(&one).is_some_and(|log| log.log_end == 2)
         })
@@ -161,7 +162,7 @@ fn log_directory_fails_immediately_if_partition_directory_cannot_be_created() {
     assert_eq!(response.topics[0].error_code, 0, "{response:?}");
 
     // Partitions are spread evenly over a broker's log directories.
-    let is_sole_isr_member = |world: &klamm::World, index: &i32| {
+    let is_sole_isr_member = |world: &klamm::state::World, index: &i32| {
         world.partition("t", *index).is_some_and(|partition| partition.isr == [NodeId(2)])
     };
     cluster.wait_until(|world| (0..4).filter(|index| is_sole_isr_member(world, index)).count() == 2).unwrap();

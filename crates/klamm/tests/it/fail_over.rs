@@ -1,9 +1,10 @@
 //! Tests `fail_over`.
 
+use klamm::ErrorKind;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm::{Builder, Error, NodeId, TopicSpec};
+use klamm::{Builder, NodeId, TopicSpec};
 use klamm_server::replay_world;
 
 use crate::client::Client;
@@ -23,7 +24,7 @@ fn replicas(cluster: &Cluster) -> [NodeId; 3] {
 fn assert_rejected(cluster: &Cluster, message: &str) {
     let before = cluster.inspect(|world| world.nodes());
     let error = cluster.fail_over("t", 0).unwrap_err();
-    assert!(matches!(error, Error::Fault(_)), "{error}");
+    assert!(matches!(error.kind(), ErrorKind::Rejected | ErrorKind::Unavailable), "{error}");
     assert_eq!(error.to_string(), message);
     assert_eq!(cluster.inspect(|world| world.nodes()), before);
 }
@@ -127,7 +128,7 @@ fn failover_is_rejected_until_a_new_controller_is_active() {
 fn unknown_partition_is_an_error() {
     let cluster = builder().start_blocking().unwrap();
     for (topic, partition) in [("t", 1), ("t", -1), ("u", 0)] {
-        assert!(matches!(cluster.fail_over(topic, partition), Err(Error::NoPartition { .. })));
+        assert_eq!(cluster.fail_over(topic, partition).unwrap_err().kind(), ErrorKind::NotFound);
     }
 }
 
@@ -148,8 +149,8 @@ fn timeout_reports_a_paused_clock() {
     let settings = klamm_server::ServerSettings { topics, port: 0, paused: true, ..Default::default() };
     let server = klamm_server::Server::start(settings).unwrap();
     let to = server.partition("t", 0).unwrap().replicas[1];
-    let link = klamm::LinkSettings { latency: Duration::from_millis(1), jitter: Duration::ZERO };
-    server.command(klamm::Command::SetLink { from: NodeId(100), to, link });
+    let link = klamm_world::LinkSettings { latency: Duration::from_millis(1), jitter: Duration::ZERO };
+    server.command(klamm_world::Command::SetLink { from: NodeId(100), to, link });
     let error = klamm_server::block_on(server.fail_over("t", 0, Duration::ZERO)).unwrap_err().to_string();
     assert!(
         error.contains("no replica has taken over t-0") && error.contains("the clock is paused"),
@@ -166,7 +167,7 @@ fn failover_is_traced_and_replays_exactly() {
     cluster.fail_over("t", 0).unwrap();
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.inspect(|world| (world.status(), world.trace().hash()));
+    let live = cluster.engine().inspect(|world| (world.status(), world.trace().hash()));
 
     let replayed = replay_world(&file).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash()), live);

@@ -40,12 +40,12 @@ fn join(bootstrap: &str, member: &'static str, instance: Option<&'static str>) -
     (client, response.heartbeat_interval_ms)
 }
 
-fn members(world: &klamm::World) -> Vec<String> {
+fn members(world: &klamm_world::World) -> Vec<String> {
     world.groups().values().flat_map(|status| status.group.members.keys().map(ToString::to_string)).collect()
 }
 
 fn close(cluster: &Cluster, client: Client) {
-    let open = cluster.inspect(klamm::World::connections);
+    let open = cluster.inspect(klamm::state::World::connections);
     drop(client);
     cluster.wait_until(|world| world.connections() < open).unwrap();
 }
@@ -85,12 +85,12 @@ fn only_a_dynamic_member_that_closed_its_last_connection_expires_early() {
     let _open = [join("reconnected", None), join("two-connections", None)];
     close(&cluster, join("two-connections", None));
     close(&cluster, join("gone", None));
-    assert_eq!(cluster.inspect(members).len(), 5);
+    assert_eq!(cluster.engine().inspect(members).len(), 5);
 
     cluster.clock().advance(Duration::from_millis(600));
-    cluster.wait_until(|world| members(world).len() < 5).unwrap();
+    cluster.wait_until(|_| cluster.engine().inspect(members).len() < 5).unwrap();
     let remaining = ["reconnected", "reset", "static", "two-connections"];
-    assert_eq!(cluster.inspect(members), remaining);
+    assert_eq!(cluster.engine().inspect(members), remaining);
     cluster.end_recording();
     assert_eq!(members(&replay_world(&file).unwrap()), remaining);
 }
@@ -121,8 +121,8 @@ fn member_that_closes_a_failed_connection_keeps_its_session() {
     close(&cluster, gone);
     // A member has longer to reconnect after a failure.
     cluster.clock().advance(Duration::from_secs(6));
-    cluster.wait_until(|world| members(world).len() < 3).unwrap();
-    assert_eq!(cluster.inspect(members), ["rejected", "timed-out"]);
+    cluster.wait_until(|_| cluster.engine().inspect(members).len() < 3).unwrap();
+    assert_eq!(cluster.engine().inspect(members), ["rejected", "timed-out"]);
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn member_that_leaves_its_former_coordinator_expires_only_if_it_cannot_know_the_
     let lookup: Request = FindCoordinatorRequest::default().with_key("g".into()).into();
     let mut other = Client::connect(cluster.broker(1).unwrap().address());
     other.call(ApiKey::FindCoordinator, 3, &lookup);
-    let former = cluster.inspect(|world| world.group_coordinator("g")).unwrap();
+    let former = cluster.engine().inspect(|world| world.group_coordinator("g")).unwrap();
     let address = cluster.broker(former).unwrap().address().to_owned();
     let [informed, gone] = ["informed", "gone"].map(|member| join(&address, member, None).0);
     cluster.move_group_coordinator("g").unwrap();
@@ -143,8 +143,8 @@ fn member_that_leaves_its_former_coordinator_expires_only_if_it_cannot_know_the_
     close(&cluster, informed);
     close(&cluster, other);
     cluster.clock().advance(Duration::from_millis(600));
-    cluster.wait_until(|world| members(world).len() < 2).unwrap();
-    assert_eq!(cluster.inspect(members), ["informed"]);
+    cluster.wait_until(|_| cluster.engine().inspect(members).len() < 2).unwrap();
+    assert_eq!(cluster.engine().inspect(members), ["informed"]);
 }
 
 #[test]
@@ -163,8 +163,8 @@ fn member_expires_only_if_its_client_also_closes_another_connection() {
     close(&cluster, gone);
     close(&cluster, closed);
     cluster.clock().advance(Duration::from_millis(600));
-    cluster.wait_until(|world| members(world).len() < 2).unwrap();
-    assert_eq!(cluster.inspect(members), ["running"]);
+    cluster.wait_until(|_| cluster.engine().inspect(members).len() < 2).unwrap();
+    assert_eq!(cluster.engine().inspect(members), ["running"]);
 }
 
 #[test]
@@ -173,13 +173,13 @@ fn member_whose_idle_connection_was_closed_keeps_its_session() {
     let join = |member| join(&cluster.bootstrap_servers(), member, None).0;
     let mut idle = join("idle");
     cluster.clock().pause();
-    let open = cluster.inspect(klamm::World::connections);
+    let open = cluster.inspect(klamm::state::World::connections);
     assert!(idle.is_closed());
     cluster.wait_until(|world| world.connections() < open.max(1)).unwrap();
     drop(join("gone"));
     cluster.clock().resume();
-    cluster.wait_until(|world| !members(world).contains(&"gone".to_owned())).unwrap();
-    assert_eq!(cluster.inspect(members), ["idle"]);
+    cluster.wait_until(|_| !cluster.engine().inspect(members).contains(&"gone".to_owned())).unwrap();
+    assert_eq!(cluster.engine().inspect(members), ["idle"]);
 }
 
 #[test]

@@ -5,7 +5,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::time::Duration;
 
-use klamm::{ApiKey, Cluster, DiskFault, DiskScope, ErrorCode, Fault, Peer};
+use klamm::fault::{DiskFault, DiskScope, Fault, Peer};
+use klamm::{ApiKey, Cluster, ErrorCode};
 use klamm_wire::Request;
 use klamm_wire::messages::{ApiVersionsRequest, ResponseKind};
 
@@ -134,7 +135,7 @@ fn no_op_commands_and_faults_on_future_topics_are_accepted() {
     broker.crash().unwrap();
     broker.power_loss().unwrap();
     // Injected as a fault, the same crash is rejected.
-    assert!(matches!(cluster.node(2).crash(), Err(klamm::Error::Fault(_))));
+    assert_eq!(cluster.node(2).crash().unwrap_err().kind(), klamm::ErrorKind::Rejected);
     // The topic may be created later.
     let fault = cluster.faults().on(ApiKey::Produce).topic("late").drop_response().unwrap().may_not_fire();
     assert!(fault.is_armed());
@@ -258,7 +259,7 @@ fn every_fault_kind_can_be_injected_in_one_call() {
         faults.on(ApiKey::Heartbeat).hold_response(),
         faults.hold_isr("t", 0),
         cluster.network().cut_one_way(1, 100),
-        cluster.network().lose(1, 2, klamm::MessageFilter::Responses),
+        cluster.network().lose(1, 2, klamm::fault::MessageFilter::Responses),
         cluster.network().partition(&[&[1], &[2, 3]]),
         cluster.network().latency(1, Peer::Clients, ms(1)),
         cluster.network().jitter(1, Peer::Anyone, ms(1)),
@@ -277,12 +278,12 @@ fn every_fault_kind_can_be_injected_in_one_call() {
     faults.set_isr("t", 0, &[1, 2, 3]).unwrap();
     broker.expire_session().unwrap();
     assert!(faults.list().iter().all(|status| !status.armed));
-    let error = broker.wrong_certificate(klamm::WrongCertificate::OtherHost).unwrap_err().to_string();
+    let error = broker.wrong_certificate(klamm::fault::WrongCertificate::OtherHost).unwrap_err().to_string();
     assert!(error.ends_with("start the cluster with --secure ssl"), "{error}");
     assert!(faults.move_leader("t", 7, 1).unwrap_err().to_string().contains("unknown partition t-7"));
     assert!(faults.force_rebalance("g").unwrap_err().to_string().contains("unknown group g"));
     assert!(faults.expire_member("g", "m").is_err() && faults.move_coordinator("g", 2).is_err());
-    let crash = |id| Fault::Node { node: klamm::NodeId(id), fault: klamm::NodeFault::Crash };
+    let crash = |id| Fault::Node { node: klamm::NodeId(id), fault: klamm::fault::NodeFault::Crash };
     let _ = faults.inject(crash(3)).unwrap();
     assert_eq!(
         faults.inject(crash(3)).unwrap_err().to_string(),

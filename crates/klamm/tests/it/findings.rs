@@ -2,8 +2,9 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use klamm::ApiKey;
 use klamm::blocking::Cluster;
-use klamm::{ApiKey, FindingKind};
+use klamm::findings::FindingKind;
 
 use crate::client::{Client, batch, produce};
 

@@ -19,7 +19,6 @@ mod findings;
 mod glob_import;
 mod many;
 mod oauth;
-mod old_names;
 mod recipes;
 mod recording;
 mod records;

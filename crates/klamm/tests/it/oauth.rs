@@ -229,7 +229,8 @@ fn replay_does_not_need_jwks_source() {
     assert!(authenticate(&cluster, &key.sign()));
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
+    let live =
+        cluster.engine().inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
     std::fs::remove_file(&file).unwrap();
     let replayed = klamm_server::replay_world(&run).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);

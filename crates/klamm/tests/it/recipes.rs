@@ -109,13 +109,13 @@ fn broker_serves_clients_only_at_its_new_address() {
     // An ordinary restart reopens only the current address.
     cluster.clock().resume();
     cluster.broker(2).unwrap().restart().unwrap();
-    cluster.wait_until(klamm::World::is_ready).unwrap();
+    cluster.wait_until(klamm::state::World::is_ready).unwrap();
 
     let new = cluster.broker(2).unwrap().address().to_owned();
     Client::connect(&new).api_versions();
     assert!(old.iter().all(|address| Client::try_connect(address).is_err()), "{old:?}");
     assert!(cluster.bootstrap_servers().contains(&new));
-    let advertised = cluster.inspect(|world| {
+    let advertised = cluster.engine().inspect(|world| {
         let endpoint = &world.metadata().unwrap().cluster.broker(NodeId(2)).unwrap().endpoints[0];
         format!("{}:{}", endpoint.host, endpoint.port)
     });
@@ -194,6 +194,6 @@ fn paused_broker_is_named_by_a_rolling_restart_and_a_slow_advance() {
     let error = cluster.rolling_restart().unwrap_err();
     assert_eq!(error.to_string(), "cannot restart the brokers while broker 3 is paused; resume it first");
     assert_eq!(error.kind(), klamm::ErrorKind::Rejected);
-    let faults = cluster.inspect(klamm::World::faults_preventing_idle_skip);
+    let faults = cluster.engine().inspect(klamm_world::World::faults_preventing_idle_skip);
     assert_eq!(Vec::from_iter(faults.iter().map(|fault| fault.id)), [paused.id()]);
 }

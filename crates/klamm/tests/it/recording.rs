@@ -35,7 +35,8 @@ fn replay_reaches_same_final_state() {
     // Nothing may happen between the end of the recording and the read of the live state.
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
+    let live =
+        cluster.engine().inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
 
     let replayed = replay_world(&file).unwrap();
     assert_eq!(replayed.status().to_string(), live.0.to_string());
@@ -55,7 +56,8 @@ fn replay_skips_same_idle_time() {
     }
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
+    let live =
+        cluster.engine().inspect(|world| (world.status(), world.trace().hash(), world.trace().recorded()));
     let replayed = replay_world(&file).unwrap();
     assert_eq!((replayed.status(), replayed.trace().hash(), replayed.trace().recorded()), live);
     assert!(replayed.trace().events().any(|event| event.kind.name() == "IdleTimeSkipped"));
@@ -65,7 +67,8 @@ fn replay_skips_same_idle_time() {
 fn replay_with_faults_is_exact() {
     use std::time::Duration;
 
-    use klamm::{ApiKey, DiskFault, DiskOperation, DiskScope, ErrorCode, Peer};
+    use klamm::fault::{DiskFault, DiskOperation, DiskScope, Peer};
+    use klamm::{ApiKey, ErrorCode};
 
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("run");
@@ -107,7 +110,7 @@ fn replay_with_faults_is_exact() {
     cluster.wait_until(|world| world.partition("t", 0).is_some_and(|p| p.is_settled())).unwrap();
     cluster.clock().pause();
     cluster.end_recording();
-    let live = cluster.inspect(|world| (world.status(), world.faults(), world.trace().hash()));
+    let live = cluster.engine().inspect(|world| (world.status(), world.faults(), world.trace().hash()));
     let replayed = replay_world(&file).unwrap();
     assert_eq!((replayed.status(), replayed.faults(), replayed.trace().hash()), live);
     cluster.faults().assert_all_fired();
@@ -134,7 +137,7 @@ fn replay_with_data_dir_and_three_controllers_is_exact() {
     // The new active controller works: it fences a broker.
     let down = cluster.partition("t", 0).unwrap().leader.unwrap();
     cluster.broker(down).unwrap().power_loss().unwrap();
-    let moved = |world: &klamm::World| {
+    let moved = |world: &klamm::state::World| {
         world.partition("t", 0).is_some_and(|p| p.leader.is_some_and(|leader| leader != down))
     };
     cluster.wait_until(moved).unwrap();
@@ -145,10 +148,11 @@ fn replay_with_data_dir_and_three_controllers_is_exact() {
     cluster.clock().pause();
     // Fsyncs complete even while the clock is paused, and their effects are part of the run.
     let durable =
-        |view: &klamm::QuorumView| view.flushed == view.log_end && view.high_watermark == view.log_end;
+        |view: &klamm::state::QuorumView| view.flushed == view.log_end && view.high_watermark == view.log_end;
     cluster.wait_until(|world| world.quorum().values().all(durable)).unwrap();
     cluster.end_recording();
     let live = cluster
+        .engine()
         .inspect(|world| (world.status(), world.quorum(), world.trace().hash(), world.trace().recorded()));
 
     cluster.clock().resume();

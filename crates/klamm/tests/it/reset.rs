@@ -4,10 +4,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm::{
-    ApiKey, Builder, Command, DiskFault, DiskOperation, DiskScope, LinkSettings, NodeId, TopicPartition,
-};
+use klamm::fault::{DiskFault, DiskOperation, DiskScope};
+use klamm::{ApiKey, Builder, NodeId, TopicPartition};
 use klamm_server::replay_world;
+use klamm_world::{Command, LinkSettings};
 
 use crate::client::Client;
 use crate::cluster::leader;
@@ -71,7 +71,7 @@ fn restore_recovers_from_each_kind_of_damage_and_keeps_the_records() {
             (1..=3).for_each(|id| it.broker(id).unwrap().crash().unwrap());
             it.controller(100).unwrap().crash().unwrap();
         }),
-        ("shutdown in progress", |it| it.command(Command::Stop(NodeId(2)))),
+        ("shutdown in progress", |it| it.engine().command(Command::Stop(NodeId(2)))),
         ("silent power loss", |it| {
             let leader = it.partition("t", 0).unwrap().leader.unwrap();
             it.broker(leader).unwrap().silent_power_loss().unwrap();
@@ -88,13 +88,16 @@ fn restore_recovers_from_each_kind_of_damage_and_keeps_the_records() {
             let fault = it.broker(follower).unwrap().disk(broken).unwrap();
             let request = crate::client::produce("t", 0, crate::client::batch(&["x"]), 1);
             Client::connect(&leader(it, "t", 0)).call(ApiKey::Produce, 9, &request);
-            it.wait_until(|world| world.fault(fault.id()).is_some_and(|status| status.fired > 0)).unwrap();
+            it.wait_until(|_| {
+                it.engine().inspect(|world| world.fault(fault.id()).is_some_and(|status| status.fired > 0))
+            })
+            .unwrap();
         }),
         ("slow link", |it| {
             let link = LinkSettings { latency: Duration::from_secs(3_600), jitter: Duration::ZERO };
             let replicas = it.partition("t", 0).unwrap().replicas;
             it.clock().pause();
-            it.command(Command::SetLink { from: replicas[0], to: replicas[1], link });
+            it.engine().command(Command::SetLink { from: replicas[0], to: replicas[1], link });
         }),
     ];
     let dir = tempfile::tempdir().unwrap();

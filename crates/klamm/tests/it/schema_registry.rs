@@ -32,7 +32,9 @@ fn faults_fire_and_a_restore_heals_them() -> Result<(), Error> {
     let slow = rule().first(1).delay(Duration::from_secs(3600))?;
     std::thread::scope(|scope| {
         let delayed = scope.spawn(|| fetch(url));
-        cluster.wait_until(|world| world.fault_info(slow.id()).is_some_and(|it| it.fired == 1))?;
+        cluster.wait_until(|_| {
+            cluster.engine().inspect(|world| world.fault(slow.id()).is_some_and(|it| it.fired == 1))
+        })?;
         assert!(!delayed.is_finished());
         cluster.clock().advance(Duration::from_secs(3600));
         assert_eq!(delayed.join().unwrap(), Some(200));

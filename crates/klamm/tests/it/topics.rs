@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm::{Cluster, ErrorCode, StartError, TopicSpec};
+use klamm::{Cluster, ErrorCode, TopicSpec};
 use klamm_server::{Server, ServerSettings, block_on};
 
 use crate::client::Client;
@@ -50,6 +50,14 @@ fn create_topic_works_with_paused_clock_and_stopped_broker() {
 }
 
 #[test]
+fn rejected_change_has_kafkas_error_as_its_source() {
+    let cluster = Cluster::builder().brokers(1).topic("taken", 1, 1).start_blocking().unwrap();
+    let error = cluster.create_topic("taken", 1, 1).unwrap_err();
+    let source = std::error::Error::source(&error).unwrap();
+    assert_eq!(source.downcast_ref(), Some(&ErrorCode::TopicAlreadyExists));
+}
+
+#[test]
 fn invalid_topic_errors_include_hints() {
     let cluster = Cluster::builder().brokers(2).topic("taken", 1, 1).start_blocking().unwrap();
     let error = |topic| cluster.create_topic_spec(topic).unwrap_err().to_string();
@@ -81,7 +89,7 @@ fn invalid_topic_errors_include_hints() {
     }
     let message = error(TopicSpec::new("t", 1, 1).config("retention.ms", "a week"));
     assert!(message.contains("a week") && !message.contains("did you mean"), "{message}");
-    assert_eq!(cluster.inspect(klamm::World::topics).len(), 1, "no invalid topic was created");
+    assert_eq!(cluster.inspect(klamm::state::World::topics).len(), 1, "no invalid topic was created");
 }
 
 #[test]
@@ -89,9 +97,8 @@ fn create_topic_timeout_includes_cluster_state() {
     let server = Server::start(ServerSettings { brokers: 1, ..ServerSettings::default() }).unwrap();
     block_on(server.crash_node(1)).unwrap();
     let result = block_on(server.create_topic(&TopicSpec::new("t", 1, 1), Duration::from_millis(20)));
-    let Err(StartError::Topic { topic, message }) = result else { panic!("{result:?}") };
-    assert_eq!(topic, "t");
-    assert!(message.starts_with("not ready after 20ms; cluster state:\nbroker 1: down"), "{message}");
+    let Err(klamm::Error::Timeout { state, .. }) = result else { panic!("{result:?}") };
+    assert!(state.contains("topic t: not ready after 20ms; cluster state:\nbroker 1: down"), "{state}");
 }
 
 #[test]

@@ -1,9 +1,11 @@
 //! Tests the trace, metrics, snapshots and forks.
 
+use klamm::simulation::{ConsumerSpec, ProducerSpec};
 use std::time::Duration;
 
-use klamm::{Cluster, Error, EventKind, NodeId, TracePattern};
-use klamm_world::{Command, Input};
+use klamm::fault::{Fault, NodeFault};
+use klamm::trace::{EventKind, TracePattern};
+use klamm::{Cluster, Error, NodeId};
 
 use crate::client::Client;
 use crate::cluster::leader;
@@ -90,9 +92,8 @@ fn fork_diverges_without_affecting_live_cluster() {
     let down = cluster.partition("t", 0).unwrap().leader.unwrap();
     let before = cluster.snapshot();
     let mut fork = cluster.fork().unwrap();
-    let now = fork.now();
-    fork.handle(now, Input::Command(Command::PowerLoss(down)), &mut Vec::new());
-    fork.run_until(now + Duration::from_secs(60), |_, _| {});
+    fork.inject(Fault::Node { node: down, fault: NodeFault::PowerLoss }).unwrap();
+    fork.run_for(Duration::from_secs(60));
     let forked_partition = fork.partition("t", 0).unwrap();
     assert_ne!(forked_partition.leader, Some(down));
     assert_eq!(forked_partition.log_end(), Some(2));
@@ -101,6 +102,27 @@ fn fork_diverges_without_affecting_live_cluster() {
     assert_eq!(cluster.partition("t", 0).unwrap().leader, Some(down));
     Client::connect(&leader(&cluster, "t", 0)).produce("t", 0, &["c"], -1).unwrap();
     assert_eq!(cluster.partition("t", 0).unwrap().log_end(), Some(3));
+}
+
+#[test]
+fn fork_runs_simulated_clients() {
+    let cluster = Cluster::builder().topic("t", 1, 3).start_blocking().unwrap();
+    let mut fork = cluster.fork().unwrap();
+    let producer = fork.add_producer(ProducerSpec {
+        topic: "t".into(),
+        acks: -1,
+        idempotent: true,
+        records: 5,
+        batch: 1,
+        interval: Duration::from_millis(10),
+        in_flight: 1,
+    });
+    let consumer =
+        fork.add_consumer(ConsumerSpec { topic: "t".into(), max_wait_ms: 100, read_committed: true });
+    fork.run_for(Duration::from_secs(10));
+    assert_eq!(fork.producer(producer).unwrap().acknowledged.len(), 5);
+    assert_eq!(fork.consumer(consumer).unwrap().records[&0].len(), 5);
+    assert_eq!(cluster.partition("t", 0).unwrap().log_end(), Some(0));
 }
 
 #[test]

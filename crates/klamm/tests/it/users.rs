@@ -2,14 +2,20 @@
 
 use std::time::Duration;
 
+use klamm::ErrorCode;
 use klamm::blocking::Cluster;
-use klamm::sasl::{Credentials, Mechanism};
-use klamm::scripted::{ClientError, ClientOp, ClientSettings, OpId, OpResult, ScriptedProducerSpec, SendOp};
-use klamm::{Acl, AclOperation, ClientId, ClientSpec, Command, ErrorCode, Peer, ResourceType, World};
+use klamm::fault::Peer;
+use klamm::security::{Acl, AclOperation, ResourceType};
 use klamm_common::scram::ScramMechanism;
 use klamm_server::{Server, ServerSettings, block_on};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::AlterUserScramCredentialsRequest;
+use klamm_world::World;
+use klamm_world::sasl::{Credentials, Mechanism};
+use klamm_world::scripted::{
+    ClientError, ClientOp, ClientSettings, OpId, OpResult, ScriptedProducerSpec, SendOp,
+};
+use klamm_world::{ClientId, ClientSpec, Command};
 
 const ALICE: ClientId = ClientId(0);
 
@@ -22,7 +28,7 @@ fn add_alice_producer(cluster: &Cluster, password: &str) {
         renews: true,
     };
     let client = ClientSettings { login: Some(credentials), ..ClientSettings::named("alice") };
-    cluster.command(Command::AddClient(ClientSpec::ScriptedProducer(ScriptedProducerSpec {
+    cluster.engine().command(Command::AddClient(ClientSpec::ScriptedProducer(ScriptedProducerSpec {
         client,
         ..ScriptedProducerSpec::default()
     })));
@@ -30,11 +36,11 @@ fn add_alice_producer(cluster: &Cluster, password: &str) {
 
 fn send(cluster: &Cluster) -> OpResult {
     let op_result = |world: &World, op: OpId| Some(world.client_op(ALICE, op)?.ended.as_ref()?.1.clone());
-    let op = cluster.inspect(|world| world.next_client_op(ALICE)).unwrap();
+    let op = cluster.engine().inspect(|world| world.next_client_op(ALICE)).unwrap();
     let send = ClientOp::Send(SendOp::new("t", 0, ["a"]));
-    cluster.command(Command::Client { client: ALICE, op: Box::new(send) });
-    cluster.wait_until(|world| op_result(world, op).is_some()).unwrap();
-    cluster.inspect(|world| op_result(world, op)).unwrap()
+    cluster.engine().command(Command::Client { client: ALICE, op: Box::new(send) });
+    cluster.wait_until(|_| cluster.engine().inspect(|world| op_result(world, op).is_some())).unwrap();
+    cluster.engine().inspect(|world| op_result(world, op)).unwrap()
 }
 
 #[test]
@@ -88,7 +94,7 @@ fn acl_change_applies_to_next_request() {
         .brokers(1)
         .topic("t", 1, 1)
         .user("alice", "secret")
-        .config("authorizer.class.name", klamm::STANDARD_AUTHORIZER)
+        .config("authorizer.class.name", klamm::security::STANDARD_AUTHORIZER)
         .start_blocking()
         .unwrap();
     let may_write = Acl::allow("alice", AclOperation::Write, ResourceType::Topic, "t");

@@ -165,8 +165,10 @@ fn offset_commit_record_version_matches_release() {
         wait_for_coordinator(&mut client);
         let committed = call!(client, OffsetCommit 2, request);
         assert_eq!(committed.topics[0].partitions[0].error_code, 0);
-        let log =
-            cluster.inspect(|world| world.stored_log(klamm::NodeId(1), "__consumer_offsets", 0)).unwrap();
+        let log = cluster
+            .engine()
+            .inspect(|world| world.stored_log(klamm::NodeId(1), "__consumer_offsets", 0))
+            .unwrap();
         let value = log.records.last().unwrap().value.clone().unwrap();
         assert_eq!(value[..2], [0, version], "{release}");
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use klamm_common::NodeId;
 use klamm_wire::{ApiKey, ErrorCode};
-use klamm_world::fault::{Fault, RequestAction, RequestFault, RequestMatch};
+use klamm_world::fault::{Fault, RequestAction, RequestMatch};
 use klamm_world::{Command, FaultId};
 
 use super::requests::*;
@@ -25,7 +25,7 @@ fn three() -> (Cluster, i32, i32) {
 /// Holds all WriteTxnMarkers requests until the fault is healed.
 fn hold_markers(c: &mut Cluster) {
     let on = RequestMatch::api(ApiKey::WriteTxnMarkers);
-    let fault = Fault::Request(RequestFault { on, action: RequestAction::Hold });
+    let fault = Fault::Request(on.then(RequestAction::Hold));
     c.command(Command::Inject { id: FaultId(1), fault: Box::new(fault) });
 }
 
@@ -212,7 +212,7 @@ fn fatal_marker_error_on_one_partition_does_not_block_the_others() {
     assert_eq!(produce_in(&mut c, 12, "tid", (id, 0), 0, "t"), ErrorCode::None);
     let mut inject_error = |fault, to, error| {
         let on = RequestMatch::api(ApiKey::WriteTxnMarkers).to(NodeId(to));
-        let fault_of = RequestFault { on, action: RequestAction::Error(error) };
+        let fault_of = on.then(RequestAction::Error(error));
         c.command(Command::Inject { id: FaultId(fault), fault: Box::new(Fault::Request(fault_of)) });
     };
     inject_error(1, other, ErrorCode::InvalidProducerEpoch);

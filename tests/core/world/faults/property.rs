@@ -38,7 +38,7 @@ fn random_fault(rng: &mut Rng) -> Fault {
             let action = match rng.below(10) {
                 0 => RequestAction::Error(ErrorCode::NotLeaderOrFollower),
                 1 => RequestAction::Delay(millis(rng, 3_000)),
-                2 => RequestAction::DelayAnswer(millis(rng, 3_000)),
+                2 => RequestAction::DelayResponse(millis(rng, 3_000)),
                 3 => RequestAction::Drop,
                 4 => RequestAction::DropResponse,
                 5 => RequestAction::Hold,

@@ -28,7 +28,7 @@ fn error_fault_responds_without_handling_request() {
 
 #[test]
 fn delay_and_delay_response_add_latency() {
-    for action in [RequestAction::Delay, RequestAction::DelayAnswer] {
+    for action in [RequestAction::Delay, RequestAction::DelayResponse] {
         let mut harness = Harness::with_topic(2, &[]);
         let producer = harness.warm_producer(without_retries());
         let fault = harness.inject(produces().then(action(Duration::from_millis(700))));
@@ -36,7 +36,7 @@ fn delay_and_delay_response_add_latency() {
         let op = harness.send(producer, "a");
         harness.run(Duration::from_millis(500));
         let is_appended = harness.partition().log_end() == Some(2);
-        assert_eq!(is_appended, action(Duration::ZERO) == RequestAction::DelayAnswer(Duration::ZERO));
+        assert_eq!(is_appended, action(Duration::ZERO) == RequestAction::DelayResponse(Duration::ZERO));
         harness.result(producer, op).unwrap();
         let took = harness.ended_at(producer, op).since(sent_at);
         assert!((700..710).contains(&took.as_millis()), "{took:?}");
@@ -194,7 +194,7 @@ fn every_filter_of_a_request_match_is_applied() {
     for fault in mismatched {
         assert_eq!(harness.fired(fault), 0, "{}", harness.world.fault(fault).unwrap());
     }
-    assert_eq!(harness.world.inert_faults().len(), mismatched.len());
+    assert_eq!(harness.world.faults().iter().filter(|fault| fault.fired == 0).count(), mismatched.len());
     let matching =
         produces().client_id("once").to(NodeId(1)).partition(TOPIC, 0).chance(Chance::percent(100));
     let fault = harness.inject(matching.then(action));

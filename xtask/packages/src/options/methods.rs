@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::definition::{Builder, ClusterOption, OPTIONS, PairValue, Value};
 use crate::shared::wrapped;
-use crate::{go, java, rust};
+use crate::{go, java};
 
 pub(super) fn all(builder: Builder) -> String {
     let mut out = String::new();
@@ -170,7 +170,7 @@ fn write_rust(option: &ClusterOption, out: &mut String) {
     };
     let generics = if matches!(option.value, Value::Texts(_)) { "<R: Into<String>>" } else { "" };
     let doc = option.doc_with(|other| format!("[`Builder::{}`]", other.name.replace('-', "_")));
-    let (name, doc) = (option.name.replace('-', "_"), wrapped(&doc, "    /// ", rust::WIDTH));
+    let (name, doc) = (option.name.replace('-', "_"), wrapped(&doc, "    /// ", 100));
     let _ = writeln!(
         out,
         "{doc}\n    pub fn {name}{generics}(self{parameters}) -> Self {{\n        {body}\n    }}"

@@ -8,7 +8,7 @@ pub(super) fn franz(client: &ClientSettings, bootstrap: &str) -> String {
     let ClientSettings { user, protocol, .. } = client;
     let mut imports = vec!["github.com/twmb/franz-go/pkg/kgo"];
     let mut options = format!("\t\tkgo.SeedBrokers({}),\n", servers(bootstrap));
-    if protocol.has_login() {
+    if protocol.has_sasl() {
         let (import, package, mechanism) = match scram_bits(client) {
             None => ("github.com/twmb/franz-go/pkg/sasl/plain", "plain", "AsMechanism".to_owned()),
             Some(bits) => {
@@ -35,7 +35,7 @@ pub(super) fn sarama(client: &ClientSettings, bootstrap: &str) -> String {
     let ClientSettings { user, protocol, .. } = client;
     let mut imports = vec!["github.com/IBM/sarama"];
     let (mut settings, mut conversation) = (String::new(), String::new());
-    if protocol.has_login() {
+    if protocol.has_sasl() {
         let (user, password) = (json!(user.name), json!(user.password));
         settings += &format!(
             "\tconfig.Net.SASL.Enable = true\n\tconfig.Net.SASL.User = {user}\n\tconfig.Net.SASL.Password = {password}\n"

@@ -12,7 +12,7 @@ pub(super) fn properties(files: &ClientFiles<'_>, client: &ClientSettings, boots
         ("bootstrap.servers", bootstrap.to_owned()),
         ("security.protocol", client.protocol.name().to_owned()),
     ];
-    if client.protocol.has_login() {
+    if client.protocol.has_sasl() {
         let mut jaas_config = client_jaas_config(&client.user.name, &client.user.password);
         if client.mechanism != "PLAIN"
             && let Some((_, options)) = jaas_config.split_once(' ')

@@ -15,7 +15,7 @@ pub(super) fn librdkafka(client: &ClientSettings, bootstrap: &str) -> String {
 pub(super) fn kafka_python(files: &ClientFiles<'_>, client: &ClientSettings, bootstrap: &str) -> String {
     let mut settings =
         json!({ "bootstrap_servers": servers(bootstrap), "security_protocol": client.protocol.name() });
-    if client.protocol.has_login() {
+    if client.protocol.has_sasl() {
         settings["sasl_mechanism"] = client.mechanism.into();
         settings["sasl_plain_username"] = client.user.name.clone().into();
         settings["sasl_plain_password"] = client.user.password.clone().into();
@@ -31,7 +31,7 @@ pub(super) fn kafka_python(files: &ClientFiles<'_>, client: &ClientSettings, boo
 /// Generates the configuration for `new Kafka(JSON.parse(…))`.
 pub(super) fn kafkajs(client: &ClientSettings, bootstrap: &str) -> String {
     let mut settings = json!({ "brokers": servers(bootstrap) });
-    if client.protocol.has_login() {
+    if client.protocol.has_sasl() {
         let (username, password) = (&client.user.name, &client.user.password);
         let mechanism = client.mechanism.to_lowercase();
         settings["sasl"] = json!({ "mechanism": mechanism, "username": username, "password": password });

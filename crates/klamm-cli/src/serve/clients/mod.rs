@@ -84,7 +84,7 @@ impl ClientConfigs {
     ) -> Result<Self, UsageError> {
         // The server properties may define users or other ways to authenticate.
         let has_sasl_config = settings.config.keys().any(|key| key.contains("sasl."));
-        if protocol.has_login() && settings.users.is_empty() && !has_sasl_config {
+        if protocol.has_sasl() && settings.users.is_empty() && !has_sasl_config {
             return Err(UsageError(format!(
                 "{protocol} requires at least one user: add one, such as --user alice:secret"
             )));

@@ -34,11 +34,11 @@ pub(super) fn clause(broker: &str, event: &GroupEvent) -> String {
              is fenced"
         ),
         GroupEvent::MemberRemoved { group, member, cause } => {
-            let why = match RemovalCause::from_text(cause) {
-                Some(RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired) => {
+            let why = match *cause {
+                RemovalCause::SessionExpired | RemovalCause::ShareSessionExpired => {
                     ", because it sent no heartbeat within its session timeout".to_owned()
                 }
-                Some(RemovalCause::JoinTimeout) => {
+                RemovalCause::JoinTimeout => {
                     ", because it did not rejoin within the rebalance timeout".to_owned()
                 }
                 _ => format!(": {cause}"),

@@ -14,11 +14,11 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
     let any = || node_name(role, node);
     match kind {
         TraceKind::NodeStarted => format!("{} started", any()),
-        TraceKind::NodeStopped { cause } => stopped(&any(), cause),
+        TraceKind::NodeStopped { cause } => stopped(&any(), *cause),
         TraceKind::BrokerRegistered { broker, epoch } => {
             format!("the controller registered broker {broker} with broker epoch {epoch}")
         }
-        TraceKind::BrokerFenced { broker, cause } => fenced(*broker, cause),
+        TraceKind::BrokerFenced { broker, cause } => fenced(*broker, *cause),
         TraceKind::HeartbeatExpired { broker, waited_ms } => format!(
             "a heartbeat from broker {broker} timed out after {waited_ms} ms in the overloaded \
              controller's queue; it only renewed the broker's session"
@@ -104,14 +104,14 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
         TraceKind::LeaderElected { partition, leader, epoch, cause } if leader.0 < 0 => format!(
             "the controller left {partition} without a leader in leader epoch {epoch}{}. No replica \
              was eligible",
-            because(cause)
+            because(*cause)
         ),
         TraceKind::LeaderElected { partition, leader, epoch, cause } => format!(
             "the controller elected broker {leader} as the leader of {partition} in leader epoch \
              {epoch}{}",
-            because(cause)
+            because(*cause)
         ),
-        TraceKind::IsrChanged { partition, from, to, cause, .. } => isr_changed(partition, from, to, cause),
+        TraceKind::IsrChanged { partition, from, to, cause, .. } => isr_changed(partition, from, to, *cause),
         TraceKind::ReplicasChanged { partition, replicas, adding, removing, cause } => {
             let part = |what: &str, ids: &[NodeId]| match ids {
                 [] => String::new(),
@@ -122,16 +122,15 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
                 List(replicas),
                 part("adding", adding),
                 part("removing", removing),
-                because(cause)
+                because(*cause)
             )
         }
         TraceKind::IsrProposed { partition, isr, cause } => {
-            let why = match ProposalCause::from_text(cause) {
-                Some(ProposalCause::ReplicaLags) => {
+            let why = match *cause {
+                ProposalCause::ReplicaLags => {
                     ", because a follower lagged for longer than replica.lag.time.max.ms".to_owned()
                 }
-                Some(ProposalCause::FollowerCaughtUp) => ", because a follower caught up".to_owned(),
-                None => format!(": {cause}"),
+                ProposalCause::FollowerCaughtUp => ", because a follower caught up".to_owned(),
             };
             format!("{} proposed changing the ISR of {partition} to {}{why}", broker(), List(isr))
         }
@@ -242,37 +241,36 @@ pub(super) fn clause((role, node): (&str, Option<NodeId>), kind: &TraceKind) -> 
     }
 }
 
-fn stopped(node: &str, cause: &str) -> String {
-    match StopCause::from_text(cause) {
-        Some(StopCause::Crash) => format!("{node} crashed"),
-        Some(StopCause::Shutdown) => format!("{node} shut down gracefully"),
-        Some(StopCause::PowerLoss) => format!("{node} lost power, and may have lost unflushed data"),
-        None => format!("{node} stopped: {cause}"),
+fn stopped(node: &str, cause: StopCause) -> String {
+    match cause {
+        StopCause::Crash => format!("{node} crashed"),
+        StopCause::Shutdown => format!("{node} shut down gracefully"),
+        StopCause::PowerLoss => format!("{node} lost power, and may have lost unflushed data"),
     }
 }
 
-fn fenced(broker: NodeId, cause: &str) -> String {
-    let why = match MetadataCause::from_text(cause) {
-        Some(MetadataCause::SessionTimedOut) => {
+fn fenced(broker: NodeId, cause: MetadataCause) -> String {
+    let why = match cause {
+        MetadataCause::SessionTimedOut => {
             ", because no heartbeat arrived within broker.session.timeout.ms".to_owned()
         }
-        Some(MetadataCause::ControlledShutdown | MetadataCause::Shutdown) => {
+        MetadataCause::ControlledShutdown | MetadataCause::Shutdown => {
             ", because it is shutting down gracefully".to_owned()
         }
-        Some(MetadataCause::NewIncarnation) => ", because it restarted and registered again".to_owned(),
-        Some(MetadataCause::FencingRequested) => ", because it requested to be fenced".to_owned(),
+        MetadataCause::NewIncarnation => ", because it restarted and registered again".to_owned(),
+        MetadataCause::FencingRequested => ", because it requested to be fenced".to_owned(),
         _ => format!(": {cause}"),
     };
     format!("the controller fenced broker {broker}{why}")
 }
 
-fn isr_changed(partition: &TopicPartition, from: &[NodeId], to: &[NodeId], cause: &str) -> String {
+fn isr_changed(partition: &TopicPartition, from: &[NodeId], to: &[NodeId], cause: MetadataCause) -> String {
     let only = |here: &[NodeId], there: &[NodeId]| -> Vec<NodeId> {
         here.iter().copied().filter(|id| !there.contains(id)).collect()
     };
     let (left, joined) = (only(from, to), only(to, from));
     let action = match (&left[..], &joined[..]) {
-        _ if MetadataCause::is_creation(cause) => {
+        _ if cause.is_creation() => {
             format!("set the initial ISR of {partition} to {}", List(to))
         }
         (left, []) => {
@@ -305,20 +303,20 @@ mod tests {
             )
         };
         assert_eq!(
-            change(&[1, 2, 3], &[1, 2], "proposed by the leader"),
+            change(&[1, 2, 3], &[1, 2], MetadataCause::ProposedByLeader),
             "the controller removed replica 3 from the ISR of t-0 (new ISR: 1 and 2), because the \
              partition leader requested it"
         );
         assert_eq!(
-            change(&[1], &[1, 3], "set by a fault"),
+            change(&[1], &[1, 3], MetadataCause::IsrSetByFault),
             "the controller added replica 3 to the ISR of t-0 (new ISR: 1 and 3): set by a fault"
         );
         assert_eq!(
-            change(&[], &[1, 2], "topic created"),
+            change(&[], &[1, 2], MetadataCause::TopicCreated),
             "the controller set the initial ISR of t-0 to 1 and 2, because the topic was created"
         );
         assert_eq!(
-            change(&[1], &[2], "unfenced"),
+            change(&[1], &[2], MetadataCause::Unfenced),
             "the controller changed the ISR of t-0 from 1 to 2, because a broker was unfenced"
         );
     }
@@ -329,7 +327,7 @@ mod tests {
             partition: TopicPartition::new("t", 0),
             leader: NodeId(leader),
             epoch: 3,
-            cause: "controlled shutdown",
+            cause: crate::trace::cause::MetadataCause::ControlledShutdown,
         };
         assert_eq!(
             describe(100, &elected(-1)),

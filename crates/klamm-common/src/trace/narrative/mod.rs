@@ -131,7 +131,10 @@ mod tests {
 
     #[test]
     fn timer_triggered_event_mentions_delay() {
-        let fenced = TraceKind::BrokerFenced { broker: NodeId(2), cause: "session timed out" };
+        let fenced = TraceKind::BrokerFenced {
+            broker: NodeId(2),
+            cause: crate::trace::cause::MetadataCause::SessionTimedOut,
+        };
         let leads = TraceKind::BecameLeader {
             partition: TopicPartition::new("orders", 0),
             epoch: 1,

@@ -3,6 +3,8 @@
 use std::fmt::{self, Display};
 use std::time::Duration;
 
+pub use klamm_types::ordinal;
+
 use crate::ids::NodeId;
 use crate::trace::cause::MetadataCause;
 
@@ -41,17 +43,6 @@ pub fn count(number: usize, noun: &str) -> String {
     if number == 1 { format!("1 {noun}") } else { format!("{number} {noun}s") }
 }
 
-/// Formats an ordinal number, such as `2nd` or `11th`.
-pub fn ordinal(number: u32) -> String {
-    let ending = match (number % 10, number % 100) {
-        (1, tens) if tens != 11 => "st",
-        (2, tens) if tens != 12 => "nd",
-        (3, tens) if tens != 13 => "rd",
-        _ => "th",
-    };
-    format!("{number}{ending}")
-}
-
 /// Formats the offset range `from..end`, such as `offset 10` or `offsets 10 to 11`.
 pub fn offsets(from: i64, end: i64) -> String {
     if end - from == 1 { format!("offset {from}") } else { format!("offsets {from} to {}", end - 1) }
@@ -63,9 +54,8 @@ pub(super) fn node_name(role: &str, node: Option<NodeId>) -> String {
 }
 
 /// Returns the end of a sentence that explains the cause of a partition change by the controller.
-pub(super) fn because(cause: &str) -> String {
-    let Some(known) = MetadataCause::from_text(cause) else { return format!(": {cause}") };
-    let why = match known {
+pub(super) fn because(cause: MetadataCause) -> String {
+    let why = match cause {
         MetadataCause::SessionTimedOut => {
             "a broker's heartbeat did not arrive within broker.session.timeout.ms"
         }

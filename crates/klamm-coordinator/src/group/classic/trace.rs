@@ -40,10 +40,6 @@ pub(crate) fn trace_state(ctx: &mut Ctx<'_>, group: &ClassicGroup, from: Classic
 /// Traces the removal of a member.
 pub(crate) fn trace_removed(ctx: &mut Ctx<'_>, group: &StrBytes, member: &StrBytes, cause: RemovalCause) {
     if ctx.tracing() {
-        ctx.trace(GroupEvent::MemberRemoved {
-            group: group.clone(),
-            member: member.clone(),
-            cause: cause.as_str(),
-        });
+        ctx.trace(GroupEvent::MemberRemoved { group: group.clone(), member: member.clone(), cause });
     }
 }

@@ -11,7 +11,7 @@ use klamm_proxy::Proxy;
 use klamm_scenario::backend::{Backend, Capability, RequestOutcome, Ticket, Transport};
 use klamm_scenario_live::{CancellableBackend, RemoteBackend, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{Command, Fault, FaultId, FaultInfo, PartitionStatus, World};
+use klamm_world::{Command, Fault, FaultId, FaultStatus, PartitionStatus, World};
 
 /// The interval at which the sockets are polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
@@ -171,8 +171,8 @@ impl Backend for ProxyBackend {
         self.proxy.check_fault(fault).map_err(|error| error.to_string())
     }
 
-    fn fault(&self, id: FaultId) -> Option<FaultInfo> {
-        self.proxy.fault(id).map(FaultInfo::from)
+    fn fault(&self, id: FaultId) -> Option<FaultStatus> {
+        self.proxy.fault(id)
     }
 
     fn partition(&self, topic: &str, partition: i32) -> Option<PartitionStatus> {

@@ -48,6 +48,8 @@ pub(super) fn nodes(proxy: &Proxy, metadata: &MetadataResponse) -> Vec<Value> {
             "rack": listed.and_then(|broker| broker.rack.as_deref()),
             "state": if listed.is_some() { "up" } else { "down" },
             "up": listed.is_some(),
+            "ready": listed.is_some(),
+            "incarnation": null,
             "fenced": listed.is_none(),
         })
     };
@@ -77,6 +79,10 @@ pub(super) fn topic(cluster: &RemoteBackend, topic: &MetadataResponseTopic) -> V
             "replicas": ids(&at.replica_nodes),
             "isr": ids(&at.isr_nodes),
             "elr": [],
+            "last_known_elr": [],
+            "adding_replicas": [],
+            "removing_replicas": [],
+            "recovering": false,
             "high_watermark": high_watermarks.get(&at.partition_index),
             "log_end_offset": null,
             "logs": [],

@@ -5,9 +5,8 @@ use std::time::Duration;
 use klamm_tests::{TIMEOUT, wait_until};
 
 use super::api::fault::Peer;
-use super::api::{
-    ApiKey, Error, ErrorCode, ErrorKind, NodeId, ProducerRecord, TestResult, World, run_scenario,
-};
+use super::api::state::World;
+use super::api::{ApiKey, Error, ErrorCode, ErrorKind, NodeId, ProducerRecord, TestResult, run_scenario};
 use super::builder;
 
 #[test]
@@ -113,6 +112,23 @@ fn request_fault_stays_armed_until_it_is_healed() -> Result<(), Error> {
 }
 
 #[test]
+fn every_kind_of_fault_is_listed_and_can_be_unfired() -> Result<(), Error> {
+    let cluster = builder().topic("t", 1, 3).start_blocking()?;
+    let injected = [
+        cluster.rebalance_mid_batch("g")?,
+        cluster.lose_unreplicated_records("t", 0)?,
+        cluster.time_out_next_transaction("tx")?,
+        cluster.faults().on(ApiKey::OffsetCommit).group("g").drop_response()?,
+    ];
+    assert_eq!(cluster.faults().list().len(), injected.len());
+    assert_eq!(cluster.faults().unfired().len(), injected.len());
+    for fault in injected {
+        let _ = fault.may_not_fire();
+    }
+    Ok(())
+}
+
+#[test]
 fn maintenance_calls_return_when_they_are_done() -> Result<(), Error> {
     let cluster = builder().brokers(1).topic("t", 1, 1).start_blocking()?;
     cluster.insert_tombstone("t", 0, Some("k"))?;
@@ -165,7 +181,7 @@ fn replaced_disk_loses_the_only_replica() -> Result<(), Error> {
 #[test]
 fn missing_subject_is_an_error() -> Result<(), Error> {
     let cluster = builder().topic("t", 1, 3).start_blocking()?;
-    assert!(matches!(cluster.partition("t", 1), Err(Error::NoPartition { .. })));
+    assert_eq!(cluster.partition("t", 1).unwrap_err().kind(), ErrorKind::NotFound);
     assert!(cluster.broker(9).is_err());
     assert!(cluster.redeliver("missing", 1).is_err());
     assert!(cluster.time_out_transaction("missing").is_err());
@@ -264,11 +280,11 @@ fn produced_records_keep_their_bytes_and_are_partitioned_by_key() -> TestResult 
 
     assert_eq!(cluster.produce("t", ProducerRecord::new("a").partition(3))?.partition, 3);
     assert_ne!(cluster.produce("t", "a")?.partition, cluster.produce("t", String::from("b"))?.partition);
-    assert!(matches!(cluster.produce("u", "a"), Err(Error::NoPartition { .. })));
-    assert!(matches!(
-        cluster.produce("t", ProducerRecord::new("a").partition(4)),
-        Err(Error::NoPartition { .. })
-    ));
+    assert_eq!(cluster.produce("u", "a").unwrap_err().kind(), ErrorKind::NotFound);
+    assert_eq!(
+        cluster.produce("t", ProducerRecord::new("a").partition(4)).unwrap_err().kind(),
+        ErrorKind::NotFound
+    );
     let too_large = cluster.produce("t", vec![0; 1_048_600]).unwrap_err().to_string();
     assert!(too_large.contains("MESSAGE_TOO_LARGE") || too_large.contains("large"), "{too_large}");
     Ok(())
@@ -325,7 +341,7 @@ fn returned_node_ids_are_accepted_and_compare_with_integers() -> TestResult {
         cluster.broker(follower)?.crash()?;
     }
     assert_eq!(Vec::from_iter(cluster.active_controller()), [100]);
-    assert!(matches!(cluster.broker(None), Err(Error::NoBroker { broker: -1, .. })));
+    assert_eq!(cluster.broker(None).unwrap_err().kind(), ErrorKind::NotFound);
     Ok(())
 }
 

@@ -13,7 +13,7 @@ use crate::step::{Inject, Step};
 impl Planner<'_> {
     pub(super) fn log_work(&mut self, line: &Line, work: LogWork) -> Option<Step> {
         let partition = self.partition_at(line, 0)?;
-        let fault = Fault::from(ClusterFault::Log { partition, work }).into();
+        let fault = Fault::from(ClusterFault::Log { partition, work });
         // A scenario file can show that there is nothing to compact, and its output has the reason.
         let is_file = !self.names.allows_name_reuse;
         let may_not_fire = line.prop_flag("may-not-fire").unwrap_or(is_file);

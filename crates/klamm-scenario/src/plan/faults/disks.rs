@@ -1,7 +1,7 @@
 //! Plans disk faults.
 
+use klamm_world::Fault;
 use klamm_world::fault::{DiskFault, DiskLocation, DiskOperation, DiskScope};
-use klamm_world::{Fault, FaultSpec};
 
 use crate::error::ScenarioError;
 use crate::line::Line;
@@ -89,7 +89,7 @@ impl Planner<'_> {
                 );
             }
             self.names.may_halt.insert(node);
-            return self.inject_spec(line, FaultSpec::disk_capacity(node, bytes, line.prop_text("path")));
+            return self.inject_one(line, Fault::disk_capacity(node, bytes, line.prop_text("path")));
         }
         let fault = faults.pop()?;
         if !matches!(fault, DiskFault::Slow { .. }) {

@@ -9,8 +9,8 @@ mod requests;
 mod schema_registry;
 
 use klamm_common::NodeId;
+use klamm_world::Fault;
 use klamm_world::fault::{ClusterFault, LogWork, NetworkFault, NodeFault};
-use klamm_world::{Fault, FaultSpec};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span};
@@ -23,9 +23,7 @@ impl Planner<'_> {
     pub(in crate::plan) fn fault(&mut self, line: &Line) -> Option<Step> {
         let step = self.any_fault(line)?;
         if let Step::Inject(all) = &step {
-            let is_lasting =
-                |spec: &FaultSpec| spec.is_lasting() || spec.as_basic().is_some_and(validate::is_lasting);
-            self.names.has_active_faults |= all.iter().any(|inject| is_lasting(&inject.fault));
+            self.names.has_active_faults |= all.iter().any(|inject| validate::is_lasting(&inject.fault));
         }
         Some(step)
     }
@@ -35,9 +33,9 @@ impl Planner<'_> {
             "start" => self.each_node(line, NodeFault::Start),
             "restart" => self.each_node(line, NodeFault::Restart),
             "stop" => match self.each_node(line, NodeFault::Stop) {
-                Step::Inject(all) => Step::Stop(
-                    all.into_iter().filter_map(|inject| node_of(inject.fault.as_basic()?)).collect(),
-                ),
+                Step::Inject(all) => {
+                    Step::Stop(all.into_iter().filter_map(|inject| node_of(&inject.fault)).collect())
+                }
                 step => step,
             },
             "begin-stop" => self.each_node(line, NodeFault::Stop),
@@ -119,10 +117,6 @@ impl Planner<'_> {
 
     /// Returns a step that injects one fault, under the name given by `as=`.
     fn inject_one(&mut self, line: &Line, fault: Fault) -> Option<Step> {
-        self.inject_spec(line, fault.into())
-    }
-
-    fn inject_spec(&mut self, line: &Line, fault: FaultSpec) -> Option<Step> {
         let name = self.optional_fault_name(line);
         Some(Step::Inject(vec![Inject {
             name,

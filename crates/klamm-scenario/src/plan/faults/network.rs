@@ -2,9 +2,7 @@
 
 use klamm_common::NodeId;
 use klamm_wire::ApiKey;
-use klamm_world::fault::{
-    CutMode, FaultSpec, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch,
-};
+use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Value};
@@ -62,7 +60,7 @@ impl Planner<'_> {
         for to in 1..line.args.len() {
             let link = self.link_between(line, 0, to)?;
             let fault = NetworkFault::Cut { link, messages, fate: cut_mode(line) }.into();
-            all.push(Inject { name: name.clone(), fault: FaultSpec::Basic(fault), may_not_fire });
+            all.push(Inject { name: name.clone(), fault, may_not_fire });
         }
         Some(Step::Inject(all))
     }
@@ -136,7 +134,7 @@ impl Planner<'_> {
                 // Metadata fetches go to controllers and are not affected.
                 let fault =
                     RequestMatch::api(ApiKey::Fetch).from_node(node).to(*to).then(RequestAction::Hold).into();
-                all.push(Inject { name: Some(name.clone()), fault: FaultSpec::Basic(fault), may_not_fire });
+                all.push(Inject { name: Some(name.clone()), fault, may_not_fire });
             }
         }
         Step::Inject(all)

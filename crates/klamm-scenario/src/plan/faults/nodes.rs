@@ -21,8 +21,7 @@ impl Planner<'_> {
             let span = line.args.get(at).map_or(line.span, |arg| arg.span);
             self.transition(*node, fault, line.keyword != "begin-stop", span);
         }
-        let inject =
-            |node| Inject { name: None, fault: Fault::Node { node, fault }.into(), may_not_fire: false };
+        let inject = |node| Inject { name: None, fault: Fault::Node { node, fault }, may_not_fire: false };
         Step::Inject(nodes.into_iter().map(inject).collect())
     }
 
@@ -88,7 +87,7 @@ impl Planner<'_> {
         let nodes = self.nodes(line);
         let disk = |node, scope, keep| Inject {
             name: None,
-            fault: Fault::Disk { node, fault: DiskFault::AtPowerLoss { scope, keep } }.into(),
+            fault: Fault::Disk { node, fault: DiskFault::AtPowerLoss { scope, keep } },
             // Fires only if there is unflushed data.
             may_not_fire: true,
         };

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use klamm_wire::ErrorCode;
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 use klamm_world::fault::NodeFault;
 
 use crate::line::Line;
@@ -15,22 +15,22 @@ impl Planner<'_> {
     pub(super) fn recipe(&mut self, line: &Line) -> Option<Step> {
         let key = line.prop_text("key").map(Bytes::from);
         let mut spec = match line.keyword.as_str() {
-            "lose-ack" => FaultSpec::lose_ack(self.future_topic(line)?),
+            "lose-ack" => Fault::lose_ack(self.future_topic(line)?),
             "reject-produce" => {
                 let error = line.prop_text("error").and_then(|name| ErrorCode::from_name(&name));
-                FaultSpec::reject_produce(self.future_topic(line)?, error.unwrap_or(ErrorCode::InvalidRecord))
+                Fault::reject_produce(self.future_topic(line)?, error.unwrap_or(ErrorCode::InvalidRecord))
             }
             "lose-unreplicated-records" => {
-                FaultSpec::lose_unreplicated_records(self.partition_to_fail_over(line)?)
+                Fault::lose_unreplicated_records(self.partition_to_fail_over(line)?)
             }
-            "rebalance-mid-batch" => FaultSpec::rebalance_mid_batch(self.any_group(line)?),
-            "redeliver" => FaultSpec::redeliver(self.any_group(line)?, self.positive(line, "records")?),
-            "time-out-transaction" => FaultSpec::time_out_transaction(line.text(0)),
-            "time-out-next-transaction" => FaultSpec::time_out_next_transaction(line.text(0)),
+            "rebalance-mid-batch" => Fault::rebalance_mid_batch(self.any_group(line)?),
+            "redeliver" => Fault::redeliver(self.any_group(line)?, self.positive(line, "records")?),
+            "time-out-transaction" => Fault::time_out_transaction(line.text(0)),
+            "time-out-next-transaction" => Fault::time_out_next_transaction(line.text(0)),
             "move-group-coordinator" => return self.any_group(line).map(Step::MoveGroupCoordinator),
             "move-transaction-coordinator" => return Some(Step::MoveTransactionCoordinator(line.text(0))),
-            "insert-tombstone" => FaultSpec::insert_tombstone(self.partition_at(line, 0)?, key),
-            "insert-poison-pill" => FaultSpec::insert_poison_pill(self.partition_at(line, 0)?, key),
+            "insert-tombstone" => Fault::insert_tombstone(self.partition_at(line, 0)?, key),
+            "insert-poison-pill" => Fault::insert_poison_pill(self.partition_at(line, 0)?, key),
             "restart-at-new-address" => {
                 let broker = self.broker(line, 0)?;
                 self.require_controller(line);
@@ -38,35 +38,31 @@ impl Planner<'_> {
                     nodes.remove(&broker);
                 }
                 self.track_process(broker, NodeFault::Start);
-                FaultSpec::restart_at_new_address(broker)
+                Fault::restart_at_new_address(broker)
             }
-            "add-broker" => {
-                FaultSpec::add_broker(self.new_broker(line)?, line.prop_text("rack").map(Into::into))
-            }
+            "add-broker" => Fault::add_broker(self.new_broker(line)?, line.prop_text("rack").map(Into::into)),
             "replace-disk" => {
                 let broker = self.broker(line, 0)?;
                 self.names.down.insert(broker);
                 self.names.paused.remove(&broker);
-                FaultSpec::replace_disk(broker)
+                Fault::replace_disk(broker)
             }
-            "skip-offsets" => {
-                FaultSpec::skip_offsets(self.partition_at(line, 0)?, line.text(1).parse().ok()?)
-            }
-            "brokers-down" => FaultSpec::BrokersDown,
-            "brokers-unresponsive" => FaultSpec::brokers_unresponsive(),
-            "not-enough-replicas" => FaultSpec::not_enough_replicas(self.future_topic(line)?),
-            "expire-credentials" => FaultSpec::ExpireCredentials,
+            "skip-offsets" => Fault::skip_offsets(self.partition_at(line, 0)?, line.text(1).parse().ok()?),
+            "brokers-down" => Fault::BrokersDown,
+            "brokers-unresponsive" => Fault::brokers_unresponsive(),
+            "not-enough-replicas" => Fault::not_enough_replicas(self.future_topic(line)?),
+            "expire-credentials" => Fault::ExpireCredentials,
             "remove-leader" => {
                 self.require_controller(line);
-                FaultSpec::remove_leader(self.partition_at(line, 0)?)
+                Fault::remove_leader(self.partition_at(line, 0)?)
             }
-            "stale-metadata" => FaultSpec::stale_metadata(self.broker(line, 0)?),
+            "stale-metadata" => Fault::stale_metadata(self.broker(line, 0)?),
             "limit-api-version" => {
                 let Ok(version) = line.text(2).parse() else {
                     self.report_error("the version is too high", line.args.get(2)?.span, "no API has it");
                     return None;
                 };
-                FaultSpec::limit_api_version(self.broker(line, 0)?, self.api_at(line, 1)?, version)
+                Fault::limit_api_version(self.broker(line, 0)?, self.api_at(line, 1)?, version)
             }
             "rolling-restart" => {
                 self.require_controller(line);
@@ -90,7 +86,7 @@ impl Planner<'_> {
         if line.get("nth").is_some() {
             spec = spec.nth(self.positive(line, "nth")?);
         }
-        self.inject_spec(line, spec)
+        self.inject_one(line, spec)
     }
 
     /// Returns the topic in the first argument, which need not exist yet.

@@ -5,8 +5,7 @@ use klamm_wire::api::APIS;
 use klamm_wire::request_groups::GROUP_APIS;
 use klamm_wire::request_transactions::TRANSACTION_APIS;
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
-use klamm_world::FaultSpec;
-use klamm_world::fault::{Chance, RequestAction, RequestFaultOptions, RequestMatch, RequestOrigin};
+use klamm_world::fault::{Chance, RequestAction, RequestMatch, RequestOrigin};
 
 use crate::error::ScenarioError;
 use crate::line::{Line, Span, Value};
@@ -90,14 +89,11 @@ impl Planner<'_> {
                     .push(diagnostic.help(format!("to match one {client}'s requests, use `client=`")));
             }
         }
-        let mut options = RequestFaultOptions::default();
-        options.group = line.prop_text("group").map(StrBytes::from);
-        options.transactional_id = line.prop_text("transactional-id").map(StrBytes::from);
-        options.errors_after_handling = line.get("error-after").is_some();
-        match FaultSpec::request(on.then(action), options) {
-            FaultSpec::Basic(fault) => self.inject_one(line, fault),
-            spec => self.inject_spec(line, spec),
-        }
+        on.group = line.prop_text("group").map(StrBytes::from);
+        on.transactional_id = line.prop_text("transactional-id").map(StrBytes::from);
+        let mut fault = on.then(action);
+        fault.errors_after_handling = line.get("error-after").is_some();
+        self.inject_one(line, fault.into())
     }
 
     /// Resolves the API that an argument names.
@@ -161,7 +157,7 @@ impl Planner<'_> {
         actions.extend(line.prop_time("delay").map(RequestAction::Delay));
         let errors = ["error", "error-after"].into_iter().filter_map(|name| line.prop_text(name));
         actions.extend(errors.filter_map(|error| ErrorCode::from_name(&error)).map(RequestAction::Error));
-        actions.extend(line.prop_time("delay-response").map(RequestAction::DelayAnswer));
+        actions.extend(line.prop_time("delay-response").map(RequestAction::DelayResponse));
         actions.extend(count("truncate-response").map(|bytes| RequestAction::Truncate { bytes }));
         actions.extend(count("corrupt-response").map(|byte| RequestAction::Corrupt { byte, mask: 0 }));
         actions.extend(line.prop_time("throttle").map(RequestAction::Throttle));

@@ -1,6 +1,6 @@
 //! Plans faults of the Schema Registry.
 
-use klamm_world::FaultSpec;
+use klamm_world::Fault;
 use klamm_world::fault::{SchemaRegistryAction, SchemaRegistryMatch};
 
 use crate::error::ScenarioError;
@@ -19,11 +19,7 @@ impl Planner<'_> {
             ));
         }
         let count = |name| line.prop_int(name).map(|count| u32::try_from(count).unwrap_or(u32::MAX));
-        let mut on = SchemaRegistryMatch::default();
-        on.method = line.prop_text("method").map(|method| method.to_ascii_uppercase().into());
-        on.path = line.prop_text("path").map(Into::into);
-        on.user = line.prop_text("user").map(Into::into);
-        (on.skip, on.count) = match (count("nth"), count("skip"), count("first")) {
+        let (skip, first) = match (count("nth"), count("skip"), count("first")) {
             (None, skip, first) => (skip.unwrap_or(0), first),
             (Some(nth), None, None) => (nth.saturating_sub(1), Some(nth.min(1))),
             _ => {
@@ -31,12 +27,19 @@ impl Planner<'_> {
                 return None;
             }
         };
+        let on = SchemaRegistryMatch {
+            method: line.prop_text("method").map(|method| method.to_ascii_uppercase().into()),
+            path: line.prop_text("path").map(Into::into),
+            user: line.prop_text("user").map(Into::into),
+            skip,
+            count: first,
+        };
         let fault = on.then(self.schema_registry_action(line)?);
         if let Some(reason) = fault.validate() {
             self.report_error(reason, line.span, "invalid fault");
             return None;
         }
-        self.inject_spec(line, FaultSpec::SchemaRegistry(fault))
+        self.inject_one(line, Fault::SchemaRegistry(fault))
     }
 
     fn schema_registry_action(&mut self, line: &Line) -> Option<SchemaRegistryAction> {

@@ -7,9 +7,7 @@ use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::{IncrementalRunner, OpenOptions, ScenarioErrors, Session, SimulatedBackend};
 use klamm_wire::StrBytes;
-use klamm_world::{
-    Command, Explanation, Fact, Fault, FaultSpec, NodeState, PartitionStatus, Question, World,
-};
+use klamm_world::{Command, Explanation, Fact, Fault, NodeState, PartitionStatus, Question, World};
 
 pub(super) fn t0() -> TopicPartition {
     TopicPartition::new("t", 0)
@@ -104,15 +102,13 @@ impl Play {
 
     /// Heals the faults and starts the nodes that these facts name.
     pub(super) fn remove(&mut self, causes: &[Fact]) {
-        let mut faults = self.inspect(World::fault_infos);
+        let mut faults = self.inspect(World::faults);
         faults.retain(|fault| fault.armed && causes.contains(&Fact::Fault(fault.id)));
         // Healing another fault releases messages, which a disk that is still full would turn into
         // a halt.
-        faults.sort_by_key(|fault| {
-            !matches!(fault.spec, FaultSpec::Basic(Fault::Disk { .. }) | FaultSpec::DiskCapacity { .. })
-        });
+        faults.sort_by_key(|fault| !matches!(fault.fault, Fault::Disk { .. } | Fault::DiskCapacity { .. }));
         for fault in faults {
-            if self.inspect(|world| world.fault_info(fault.id).unwrap().armed) {
+            if self.inspect(|world| world.fault(fault.id).unwrap().armed) {
                 self.session.backend().command(Command::Heal(fault.id));
             }
         }
@@ -134,7 +130,7 @@ impl Play {
 
     /// Returns the armed faults, and the nodes that are not ready.
     pub(super) fn everything(&self) -> Vec<Fact> {
-        let faults = self.inspect(World::fault_infos).into_iter().filter(|fault| fault.armed);
+        let faults = self.inspect(World::faults).into_iter().filter(|fault| fault.armed);
         let nodes = self.inspect(World::nodes).into_iter().filter(|node| node.state != NodeState::Up);
         faults.map(|fault| Fact::Fault(fault.id)).chain(nodes.map(|node| Fact::NodeDown(node.node))).collect()
     }

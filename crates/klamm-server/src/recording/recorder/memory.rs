@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use klamm_common::Timestamp;
 use klamm_world::request_list::RequestCounts;
-use klamm_world::{DriverInput, Output, World, WorldSettings};
+use klamm_world::{Input, Output, World, WorldSettings};
 
 use super::Recorder;
 
@@ -41,7 +41,7 @@ impl MemoryRecorder {
     }
 
     /// See [`Recorder::input`].
-    pub(crate) fn input(&mut self, now: Timestamp, input: &DriverInput) {
+    pub(crate) fn input(&mut self, now: Timestamp, input: &Input) {
         self.recorder.input(now, input);
     }
 

@@ -42,7 +42,7 @@ pub(super) fn settings(
         controller_addresses: ports.controller_addresses(),
         config: config.properties.clone(),
         kafka_version: config.kafka_version,
-        eras: config.legacy,
+        legacy_behaviors: config.legacy,
         link: settings.link,
         load_times: if settings.expire_by_timestamp { SortedMap::new() } else { storage.load_times.clone() },
         trace_capacity: settings.trace_capacity,
@@ -86,7 +86,7 @@ pub(super) fn create(
     };
 
     let mut world = World::new(world_settings, std::mem::take(&mut storage.disks));
-    world.take_up(storage.metadata_end);
+    world.resume_from(storage.metadata_end);
     if recorder.is_some() || memory_recorder.is_ok() {
         world.digest_trace(|_| true);
     }

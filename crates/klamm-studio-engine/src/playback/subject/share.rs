@@ -42,8 +42,7 @@ pub(super) fn read(world: &World, partitions: &[TopicPartition]) -> Vec<SharedRe
                     }
                 }
                 ShareEvent::ShareRecordsChanged { first, last, state, deliveries, cause, .. } => {
-                    let has_expired =
-                        ShareRecordCause::from_text(cause) == Some(ShareRecordCause::LockTimedOut);
+                    let has_expired = *cause == ShareRecordCause::LockTimedOut;
                     for (_, record) in latest.range_mut(first..=last) {
                         record.state = state;
                         record.deliveries = *deliveries;

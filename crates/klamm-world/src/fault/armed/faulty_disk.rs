@@ -47,18 +47,16 @@ struct Armed {
     remaining: u64,
 }
 
-impl DiskScope {
-    fn covers(&self, path: &str) -> bool {
-        match self {
-            Self::Everything => true,
-            Self::Partition(partition) => {
-                let name = partition.to_string();
-                path.split('/').any(|part| part == name)
-            }
-            Self::Path(scope) => {
-                let rest = path.strip_prefix(scope.trim_end_matches('/'));
-                rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-            }
+fn covers(scope: &DiskScope, path: &str) -> bool {
+    match scope {
+        DiskScope::Everything => true,
+        DiskScope::Partition(partition) => {
+            let name = partition.to_string();
+            path.split('/').any(|part| part == name)
+        }
+        DiskScope::Path(scope) => {
+            let rest = path.strip_prefix(scope.trim_end_matches('/'));
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         }
     }
 }
@@ -84,24 +82,24 @@ impl Armed {
         let failed =
             |kind, reason: &str| Err(DiskError::new(kind, path, format!("{reason} (fault {})", self.id)));
         let result = match &self.fault {
-            DiskFault::Full { scope, .. } if bytes > 0 && scope.covers(path) => {
+            DiskFault::Full { scope, .. } if bytes > 0 && covers(scope, path) => {
                 if let Some(remaining) = self.remaining.checked_sub(bytes) {
                     self.remaining = remaining;
                     return Ok(());
                 }
                 failed(DiskErrorKind::Full, "No space left on device")
             }
-            DiskFault::Error { scope, on, .. } if *on == operation && scope.covers(path) => {
+            DiskFault::Error { scope, on, .. } if *on == operation && covers(scope, path) => {
                 self.remaining -= 1;
                 if self.remaining == 0 {
                     fired_faults.exhausted.push(self.id);
                 }
                 failed(DiskErrorKind::Io, "Input/output error")
             }
-            DiskFault::LostDirectory { scope } if scope.covers(path) => {
+            DiskFault::LostDirectory { scope } if covers(scope, path) => {
                 failed(DiskErrorKind::Io, "Input/output error: the directory is lost")
             }
-            DiskFault::Slow { scope, on, by } if *on == operation && scope.covers(path) => {
+            DiskFault::Slow { scope, on, by } if *on == operation && covers(scope, path) => {
                 fired_faults.cost += *by;
                 Ok(())
             }
@@ -211,7 +209,7 @@ impl FaultyDisk {
                 let path = if dir == "." { entry.name } else { format!("{dir}/{}", entry.name) };
                 if entry.is_dir {
                     remaining.push(path);
-                } else if path.ends_with(".log") && scope.covers(&path) {
+                } else if path.ends_with(".log") && covers(scope, &path) {
                     found.push(path);
                 }
             }
@@ -254,7 +252,7 @@ impl FaultyDisk {
         self.faults
             .borrow()
             .iter()
-            .any(|armed| matches!(&armed.fault, DiskFault::LostDirectory { scope } if scope.covers(path)))
+            .any(|armed| matches!(&armed.fault, DiskFault::LostDirectory { scope } if covers(scope, path)))
     }
 
     /// Invalidates the cached paths, because open files may change their paths or ids.
@@ -442,7 +440,7 @@ impl Disk for FaultyDisk {
     fn free_bytes(&self, dir: &str) -> Option<u64> {
         let faults = self.faults.borrow();
         let remaining = faults.iter().filter_map(|armed| match &armed.fault {
-            DiskFault::Full { scope, .. } if scope.covers(dir) => Some(armed.remaining),
+            DiskFault::Full { scope, .. } if covers(scope, dir) => Some(armed.remaining),
             _ => None,
         });
         let capacities = self.capacities.iter().filter(|capacity| capacity.covers(dir));
@@ -476,7 +474,7 @@ impl Disk for FaultyDisk {
         self.inner.power_loss(&mut |path, unflushed| {
             // The most recently armed fault takes precedence.
             let armed = faults.iter().rev().find_map(|armed| match &armed.fault {
-                DiskFault::AtPowerLoss { scope, keep } if scope.covers(path) => Some((armed.id, *keep)),
+                DiskFault::AtPowerLoss { scope, keep } if covers(scope, path) => Some((armed.id, *keep)),
                 _ => None,
             });
             let Some((id, chosen)) = armed else { return keep(path, unflushed) };

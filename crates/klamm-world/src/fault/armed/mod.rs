@@ -16,8 +16,8 @@ use klamm_wire::{ApiKey, StrBytes};
 
 pub(crate) use self::capacity::Capacity;
 pub(crate) use self::faulty_disk::FaultyDisk;
-pub(crate) use self::network::{HeldMessage, NetworkFaults};
-pub use self::network::{NetworkRules, Passage};
+pub(crate) use self::network::{HeldMessage, NetworkFaults, PeerExt};
+pub use self::network::{LinkExt, NetworkRules, Passage};
 use self::registry::Registry;
 pub use self::request::{Aim, RequestRule};
 pub(crate) use self::request::{ExtraFilter, Held, Matches, PendingResponseFault};

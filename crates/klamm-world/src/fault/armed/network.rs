@@ -71,8 +71,13 @@ pub enum Passage {
     Stopped(FaultId, CutMode),
 }
 
-impl Peer {
-    pub(crate) fn matches(self, node: NodeId) -> bool {
+/// The nodes that a [`Peer`] stands for.
+pub(crate) trait PeerExt {
+    fn matches(self, node: NodeId) -> bool;
+}
+
+impl PeerExt for Peer {
+    fn matches(self, node: NodeId) -> bool {
         match self {
             Self::Node(id) => id == node,
             Self::Client(id) => node_of(id) == node,
@@ -82,15 +87,22 @@ impl Peer {
     }
 }
 
-impl Link {
-    pub(crate) fn carries(&self, from: NodeId, to: NodeId) -> bool {
+/// The messages that a [`Link`] stands for.
+pub trait LinkExt {
+    fn carries(&self, from: NodeId, to: NodeId) -> bool;
+
+    /// Returns `true` if the link connects `a` and `b`, in either direction.
+    fn joins(&self, a: NodeId, b: NodeId) -> bool;
+}
+
+impl LinkExt for Link {
+    fn carries(&self, from: NodeId, to: NodeId) -> bool {
         from != to
             && (self.from.matches(from) && self.to.matches(to)
                 || self.both_ways && self.from.matches(to) && self.to.matches(from))
     }
 
-    /// Returns `true` if the link connects `a` and `b`, in either direction.
-    pub fn joins(&self, a: NodeId, b: NodeId) -> bool {
+    fn joins(&self, a: NodeId, b: NodeId) -> bool {
         a != b && (self.from.matches(a) && self.to.matches(b) || self.from.matches(b) && self.to.matches(a))
     }
 }

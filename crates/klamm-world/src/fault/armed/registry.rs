@@ -6,7 +6,7 @@ use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::fault::faulted_request::FaultedRequest;
-use crate::fault::{DiskFault, Fault, FaultId, FaultInfo, FaultSpec};
+use crate::fault::{DiskFault, Fault, FaultId, FaultStatus};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
@@ -21,7 +21,7 @@ pub(crate) struct Registry {
 
 #[derive(Debug, Clone)]
 struct Entry {
-    spec: FaultSpec,
+    fault: Fault,
     fired: u64,
     /// The reason that an immediate fault had no effect.
     no_effect: Option<String>,
@@ -29,11 +29,11 @@ struct Entry {
 
 impl Registry {
     /// Registers a fault as armed.
-    pub(crate) fn arm(&mut self, id: FaultId, spec: FaultSpec) {
-        if let Some(Fault::Disk { node, fault: DiskFault::BitRot { .. } }) = spec.as_basic() {
+    pub(crate) fn arm(&mut self, id: FaultId, fault: Fault) {
+        if let Fault::Disk { node, fault: DiskFault::BitRot { .. } } = &fault {
             self.corrupted_nodes.insert(*node);
         }
-        self.all.insert(id, Entry { spec, fired: 0, no_effect: None });
+        self.all.insert(id, Entry { fault, fired: 0, no_effect: None });
         self.armed.insert(id);
     }
 
@@ -86,13 +86,8 @@ impl Registry {
         Some(self.fired_requests[index].1)
     }
 
-    pub(crate) fn spec(&self, id: FaultId) -> Option<&FaultSpec> {
-        self.all.get(&id).map(|entry| &entry.spec)
-    }
-
-    /// Returns a fault if it is [`FaultSpec::Basic`].
     pub(crate) fn get(&self, id: FaultId) -> Option<&Fault> {
-        self.spec(id)?.as_basic()
+        self.all.get(&id).map(|entry| &entry.fault)
     }
 
     pub(crate) fn has_fired(&self, id: FaultId) -> bool {
@@ -103,13 +98,8 @@ impl Registry {
         self.armed.contains(&id)
     }
 
-    pub(crate) fn armed_specs(&self) -> impl Iterator<Item = (FaultId, &FaultSpec)> {
-        self.armed.iter().filter_map(|id| Some((*id, self.spec(*id)?)))
-    }
-
-    /// Iterates over the armed faults that are [`FaultSpec::Basic`].
     pub(crate) fn armed(&self) -> impl Iterator<Item = (FaultId, &Fault)> {
-        self.armed_specs().filter_map(|(id, spec)| Some((id, spec.as_basic()?)))
+        self.armed.iter().filter_map(|id| Some((*id, self.get(*id)?)))
     }
 
     /// Returns `true` if no fault was ever injected.
@@ -121,12 +111,12 @@ impl Registry {
         FaultId(self.all.last_key_value().map_or(0, |(id, _)| id.0.saturating_add(1)))
     }
 
-    pub(crate) fn info(&self, id: FaultId) -> Option<FaultInfo> {
-        let Entry { spec, fired, .. } = self.all.get(&id)?;
-        Some(FaultInfo { id, spec: spec.clone(), armed: self.is_armed(id), fired: *fired, held: 0 })
+    pub(crate) fn info(&self, id: FaultId) -> Option<FaultStatus> {
+        let Entry { fault, fired, .. } = self.all.get(&id)?;
+        Some(FaultStatus { id, fault: fault.clone(), armed: self.is_armed(id), fired: *fired, held: 0 })
     }
 
-    pub(crate) fn infos(&self) -> impl Iterator<Item = FaultInfo> {
+    pub(crate) fn infos(&self) -> impl Iterator<Item = FaultStatus> {
         self.all.keys().filter_map(|id| self.info(*id))
     }
 

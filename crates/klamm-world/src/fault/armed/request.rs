@@ -9,9 +9,8 @@ use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::resource_error::Scope;
 use klamm_wire::{ApiKey, Request, Response, StrBytes, Uuid};
 
-use crate::fault::{
-    FaultId, MatchedRequest, RequestAction, RequestFaultOptions, RequestMatch, RequestOrigin,
-};
+use crate::fault::matching::{names_keys, topic_scope};
+use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestMatch, RequestOrigin};
 
 /// An armed request fault and its state.
 #[derive(Debug, Clone)]
@@ -20,7 +19,8 @@ pub struct RequestRule {
     pub(crate) on: RequestMatch,
     pub(crate) extra_filter: ExtraFilter,
     pub(crate) action: RequestAction,
-    pub(crate) options: RequestFaultOptions,
+    /// Whether an error follows the handling of the request.
+    pub(crate) errors_after_handling: bool,
     /// Whether the error is sent even in versions of an API for which Kafka replaces it, as in
     /// 0.4.0.
     pub(crate) ignores_api_version: bool,
@@ -101,7 +101,7 @@ impl RequestRule {
             on,
             extra_filter: ExtraFilter::All,
             action,
-            options: RequestFaultOptions::default(),
+            errors_after_handling: false,
             ignores_api_version: false,
             selector: Aim::new(seed, id),
             preceded_by: None,
@@ -123,7 +123,7 @@ impl RequestRule {
 
     /// Returns `true` if the fault can still fire, and its filters accept a request's header.
     pub fn may_match(&self, header: &MatchedRequest<'_>) -> bool {
-        !self.is_exhausted() && !self.extra_filter.matches_responses() && self.on.fits(header)
+        !self.is_exhausted() && !self.extra_filter.matches_responses() && header.fits(&self.on)
     }
 
     /// Returns `true` if the fault names a topic or a partition.
@@ -136,12 +136,12 @@ impl RequestRule {
     pub(super) fn accepts(&self, request: Option<&Request>) -> bool {
         let has_acks_all = matches!(request, Some(Request::Produce(produce)) if produce.acks == -1);
         (self.extra_filter != ExtraFilter::AcksAll || has_acks_all)
-            && request.is_none_or(|request| self.options.matches(request))
+            && request.is_none_or(|request| names_keys(request, &self.on))
     }
 
     pub(super) fn scope(&self, id_of: &dyn Fn(&StrBytes) -> Option<Uuid>) -> Scope {
-        let key = self.options.group.as_ref().or(self.options.transactional_id.as_ref());
-        Scope { coordinator_key: key.cloned(), ..self.on.scope(id_of) }
+        let key = self.on.group.as_ref().or(self.on.transactional_id.as_ref());
+        Scope { coordinator_key: key.cloned(), ..topic_scope(&self.on, id_of) }
     }
 
     /// Returns `false` if a request must not count, because the action would have no effect on it.
@@ -153,7 +153,7 @@ impl RequestRule {
             }
             (_, RequestAction::Throttle(_) | RequestAction::CloseAfter) => true,
             (Some(Request::Produce(produce)), action) if produce.acks == 0 => {
-                !action.applies_to_response() && !self.options.errors_after_handling
+                !action.applies_to_response() && !self.errors_after_handling
             }
             _ => true,
         }
@@ -167,7 +167,7 @@ impl RequestRule {
     }
 
     /// Returns `true` if only the response shows whether a request counts: for an error after
-    /// handling, and for [`FaultSpec::lose_ack`](crate::FaultSpec::lose_ack).
+    /// handling, and for [`Fault::lose_ack`](crate::Fault::lose_ack).
     pub(super) const fn waits_for_response(&self) -> bool {
         let selects_writes = matches!(
             self.on,
@@ -178,8 +178,7 @@ impl RequestRule {
                 ..
             }
         );
-        self.options.errors_after_handling
-            || selects_writes && matches!(self.action, RequestAction::CloseAfter)
+        self.errors_after_handling || selects_writes && matches!(self.action, RequestAction::CloseAfter)
     }
 
     /// Returns `true` if the fault fires on the next request that it counts.

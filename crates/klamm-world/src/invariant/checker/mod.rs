@@ -127,7 +127,7 @@ impl Checker {
             retains_epoch_starts: config.get(repair::COMPACTED_EPOCH),
             config,
             elr_disabled: LegacyBehaviors::of(settings.kafka_version).on(LegacyBehavior::Elr)
-                && !settings.eras.on(LegacyBehavior::Elr),
+                && !settings.legacy_behaviors.on(LegacyBehavior::Elr),
             metadata: MetadataPublisher::new(),
             quorum: k01_quorum::Quorum::default(),
             stability: k11_stable_leadership::Stability::default(),
@@ -172,7 +172,7 @@ impl Checker {
         self.check_responses(world, &tapped);
         self.tapped = tapped;
         self.track_members(world);
-        if let Some(stall) = world.stall() {
+        if let Some(stall) = world.livelock() {
             self.report.violation(l01_liveness::L11, &"the cluster", stall.to_string());
         }
     }

@@ -44,8 +44,7 @@ impl Checker {
     pub(super) fn track_node_lifecycles(&mut self, world: &World, out: &[Output]) {
         for output in out {
             if let Output::NodeStopped { node, cause } = output {
-                self.nodes.entry(*node).or_default().lost_power =
-                    StopCause::from_text(cause) == Some(StopCause::PowerLoss);
+                self.nodes.entry(*node).or_default().lost_power = *cause == StopCause::PowerLoss;
             }
         }
         let turns = world.lifecycle_changes();

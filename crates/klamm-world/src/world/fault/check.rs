@@ -5,44 +5,28 @@ use klamm_sorted::DynSort as _;
 use klamm_wire::{Api, StrBytes};
 
 use crate::fault::{
-    DiskFault, DiskScope, Fault, FaultError, Link, NetworkFault, NodeFault, Peer, RequestMatch, RequestOrigin,
+    Breakpoint, DiskFault, DiskScope, FaultError, Link, NetworkFault, NodeFault, Peer, RequestMatch,
+    RequestOrigin,
 };
 use crate::world::World;
 
 impl World {
-    /// Checks whether a fault could be injected now.
-    ///
-    /// # Errors
-    ///
-    /// Returns the reason why the fault is invalid.
-    #[doc(hidden)]
-    pub fn check_fault(&self, fault: &Fault) -> Result<(), FaultError> {
-        match fault {
-            Fault::Request(fault) => self.check_match(&fault.on),
-            Fault::Node { node, fault } => self.check_node_fault(*node, *fault),
-            Fault::Network(fault) => self.check_network_fault(fault),
-            Fault::Disk { node, fault } => self.check_disk_fault(*node, fault),
-            Fault::Cluster(fault) => self.check_cluster_fault(fault),
-            Fault::Breakpoint(breakpoint) => {
-                if breakpoint.nth == 0 {
-                    return Err(FaultError::Senseless(
-                        "a breakpoint's arrival number must be at least 1".to_owned(),
-                    ));
-                }
-                breakpoint.node.map_or(Ok(()), |node| self.check_node(node))?;
-                breakpoint.partition.as_ref().map_or(Ok(()), |partition| self.check_partition(partition))
-            }
+    pub(super) fn check_breakpoint(&self, breakpoint: &Breakpoint) -> Result<(), FaultError> {
+        if breakpoint.nth == 0 {
+            return Err(FaultError::Invalid("a breakpoint's arrival number must be at least 1".to_owned()));
         }
+        breakpoint.node.map_or(Ok(()), |node| self.check_node(node))?;
+        breakpoint.partition.as_ref().map_or(Ok(()), |partition| self.check_partition(partition))
     }
 
     pub(super) fn check_match(&self, on: &RequestMatch) -> Result<(), FaultError> {
         if let Some(api) = on.api
             && !Api::of(api).served
         {
-            return Err(FaultError::NotServed(api));
+            return Err(FaultError::UnsupportedApi(api));
         }
         if on.count == Some(0) {
-            return Err(FaultError::Senseless(
+            return Err(FaultError::Invalid(
                 "the request count must be at least 1; with 0 the fault would never fire".to_owned(),
             ));
         }
@@ -60,7 +44,7 @@ impl World {
         Err(FaultError::NoNode { node, known: format!("known nodes: {}", ids.join(", ")) })
     }
 
-    fn check_node_fault(&self, node: NodeId, fault: NodeFault) -> Result<(), FaultError> {
+    pub(super) fn check_node_fault(&self, node: NodeId, fault: NodeFault) -> Result<(), FaultError> {
         self.check_node(node)?;
         let up = self.is_up(node);
         let paused = self.slot(node).is_some_and(|slot| self.slots[slot].inbox.paused.is_some());
@@ -87,7 +71,7 @@ impl World {
                 broker("given an invalid certificate")?;
                 if self.settings.own_certificates { Ok(()) } else { Err(FaultError::NoCertificate) }
             }
-            NodeFault::Drift { ppm } if ppm <= -1_000_000 => Err(FaultError::Senseless(
+            NodeFault::Drift { ppm } if ppm <= -1_000_000 => Err(FaultError::Invalid(
                 "clock drift must be greater than -1,000,000 ppm, or the clock would stop or run \
                  backwards"
                     .to_owned(),
@@ -102,7 +86,7 @@ impl World {
         }
     }
 
-    fn check_network_fault(&self, fault: &NetworkFault) -> Result<(), FaultError> {
+    pub(super) fn check_network_fault(&self, fault: &NetworkFault) -> Result<(), FaultError> {
         match fault {
             NetworkFault::Cut { link, .. }
             | NetworkFault::Latency { link, .. }
@@ -112,7 +96,7 @@ impl World {
                 if *bytes_per_second == 0 {
                     let reason = "bandwidth must be at least 1 byte per second; use a cut to block the link"
                         .to_owned();
-                    return Err(FaultError::Senseless(reason));
+                    return Err(FaultError::Invalid(reason));
                 }
                 self.check_link(link)
             }
@@ -141,7 +125,7 @@ impl World {
         self.check_peer(link.from)?;
         self.check_peer(link.to)?;
         if link.from == link.to && link.from != Peer::Anyone {
-            return Err(FaultError::SameEnds(link.from.to_string()));
+            return Err(FaultError::SamePeer(link.from.to_string()));
         }
         Ok(())
     }
@@ -154,7 +138,7 @@ impl World {
         }
     }
 
-    fn check_disk_fault(&self, node: NodeId, fault: &DiskFault) -> Result<(), FaultError> {
+    pub(super) fn check_disk_fault(&self, node: NodeId, fault: &DiskFault) -> Result<(), FaultError> {
         self.check_node(node)?;
         match fault {
             DiskFault::Full { scope, .. }

@@ -33,7 +33,7 @@ impl World {
     }
 
     pub(crate) fn check_cluster_fault(&self, fault: &ClusterFault) -> Result<(), FaultError> {
-        let unfit = |partition: &TopicPartition, unfit: ForcedChangeError| FaultError::Unfit {
+        let unfit = |partition: &TopicPartition, unfit: ForcedChangeError| FaultError::Ineligible {
             node: unfit.broker,
             partition: partition.clone(),
             why: unfit.reason,
@@ -58,7 +58,7 @@ impl World {
                 isr.iter().try_for_each(|node| self.check_node(*node))?;
                 self.check_partition(partition)?;
                 if isr.is_empty() {
-                    return Err(FaultError::Senseless("the ISR must have at least one member".to_owned()));
+                    return Err(FaultError::Invalid("the ISR must have at least one member".to_owned()));
                 }
                 let controller = self.check_controller("changed")?;
                 controller.can_set_isr(partition, isr).map_err(|reason| unfit(partition, reason))
@@ -67,7 +67,7 @@ impl World {
                 let view = self.check_group(group)?.group;
                 if view.members.is_empty() {
                     let reason = format!("group {group} has no members, so it cannot be rebalanced");
-                    return Err(FaultError::Senseless(reason));
+                    return Err(FaultError::Invalid(reason));
                 }
                 Ok(())
             }
@@ -75,7 +75,6 @@ impl World {
         }
     }
 
-    #[doc(hidden)]
     pub fn check_group(&self, group: &StrBytes) -> Result<GroupStatus, FaultError> {
         let mut groups = self.groups();
         match groups.remove(group) {
@@ -98,7 +97,6 @@ impl World {
     }
 
     /// Returns the partition that stores a group, if its leader's ISR is too small for writes.
-    #[doc(hidden)]
     pub fn offsets_partition_below_min_isr(&self, group: &StrBytes) -> Option<TopicPartition> {
         let partition = self.partition_of_group(group).ok()?;
         self.is_below_min_isr(&partition)?.then_some(partition)
@@ -106,7 +104,6 @@ impl World {
 
     /// Returns whether a partition's ISR is too small for writes, or `None` without a running
     /// leader.
-    #[doc(hidden)]
     pub fn is_below_min_isr(&self, partition: &TopicPartition) -> Option<bool> {
         let leader = self.last_known_partition(partition)?.leader?;
         let clock = self.slots[self.slot(leader)?].idle_clock(self.now());
@@ -115,7 +112,6 @@ impl World {
     }
 
     /// Returns whether a group has a member with this id and without a `group.instance.id`.
-    #[doc(hidden)]
     pub fn has_dynamic_member(&self, group: &StrBytes, member: &StrBytes) -> bool {
         let (Ok(status), Ok(stored_in)) = (self.check_group(group), self.partition_of_group(group)) else {
             return false;
@@ -147,7 +143,6 @@ impl World {
     }
 
     /// Returns the `__consumer_offsets` partition that stores a group.
-    #[doc(hidden)]
     pub fn partition_of_group(&self, group: &StrBytes) -> Result<TopicPartition, FaultError> {
         let topic = StrBytes::from_static_str(GROUP_METADATA_TOPIC);
         self.check_partition(&TopicPartition::new(topic.clone(), 0))?;

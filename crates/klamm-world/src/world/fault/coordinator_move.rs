@@ -8,7 +8,6 @@ use klamm_wire::StrBytes;
 use super::check::list_known;
 use super::cluster::GROUP_METADATA_TOPIC;
 use crate::fault::FaultError;
-use crate::fault::error_phrase::FaultPhrase;
 use crate::status::NodeState;
 use crate::world::World;
 
@@ -36,7 +35,8 @@ impl World {
     }
 
     fn coordinator(&self, topic: &str, kind: &str, key: &str) -> Result<NodeId, FaultError> {
-        let unavailable = |reason: String| FaultPhrase::NoCoordinator.error(format!("{kind} {key}"), &reason);
+        let unavailable =
+            |reason: String| FaultError::Unavailable(format!("{kind} {key} has no coordinator: {reason}"));
         if self.metadata().is_none() {
             return Err(FaultError::NoController("looked up"));
         }
@@ -57,7 +57,6 @@ impl World {
     ///
     /// Returns an error if the group does not exist, there is no active controller, or the
     /// partition has no other running in-sync replica.
-    #[doc(hidden)]
     pub fn group_coordinator_move(&self, group: &str) -> Result<(TopicPartition, NodeId), FaultError> {
         self.check_group(&group.to_owned().into())?;
         self.coordinator_move_for_any_group(group)
@@ -70,7 +69,6 @@ impl World {
     ///
     /// Returns an error if there is no active controller, or the partition has no other running
     /// in-sync replica.
-    #[doc(hidden)]
     pub fn coordinator_move_for_any_group(
         &self,
         group: &str,
@@ -87,7 +85,6 @@ impl World {
     ///
     /// Returns an error if no producer has initialized the id, there is no active controller, or
     /// the partition has no other running in-sync replica.
-    #[doc(hidden)]
     pub fn transaction_coordinator_move(
         &self,
         transactional_id: &str,
@@ -125,7 +122,7 @@ impl World {
         } else {
             format!("{partition} has no other running in-sync replica; start the other brokers first")
         };
-        Err(FaultError::Senseless(format!("cannot move the coordinator of {subject}: {reason}")))
+        Err(FaultError::Invalid(format!("cannot move the coordinator of {subject}: {reason}")))
     }
 
     /// Returns a transactional id's most recent coordinator, and its state there.
@@ -139,7 +136,7 @@ impl World {
         let views = all.iter_mut().filter_map(|(node, views)| Some((*node, views.remove(id)?)));
         views.max_by_key(|(_, view)| view.coordinator_epoch).ok_or_else(|| {
             let known = list_known("transactional ids", all.iter().flat_map(|(_, views)| views.keys()));
-            FaultError::Senseless(format!("unknown transactional id {id}; {known}"))
+            FaultError::Invalid(format!("unknown transactional id {id}; {known}"))
         })
     }
 }

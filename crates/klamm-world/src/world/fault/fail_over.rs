@@ -4,7 +4,6 @@
 use klamm_common::{NodeId, TopicPartition};
 
 use crate::fault::FaultError;
-use crate::fault::error_phrase::FaultPhrase;
 use crate::world::World;
 
 impl World {
@@ -15,11 +14,10 @@ impl World {
     ///
     /// Returns an error if there is no active controller, the partition does not exist or has no
     /// leader, or no running replica would be elected.
-    #[doc(hidden)]
     pub fn check_fail_over(&self, partition: &TopicPartition) -> Result<NodeId, FaultError> {
         let controller = self.check_controller("failed over")?;
         self.check_partition(partition)?;
-        let reject = |reason: &str| FaultPhrase::CannotFailOver.error(partition, reason);
+        let reject = |reason: &str| FaultError::CannotFailOver(partition.clone(), reason.to_owned());
         let status = self.partition(&partition.topic, partition.partition);
         let Some((leader, status)) = status.and_then(|status| Some((status.leader?, status))) else {
             return Err(reject("it has no leader; start a broker that has a replica of it"));

@@ -4,8 +4,10 @@ use klamm_common::{NodeId, ReplyTo};
 use klamm_metadata::METADATA_TOPIC;
 use klamm_wire::ApiKey;
 
+use crate::fault::LinkExt as _;
+use crate::fault::armed::PeerExt as _;
 use crate::fault::armed::RequestRule;
-use crate::fault::{DiskFault, DiskScope, Fault, FaultInfo, MatchedRequest, NetworkFault, NodeFault};
+use crate::fault::{DiskFault, DiskScope, Fault, FaultStatus, MatchedRequest, NetworkFault, NodeFault};
 use crate::world::World;
 
 impl World {
@@ -33,20 +35,19 @@ impl World {
     }
 
     /// Returns the armed faults that keep idle time from being skipped.
-    #[doc(hidden)]
-    pub fn faults_preventing_idle_skip(&self) -> Vec<FaultInfo> {
-        let mut faults = self.fault_infos();
+    pub fn faults_preventing_idle_skip(&self) -> Vec<FaultStatus> {
+        let mut faults = self.faults();
         faults.retain(|fault| fault.armed && self.prevents_idle_skip(fault));
         faults
     }
 
-    fn prevents_idle_skip(&self, info: &FaultInfo) -> bool {
+    fn prevents_idle_skip(&self, info: &FaultStatus) -> bool {
         let rule = self.faults.requests.iter().find(|rule| rule.id == info.id);
-        let affects_pair = |from: NodeId, to: NodeId| match (rule, info.spec.as_basic()) {
+        let affects_pair = |from: NodeId, to: NodeId| match (rule, &info.fault) {
             (Some(rule), _) => [ApiKey::Fetch, ApiKey::BrokerHeartbeat]
                 .into_iter()
                 .any(|api| self.rule_matches_cycle(rule, api, from, to)),
-            (None, Some(Fault::Network(fault))) => affects_link(&self.settings.combined, fault, from, to),
+            (None, Fault::Network(fault)) => affects_link(&self.settings.combined, fault, from, to),
             _ => false,
         };
         for from in &self.slots {
@@ -54,21 +55,20 @@ impl World {
                 return true;
             }
         }
-        match info.spec.as_basic() {
-            Some(Fault::Node { fault: NodeFault::Pause, .. }) => true,
-            Some(Fault::Node {
+        match &info.fault {
+            Fault::Node { fault: NodeFault::Pause, .. } => true,
+            Fault::Node {
                 node,
                 fault:
                     NodeFault::WallClock { .. } | NodeFault::MonotonicClock { .. } | NodeFault::Drift { .. },
-            }) => self.slot(*node).is_some_and(|slot| !self.slots[slot].clocks.matches_world_time()),
-            fault => fault.is_some_and(affects_idle_node),
+            } => self.slot(*node).is_some_and(|slot| !self.slots[slot].clocks.matches_world_time()),
+            fault => affects_idle_node(fault),
         }
     }
 
     fn rule_matches_cycle(&self, rule: &RequestRule, api: ApiKey, from: NodeId, to: NodeId) -> bool {
         // A rule that matches responses fires only on those with records.
-        let is_for_coordinator = rule.options.group.is_some() || rule.options.transactional_id.is_some();
-        if rule.is_exhausted() || rule.extra_filter.matches_responses() || is_for_coordinator {
+        if rule.is_exhausted() || rule.extra_filter.matches_responses() || rule.on.names_coordinator_key() {
             return false;
         }
         let request =
@@ -80,7 +80,7 @@ impl World {
             Some(topic) => self.metadata().is_none_or(|image| image.topics.id(topic).is_some()),
             None => true,
         };
-        may_include_topic && rule.on.fits(&request)
+        may_include_topic && request.fits(&rule.on)
     }
 }
 
@@ -94,7 +94,7 @@ const fn affects_idle_node(fault: &Fault) -> bool {
             | DiskFault::LostDirectory { scope } => !matches!(scope, DiskScope::Partition(_)),
             DiskFault::AtPowerLoss { .. } | DiskFault::BitRot { .. } => false,
         },
-        Fault::Request(_) | Fault::Network(_) | Fault::Cluster(_) | Fault::Breakpoint(_) => false,
+        _ => false,
     }
 }
 

@@ -14,7 +14,7 @@ impl World {
         self.check_partition(partition)?;
         let is_compacted = self.hosting_brokers(partition).any(|(_, broker)| broker.is_compacted(partition));
         if work == LogWork::Compact && !is_compacted {
-            return Err(FaultError::Senseless(format!(
+            return Err(FaultError::Invalid(format!(
                 "cannot compact {partition}: it needs cleanup.policy=compact and a replica on a running broker"
             )));
         }

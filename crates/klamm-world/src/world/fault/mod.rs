@@ -13,6 +13,6 @@ mod log_work;
 mod names;
 mod network;
 mod node;
+mod recipes;
 mod request;
 mod selection;
-mod spec;

@@ -7,6 +7,7 @@ use klamm_sim_client::{self as client, ClientEvent};
 
 use crate::clients::ClosedBy;
 use crate::event::Event;
+use crate::fault::LinkExt as _;
 use crate::fault::armed::{HeldMessage, Passage};
 use crate::fault::{CutMode, Fault, FaultId, Link, MessageFilter, NetworkFault};
 use crate::input::Output;
@@ -34,7 +35,6 @@ impl World {
     }
 
     /// Returns the armed [`NetworkFault::silence`] of a node that is down.
-    #[doc(hidden)]
     pub fn silencing_fault(&self, node: NodeId) -> Option<FaultId> {
         if self.is_up(node) {
             return None;
@@ -46,7 +46,6 @@ impl World {
     /// Returns the fault that keeps a broker from completing the TLS handshake of an external
     /// client: a pause, or a cut in either direction. The driver reports each handshake that it
     /// holds with [`Input::WrongCertificate`](crate::Input::WrongCertificate).
-    #[doc(hidden)]
     pub fn handshake_blocker(&self, broker: NodeId) -> Option<FaultId> {
         let pause = || self.slots[self.slot(broker)?].inbox.paused;
         self.faults.network.blocking_fault(OUTSIDE, broker).or_else(pause)
@@ -107,7 +106,7 @@ impl World {
         })
     }
 
-    /// Handles [`DriverInput::ReleaseClients`](crate::DriverInput::ReleaseClients).
+    /// Handles [`Input::ReleaseClients`](crate::Input::ReleaseClients).
     pub(in crate::world) fn release_clients(&mut self, out: &mut Vec<Output>) {
         self.schedule.make_due(Event::delays_client);
         self.faults.responses.retain(|to, _| matches!(to, ReplyTo::Node { .. }));

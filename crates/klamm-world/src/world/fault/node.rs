@@ -88,7 +88,6 @@ impl World {
     /// Returns the invalid certificate that a broker must currently present to clients, and the
     /// fault that requires it. The driver reports each use with
     /// [`Input::WrongCertificate`](crate::Input::WrongCertificate).
-    #[doc(hidden)]
     pub fn wrong_certificate(&self, broker: NodeId) -> Option<(FaultId, WrongCertificate)> {
         self.faults.registry.armed().find_map(|(id, fault)| match fault {
             Fault::Node { node, fault: NodeFault::Certificate { wrong } } if *node == broker => {

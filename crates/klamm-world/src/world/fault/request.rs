@@ -9,6 +9,7 @@ use klamm_wire::{ApiKey, FetchResponse, Request, Response};
 
 use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
+use crate::fault::faulted_request::describe_firing;
 use crate::fault::faulted_request::{FaultedRequest, timing};
 use crate::fault::{CutMode, FaultId, RequestAction, RequestMatch, RequestOrigin};
 use crate::input::{Output, ResponseCorruption};
@@ -127,7 +128,7 @@ impl World {
             self.observe_response(node, to.into(), api, &response, Some(mode));
         }
         match action {
-            RequestAction::DelayAnswer(by) => {
+            RequestAction::DelayResponse(by) => {
                 let at = self.now() + by;
                 self.schedule.push(self.now(), at, Event::Reply { node, to, response });
             }
@@ -253,7 +254,7 @@ impl World {
     pub(super) fn fired_at_request(&mut self, fault: PendingResponseFault, to: ReplyTo, was_handled: bool) {
         let PendingResponseFault { id, action, api, node } = fault;
         self.fired(id, Some(node), || {
-            action.describe_fired(&describe_request(api, &to)) + timing(was_handled)
+            describe_firing(action, &describe_request(api, &to)) + timing(was_handled)
         });
         if let ReplyTo::Client { connection, .. } = to {
             let request = FaultedRequest { api, connection, action, was_handled };
@@ -263,7 +264,6 @@ impl World {
 
     /// Returns the client request of a `FaultFired` event that is retained, or that a subscriber
     /// has taken since the world last handled an input.
-    #[doc(hidden)]
     pub fn fired_request(&self, event: EventId) -> Option<FaultedRequest> {
         self.faults.registry.fired_request(event)
     }

@@ -5,10 +5,11 @@ use klamm_wire::api::api_of;
 use klamm_wire::resource_error::Remainder;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
+use crate::fault::RequestFault;
 use crate::fault::armed::{Arrival, ExtraFilter, PendingResponseFault, PendingSelection, RequestRule};
 use crate::fault::armed::{Selection, prepare_throttled};
 use crate::fault::release::FormerRelease;
-use crate::fault::{FaultId, FaultSpec, MatchedRequest, RequestAction, RequestOrigin};
+use crate::fault::{Fault, FaultId, MatchedRequest, RequestAction, RequestOrigin};
 use crate::input::Output;
 use crate::node::Node;
 use crate::world::World;
@@ -138,8 +139,7 @@ impl World {
         };
         let mut closes = response.is_none() && !selection.errors.is_empty();
         for (id, action) in selection.complete(&mut self.faults.requests, response.as_deref_mut()) {
-            let is_late =
-                self.faults.requests.iter().any(|rule| rule.id == id && rule.options.errors_after_handling);
+            let is_late = self.faults.requests.iter().any(|rule| rule.id == id && rule.errors_after_handling);
             self.fired_at_request(PendingResponseFault { id, action, api, node }, to, is_late);
             self.warn_about_sender(id, api, to);
             closes |= action == RequestAction::CloseAfter;
@@ -158,8 +158,9 @@ impl World {
     /// Adds a warning if a fault was probably meant for the application's requests, and applies to
     /// one from a node or from klamm itself. Each fault gets at most one.
     fn warn_about_sender(&mut self, id: FaultId, api: ApiKey, to: ReplyTo) {
-        let Some(spec) = self.faults.registry.spec(id) else { return };
-        let Some(on) = FaultSpec::request_fault(spec).map(|fault| &fault.on) else { return };
+        let Some(spec @ Fault::Request(RequestFault { on, .. })) = self.faults.registry.get(id) else {
+            return;
+        };
         if on.client_id.is_some() || on.connection.is_some() || self.faults.warned.contains(&id) {
             return;
         }
@@ -183,14 +184,12 @@ impl World {
     }
 
     /// Returns the warnings about faults so far, oldest first.
-    #[doc(hidden)]
     pub fn fault_warnings(&self) -> &[String] {
         &self.faults.warnings
     }
 
     /// Makes faults act as they did up to release 0.3.0. For example, an error then fails the whole
     /// request. Recordings of those releases and the simulator's seeds depend on that.
-    #[doc(hidden)]
     pub const fn use_uncorrected_faults(&mut self) {
         self.use_faults_of(FormerRelease::V0_3);
     }

@@ -2,6 +2,7 @@
 //! `maybeUpdateTargetAssignment`, `maybeReconcile` and `TargetAssignmentBuilder`).
 
 use klamm_common::state::GroupState;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_common::{GroupEvent, TopicPartition};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
@@ -103,8 +104,9 @@ impl Shard {
         id: &StrBytes,
         records: Vec<Record>,
         deferred: DeferredEvent,
-        cause: &'static str,
+        cause: impl Into<RemovalCause>,
     ) -> WriteOutcome {
+        let cause = cause.into();
         if records.is_empty() {
             self.after_writes(env, deferred);
             return WriteOutcome::Nothing;
@@ -129,7 +131,7 @@ impl Shard {
                     from: from.name(),
                     to: to.name(),
                     generation,
-                    cause,
+                    cause: cause.as_str(),
                 });
             }
         }
@@ -144,7 +146,7 @@ fn replaces_static_member(group: &ConsumerGroup, member: &ConsumerMember) -> boo
 }
 
 /// Returns the trace event for a record, if it has one.
-fn trace_event(env: &Env<'_, '_>, record: &Record, cause: &'static str) -> Option<GroupEvent> {
+fn trace_event(env: &Env<'_, '_>, record: &Record, cause: RemovalCause) -> Option<GroupEvent> {
     if let Record::Share { group, record } = record {
         return share_trace_event(env, group.clone(), record, cause);
     }
@@ -155,7 +157,7 @@ fn trace_event(env: &Env<'_, '_>, record: &Record, cause: &'static str) -> Optio
     let group = group.clone();
     match record {
         ConsumerRecord::Epoch(Some((epoch, _))) => {
-            Some(GroupEvent::GroupEpochBumped { group, epoch: *epoch, cause })
+            Some(GroupEvent::GroupEpochBumped { group, epoch: *epoch, cause: cause.as_str() })
         }
         ConsumerRecord::Target(Some((epoch, _))) => {
             Some(GroupEvent::TargetAssignmentComputed { group, epoch: *epoch })
@@ -183,11 +185,11 @@ fn share_trace_event(
     env: &Env<'_, '_>,
     group: StrBytes,
     record: &ShareRecord,
-    cause: &'static str,
+    cause: RemovalCause,
 ) -> Option<GroupEvent> {
     match record {
         ShareRecord::Epoch(Some((epoch, _))) => {
-            Some(GroupEvent::GroupEpochBumped { group, epoch: *epoch, cause })
+            Some(GroupEvent::GroupEpochBumped { group, epoch: *epoch, cause: cause.as_str() })
         }
         ShareRecord::Target(Some((epoch, _))) => {
             Some(GroupEvent::TargetAssignmentComputed { group, epoch: *epoch })

@@ -83,7 +83,7 @@ impl Shard {
             return self.downgrade_without(env, id, members, deferred, cause.as_str());
         }
         let records = member_removal_records(env, group, members);
-        let write_outcome = self.write_modern(env, id, records, deferred, cause.as_str());
+        let write_outcome = self.write_modern(env, id, records, deferred, cause);
         if write_outcome == WriteOutcome::Appended {
             for member in members {
                 self.cancel_member_timers(env, id, member);

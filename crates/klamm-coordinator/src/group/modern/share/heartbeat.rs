@@ -287,7 +287,7 @@ impl Shard {
         if group.members().len() == 1 {
             records.push(group.record(ShareRecord::Target(Some((epoch, 0)))));
         }
-        if self.write_modern(env, id, records, deferred, cause.as_str()) == WriteOutcome::Appended {
+        if self.write_modern(env, id, records, deferred, cause) == WriteOutcome::Appended {
             self.cancel_session(env, id, member);
         }
     }

@@ -97,7 +97,7 @@ impl Shard {
             // have to wait.
             records.push(group.record(StreamsRecord::Target(Some((epoch, 0)))));
         }
-        let write_outcome = self.write_modern(env, id, records, deferred, cause.as_str());
+        let write_outcome = self.write_modern(env, id, records, deferred, cause);
         if write_outcome == WriteOutcome::Appended {
             self.cancel_member_timers(env, id, member);
         }

@@ -1,16 +1,17 @@
 //! Trace events for streams group records.
 
 use klamm_common::GroupEvent;
+use klamm_common::trace::cause::RemovalCause;
 use klamm_wire::StrBytes;
 
 use super::records::{CurrentTasks, StreamsRecord};
 use super::tasks::Task;
 
 /// Returns the trace event for a record, if it has one.
-pub(crate) fn event(group: StrBytes, record: &StreamsRecord, cause: &'static str) -> Option<GroupEvent> {
+pub(crate) fn event(group: StrBytes, record: &StreamsRecord, cause: RemovalCause) -> Option<GroupEvent> {
     match record {
         StreamsRecord::Epoch(Some(metadata)) => {
-            Some(GroupEvent::GroupEpochBumped { group, epoch: metadata.epoch, cause })
+            Some(GroupEvent::GroupEpochBumped { group, epoch: metadata.epoch, cause: cause.as_str() })
         }
         StreamsRecord::Target(Some((epoch, _))) => {
             Some(GroupEvent::TargetAssignmentComputed { group, epoch: *epoch })

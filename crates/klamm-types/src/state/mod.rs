@@ -1,0 +1,13 @@
+//! The state of a cluster: its nodes, partitions, records and groups.
+
+mod group;
+mod names;
+mod node;
+mod partition;
+mod record;
+
+pub use group::{GroupStatus, GroupView};
+pub use names::{GroupState, GroupType, QuorumState, RecordState, TransactionState};
+pub use node::{NodeRole, NodeState, NodeStatus};
+pub use partition::{LeaderRecoveryState, PartitionStatus, ReplicaStatus};
+pub use record::{LogRecord, RecordHeader};

@@ -28,7 +28,7 @@ jobs:
         with:
           persist-credentials: false
       - uses: Swatinem/rust-cache@v2
-      - run: cargo build --locked --release --package klamm-cli
+      - run: cargo build --locked --release --package klamm-sim
       - name: Run 10,000 new seeds
         env:
           PROFILE: ${{ matrix.profile }}
@@ -38,7 +38,7 @@ jobs:
         run: |
           first=$((100000000 + GITHUB_RUN_NUMBER * 10000))
           status=0
-          target/release/klamm sim --profile "$PROFILE" --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going > sim.log 2>&1 || status=$?
+          target/release/klamm-sim --profile "$PROFILE" --seeds "$first..$((first + 9999))" --shard "$SHARD/4" --minutes 1 --brief --keep-going > sim.log 2>&1 || status=$?
           cat sim.log
           grep -E '^[0-9]+ seeds, [0-9]+ failed' sim.log >> "$GITHUB_STEP_SUMMARY"
           if grep -q ') panicked: ' sim.log; then exit 1; fi

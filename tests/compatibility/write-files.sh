@@ -67,7 +67,8 @@ for recording in files/run.rec "$tests"/../../crates/klamm-cli/tests/recordings/
   "$KLAMM" scenario from "$recording" >"$scenario" || rm "$scenario"
 done
 
-"$KLAMM" sim --seeds 0..200 --legacy-behavior truncate_to_hw --threads 1 --output files/plan.sim || test $? = 1
+plan=$PWD/files/plan.sim
+(cd "$tests" && cargo xtask sim --seeds 0..200 --legacy-behavior truncate_to_hw --threads 1 --output "$plan") || test $? = 1
 
 { "$KLAMM" explore --brokers 1 --topic orders --faults lose-response --as-configured -- sh produce.sh || test $? = 1; } |
   sed -n 's/REASON/accepted/; s/^ *Baseline: *//p' >files/baseline.txt

@@ -9,6 +9,7 @@ mod conformance;
 mod kafka;
 mod release;
 mod scenarios;
+mod sim;
 mod site;
 mod skipped;
 mod steps;
@@ -53,6 +54,9 @@ enum Task {
     /// Run scenario files against Apache Kafka, in real time.
     #[command(disable_help_flag = true)]
     Scenarios(scenarios::Arguments),
+    /// Simulate random clusters under random faults, and check every invariant.
+    #[command(disable_help_flag = true)]
+    Sim(sim::Arguments),
     /// Build the site (studio, course and manual) into `target/site`.
     Site,
     /// Build the web UI with the WebAssembly engine into `target/studio/index.html`.
@@ -74,6 +78,7 @@ fn main() -> ExitCode {
         Task::Kafka(arguments) => kafka::run(arguments),
         Task::Release(arguments) => release::run(&arguments),
         Task::Scenarios(arguments) => scenarios::run(&arguments),
+        Task::Sim(arguments) => sim::run(&arguments),
         Task::Site => site::run(),
         Task::Studio => studio::run(),
         Task::Test(arguments) => test::run(&arguments),

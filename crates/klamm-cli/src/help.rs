@@ -24,9 +24,8 @@ pub(crate) trait HelpLayout {
     /// Ends `-h` and `--help` with these command lines.
     fn examples(self, lines: &[&str]) -> Self;
 
-    /// Lists the subcommands under headings, before the examples of an earlier call. `-h` omits
-    /// the `other` groups.
-    fn command_groups(self, main: &[Group], other: &[Group]) -> Self;
+    /// Lists the subcommands under headings, before the examples of an earlier call.
+    fn command_groups(self, groups: &[Group]) -> Self;
 }
 
 impl HelpLayout for Command {
@@ -75,8 +74,8 @@ impl HelpLayout for Command {
     }
 
     // clap lists all subcommands under one heading, so this replaces its list.
-    fn command_groups(self, main: &[Group], other: &[Group]) -> Self {
-        let (commands, other_commands) = (command_list(&self, main), command_list(&self, other));
+    fn command_groups(self, groups: &[Group]) -> Self {
+        let commands = command_list(&self, groups);
         let options = [
             format!("{}\n", heading(&self, "Options")),
             row(&self, "-h           ", "Print the main options of a command"),
@@ -87,7 +86,7 @@ impl HelpLayout for Command {
         let examples = self.get_after_help().map(|text| text.ansi().to_string()).unwrap_or_default();
         self.help_template("{about-with-newline}\n{usage-heading} {usage}{after-help}")
             .after_help(format!("{commands}{examples}"))
-            .after_long_help(format!("{commands}{other_commands}{options}\n{examples}"))
+            .after_long_help(format!("{commands}{options}\n{examples}"))
     }
 }
 
@@ -193,13 +192,6 @@ mod tests {
                 assert!(help.contains(&format!("\n  {} ", subcommand.get_name())), "{subcommand}:\n{help}");
             }
         }
-    }
-
-    #[test]
-    fn simulator_is_listed_apart_from_the_commands_for_users() {
-        let mut command = Arguments::command();
-        assert!(!command.render_help().to_string().contains("\n  sim "));
-        assert!(command.render_long_help().to_string().contains("\nDevelop klamm:\n  sim "));
     }
 
     #[test]

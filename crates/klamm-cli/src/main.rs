@@ -31,7 +31,6 @@ mod scenario;
 mod schemas;
 mod secrets;
 mod serve;
-mod sim;
 #[cfg(feature = "http")]
 mod studio;
 mod topics;
@@ -59,8 +58,6 @@ const COMMAND_GROUPS: &[Group] = &[
     },
 ];
 
-const MAINTAINER_GROUPS: &[Group] = &[Group { heading: "Develop klamm", members: &["sim"] }];
-
 #[derive(Parser)]
 #[command(
     name = "klamm",
@@ -72,7 +69,7 @@ const MAINTAINER_GROUPS: &[Group] = &[Group { heading: "Develop klamm", members:
     "klamm serve --topic orders  # three brokers at 127.0.0.1:9092",
     "klamm run -- pytest         # run tests with a new cluster",
 ])]
-#[command(command_groups(COMMAND_GROUPS, MAINTAINER_GROUPS))]
+#[command(command_groups(COMMAND_GROUPS))]
 struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -120,8 +117,6 @@ enum Command {
     View(view::Arguments),
     /// Run and check scenario files, which script a failure step by step
     Scenario(scenario::Arguments),
-    /// Simulate random clusters under random faults
-    Sim(sim::Arguments),
     /// Run the engine for one tab of the web UI
     #[cfg(feature = "http")]
     #[command(hide = true)]
@@ -165,9 +160,6 @@ fn main() -> ExitCode {
         }
         Command::Scenario(arguments) => {
             return scenario::run(arguments).unwrap_or_else(|error| errors::report(Err(error)));
-        }
-        Command::Sim(arguments) => {
-            return sim::execute(&arguments).unwrap_or_else(|error| errors::report(Err(error)));
         }
     };
     errors::report(result)

@@ -291,17 +291,6 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
             return Ok(ExitCode::from(EXIT_INVALID));
         }
     };
-    if let [(name, text)] = &files[..]
-        && klamm_sim::PlanFile::is_plan_file(text)
-    {
-        return match klamm_sim::PlanFile::parse(text) {
-            Ok(file) => Ok(crate::sim::replay(name, &file, run.json, run.trace)),
-            Err(error) => {
-                report_failure(run.json, Some(name), &error.to_string())?;
-                Ok(ExitCode::from(EXIT_INVALID))
-            }
-        };
-    }
     // Check every file before running any.
     let has_full_control = run.bootstrap.is_none() || run.control.is_some();
     let check = if has_full_control { klamm_scenario::check } else { klamm_scenario::check_portable };

@@ -202,11 +202,6 @@ fn content(path: &Path) -> Result<Result<Content, ScenarioErrors>, UsageError> {
     if Page::is_web_ui(&text) {
         return Ok(Ok(Content::Html(text)));
     }
-    if klamm_sim::PlanFile::is_plan_file(&text) {
-        return Err(UsageError(format!(
-            "{name} is a simulator file; run it with: klamm scenario run {name}"
-        )));
-    }
     match klamm_scenario::check(&name.to_string(), &text) {
         Ok(()) => Ok(Ok(Content::Scenario(text))),
         // A `.kdl` file is meant to be a scenario, so report its errors.

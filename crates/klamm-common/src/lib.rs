@@ -32,6 +32,8 @@ pub mod sasl_outcome;
 pub mod scram;
 pub mod secrets;
 mod sensor;
+pub mod shard;
+pub mod shrink;
 pub mod time;
 pub mod timer;
 pub mod trace;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use klamm_common::shrink::remove_chunks;
 use klamm_findings::{Cause, Departure};
 use klamm_scenario::{Line, Options, Value};
-use klamm_sim::remove_chunks;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::draft::{Draft, Step};

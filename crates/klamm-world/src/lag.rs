@@ -110,7 +110,7 @@ impl World {
     /// Returns a share group's progress in each partition, from its most recent share coordinator.
     fn share_progress(&self, id: &StrBytes) -> SortedMap<TopicPartition, ShareProgress> {
         let mut latest: SortedMap<TopicPartition, ShareProgress> = SortedMap::new();
-        for (_, broker) in self.brokers() {
+        for (_, broker) in self.running_brokers() {
             for (at, progress) in broker.share_progress(id) {
                 if latest.get(&at).is_none_or(|other| other.coordinator_epoch < progress.coordinator_epoch) {
                     latest.insert(at, progress);

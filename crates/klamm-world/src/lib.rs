@@ -13,7 +13,6 @@
 //! - `recipe/` defines the stages of a rolling restart, a failover and the recreation of a topic.
 //! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state, and `explain/`
 //!   explains it.
-//! - [`invariant`] checks a world from the outside after each step.
 //! - [`recording`] records and replays a run.
 //!
 //! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
@@ -27,8 +26,6 @@ mod explain;
 pub mod fault;
 mod inbox;
 mod input;
-#[cfg(feature = "invariants")]
-pub mod invariant;
 mod lag;
 mod livelock;
 mod metrics;

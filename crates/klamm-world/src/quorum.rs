@@ -12,7 +12,7 @@ use crate::world::World;
 
 impl World {
     /// Iterates over the running controllers.
-    pub(crate) fn controllers(&self) -> impl Iterator<Item = (NodeId, &Controller)> {
+    pub fn controllers(&self) -> impl Iterator<Item = (NodeId, &Controller)> {
         self.all_nodes().controllers()
     }
 

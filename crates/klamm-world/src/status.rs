@@ -112,7 +112,7 @@ impl World {
         known.min().unwrap_or(i64::MAX)
     }
 
-    pub(crate) fn broker(&self, node: NodeId) -> Option<&Broker> {
+    pub fn broker(&self, node: NodeId) -> Option<&Broker> {
         match &self.slots[self.slot(node)?].node {
             Some(Node::Broker(broker)) => Some(broker),
             _ => None,

@@ -537,7 +537,6 @@ pub fn cluster_id(seed: u64) -> StrBytes {
 }
 
 mod capture;
-#[cfg(feature = "invariants")]
 mod checker_view;
 mod combined;
 mod connection_limits;

@@ -41,6 +41,17 @@ fn recordings_replay_with_the_same_digests() {
 }
 
 #[test]
+fn simulator_plans_violate_the_same_invariant() {
+    for (commit, name) in [("d5856683", "violation.sim"), ("084698b3", "plan.sim"), ("883e5e8a", "plan.sim")]
+    {
+        let text = fs::read_to_string(unpack(commit).path().join(name)).unwrap();
+        let file = klamm_sim::PlanFile::parse(&text).unwrap();
+        assert_eq!(file.breaks.as_deref(), Some("S3"), "{commit}");
+        assert_eq!(klamm_sim::run(&file.plan).violated_invariant(), Some("S3"), "{commit}");
+    }
+}
+
+#[test]
 fn reports_keep_their_test_and_recording() {
     const PART: &str = r#"id="part-recording">"#;
     for (commit, before_recording) in [

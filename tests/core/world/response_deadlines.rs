@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId};
+use klamm_sim::invariant::Checker;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::{CreatableReplicaAssignment, CreatableTopic};
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
@@ -10,7 +11,6 @@ use klamm_wire::messages::{BrokerId, CreateTopicsRequest, DeleteRecordsRequest, 
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::{ApiKey, Request};
 use klamm_world::fault::NodeFault;
-use klamm_world::invariant::Checker;
 use klamm_world::{ClientRequest, Command, Fault, FaultId, Input, World, WorldSettings};
 
 use crate::idle::{WALL, produce_request, settings};

@@ -1,5 +1,5 @@
 //! Sensitivity tests of the checker: legacy behaviors must violate their invariants. The seeds here
-//! were found by `klamm sim --sensitivity`, which prints them as a table.
+//! were found by `cargo xtask sim --sensitivity`, which prints them as a table.
 
 use klamm_common::legacy_behavior::LegacyBehavior;
 use klamm_sim::{

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::ArgAction;
+use klamm_common::shard::Shard;
 use klamm_explore::{Allowance, Baseline, Comparison, Detail, FieldPattern, Language, Options, Selection};
 use klamm_explore_plan::application::Limits;
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
@@ -19,7 +20,6 @@ use super::named_command::NamedCommand;
 use super::ports;
 use crate::help::{Group, HelpLayout as _};
 use crate::platform::ProcessTree;
-use crate::sim::Shard;
 use crate::{duration, run, serve, virtual_time};
 
 /// The maximum number of CPUs that the default for `--jobs` uses.

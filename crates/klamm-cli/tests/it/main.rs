@@ -39,7 +39,6 @@ mod selection;
 mod serve;
 mod services;
 mod side_effects;
-mod sim;
 mod studio;
 mod studio_engine;
 mod terminal;

@@ -60,7 +60,6 @@ fn long_commands_reject_the_file_before_they_run() {
     let dir = tempfile::tempdir().unwrap();
     keeps(dir.path(), "explore --junit out -- touch ran", "out", b"<testsuites></testsuites>");
     assert!(!dir.path().join("ran").exists());
-    keeps(dir.path(), "sim --seeds 1 --output out", "out", b"scenario A\n");
 }
 
 #[test]

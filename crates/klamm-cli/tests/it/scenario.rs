@@ -18,35 +18,6 @@ consume c
 expect { consumed c a b; }
 "#;
 
-/// The case that `klamm sim --sensitivity` finds for `transaction.version=0`: a record arrives
-/// after its transaction has ended, and the leader does not verify it.
-const HANGING: &str = r#"
-simulation seed=19 profile="transactions" breaks="T5" {
-    cluster brokers=4 controllers=3 latency-us=5000 jitter-us=0 duration-ms=60000
-    config "broker.heartbeat.interval.ms" "500"
-    config "broker.session.timeout.ms" "3000"
-    config "leader.imbalance.check.interval.seconds" "60"
-    config "log.cleaner.backoff.ms" "2000"
-    config "log.cleaner.enable" "false"
-    config "log.flush.interval.messages" "50"
-    config "log.retention.check.interval.ms" "3000"
-    config "offsets.topic.num.partitions" "2"
-    config "offsets.topic.replication.factor" "3"
-    config "replica.fetch.wait.max.ms" "500"
-    config "replica.lag.time.max.ms" "5000"
-    config "transaction.abort.timed.out.transaction.cleanup.interval.ms" "1000"
-    config "transaction.partition.verification.enable" "false"
-    config "transaction.state.log.min.isr" "2"
-    config "transaction.state.log.num.partitions" "2"
-    config "transaction.state.log.replication.factor" "3"
-    topic "t0" partitions=2 replicas=2 min-isr=2 unclean=#false segment-bytes=16384
-    life "t0" compact=#true retention-ms=30000
-    transactional "id-0" "t0" timeout-ms=3000 transactions=4 batches=2 batch=4 interval-us=1000000 aborts=50 rest-ms=4000 v2=#false hasty=#true
-    transactional "id-1" "t0" timeout-ms=8000 transactions=19 batches=1 batch=1 interval-us=200000 aborts=20 rest-ms=4000 v2=#false hasty=#true
-    request "Produce" "delay" percent=30 by-ms=300 to=3 id=8 at-ms=8948 lasts-ms=2000
-}
-"#;
-
 pub(crate) fn scenario(arguments: &[&str]) -> (Option<i32>, String, String) {
     let Output { status, stdout, stderr } = klamm(&[&["scenario"], arguments].concat());
     (status.code(), String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap())
@@ -105,23 +76,11 @@ fn quiet_prints_only_the_summary_and_the_failures() {
 }
 
 #[test]
-fn simulator_file_with_transactions_is_replayed() {
+fn simulator_plan_names_the_command_that_runs_it() {
     let dir = tempfile::tempdir().unwrap();
-    let broken = file(dir.path(), "broken.kdl", HANGING);
-    let verified = HANGING.replace(r#"verification.enable" "false""#, r#"verification.enable" "true""#);
-    let verified = file(dir.path(), "verified.kdl", &verified);
-    let (code, out, _) = scenario(&["run", &broken]);
-    assert_eq!(code, Some(1), "{out}");
-    assert!(out.contains("T5 NoHangingTransaction violated"), "{out}");
-    let (code, out, _) = scenario(&["run", &verified]);
-    assert_eq!(code, Some(0), "{out}");
-    assert!(out.contains("no invariant violated (T5 was violated when the file was written)"), "{out}");
-    let (code, out, _) = scenario(&["run", &broken, "--json"]);
-    let reported: serde_json::Value = serde_json::from_str(&out).unwrap();
-    assert_eq!(
-        (code, reported["passed"].as_bool(), reported["invariant"].as_str()),
-        (Some(1), Some(false), Some("T5"))
-    );
+    let plan = file(dir.path(), "plan.kdl", "// A comment\nsimulation seed=1 {\n}\n");
+    let (code, _, err) = scenario(&["run", &plan]);
+    assert!(code == Some(2) && err.contains("cargo xtask sim"), "{err}");
 }
 
 #[test]
@@ -194,7 +153,7 @@ fn errors_are_printed_as_json_with_json_flag() {
         assert_eq!(scenario(&["check", "--json", path]), scenario(&["run", "--json", path]));
     }
     let simulated = file(dir.path(), "simulated.kdl", "simulation seed=1 {\n}\n");
-    for (path, line) in [(&*simulated, None::<u64>), ("/nowhere/at/all.kdl", None)] {
+    for (path, line) in [(&*simulated, Some(1)), ("/nowhere/at/all.kdl", None)] {
         let errors = reported(&[path]);
         assert_eq!((errors[0]["file"].as_str(), errors[0]["line"].as_u64()), (Some(path), line));
     }

@@ -151,7 +151,7 @@ fn unsupported_files_are_rejected_with_a_hint() {
         ("notes", "buy milk", "is not a klamm recording, trace, report or scenario"),
         ("bytes", "\u{0}\u{1}", "is not a klamm recording, trace, report or scenario"),
         ("wrong.kdl", "scenario \"A\"\ncrahs 1\n", "did you mean `crash`?"),
-        ("simulation", "simulation seed=1 {\n}\n", "klamm scenario run"),
+        ("plan.kdl", "simulation seed=1 {\n}\n", "cargo xtask sim"),
         ("new", "KLAMMREC\u{9}\u{0}\u{0}\u{0}", "unsupported recording format 9"),
     ] {
         let stderr = view_error(&file(dir.path(), name, text));

@@ -46,6 +46,12 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
     let reader = Reader { text };
     let mut diagnostics = Vec::new();
     let mut lines: Vec<_> = document.nodes().iter().map(|node| reader.line(node, &mut diagnostics)).collect();
+    if let Some(line) = lines.first().filter(|line| line.keyword == "simulation") {
+        let error = ScenarioError::new("this is a plan of the simulator", line.span, "not a scenario");
+        return Err(to_errors(vec![
+            error.help(format!("in a checkout of klamm, run: cargo xtask sim {name}")),
+        ]));
+    }
     old_names::upgrade(&mut lines);
     old_reductions::upgrade(text, &mut lines);
     let lines = convert_durations(lines);

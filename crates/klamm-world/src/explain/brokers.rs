@@ -41,7 +41,7 @@ impl<'a> Explainer<'a> {
                 // After its restart, it is unfenced only once it has the current metadata.
                 self.explain_controller_route(broker, ApiKey::Fetch, None);
                 // It may exit only when the other brokers have learned of their new leaders.
-                for (other, _) in self.world.brokers() {
+                for (other, _) in self.world.running_brokers() {
                     if !self.is_fenced(other) && self.session(other) == Session::Unchanged {
                         self.explain_controller_route(other, ApiKey::Fetch, None);
                     }

@@ -98,7 +98,7 @@ impl Explainer<'_> {
     /// Returns `true` if the requests of an API suffer at least this impact at every running
     /// broker.
     fn is_affected_everywhere(&self, api: ApiKey, requests: ClientRequests<'_>, least: Impact) -> bool {
-        self.world.brokers().all(|(broker, _)| {
+        self.world.running_brokers().all(|(broker, _)| {
             let impact =
                 worst(&self.client_link(broker, None)).max(worst(&self.client_rules(broker, api, requests)));
             !self.is_serving(broker) || impact >= Some(least)
@@ -168,7 +168,7 @@ impl Explainer<'_> {
 
     /// Names the faults that have failed the lookups at some brokers. A client can keep asking one.
     fn explain_failed_discovery(&mut self, requests: ClientRequests<'_>) {
-        for (broker, _) in self.world.brokers() {
+        for (broker, _) in self.world.running_brokers() {
             for api in requests.discovery {
                 let mut obstacles = self.client_rules(broker, *api, requests);
                 obstacles.retain(|obstacle| {
@@ -198,7 +198,7 @@ impl Explainer<'_> {
 
     /// Names the brokers that would send a client to a former leader.
     pub(super) fn explain_stale_metadata(&mut self, at: &TopicPartition, leader: NodeId) {
-        for (id, broker) in self.world.brokers() {
+        for (id, broker) in self.world.running_brokers() {
             let known = broker
                 .image()
                 .topics

@@ -85,7 +85,7 @@ impl Explainer<'_> {
     fn explain_missing_topic(&mut self, of: Coordinated<'_>) -> Option<()> {
         let Coordinated { subject, topic, .. } = of;
         let (key, factor) =
-            self.world.brokers().find_map(|(_, broker)| broker.internal_replication_factor(topic))?;
+            self.world.running_brokers().find_map(|(_, broker)| broker.internal_replication_factor(topic))?;
         let brokers = &self.world.settings().brokers;
         let conclusion =
             format!("{subject} has no coordinator, because {topic} does not exist and cannot be created.");

@@ -55,7 +55,7 @@ impl World {
             group: None,
             transactional_id: None,
         };
-        for (broker, _) in self.brokers() {
+        for (broker, _) in self.running_brokers() {
             let obstacles = explainer.draft(|draft| {
                 draft.explain_producer_ids(broker);
                 draft.name_client_faults(broker, requests);

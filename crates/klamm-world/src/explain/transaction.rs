@@ -46,7 +46,7 @@ impl Explainer<'_> {
             let needs = Needs { replicas: Replicas::MinIsr, clients: Some(requests) };
             self.explain_recovery(&coordinator.partition, needs);
         } else if let Some(view) =
-            self.world.brokers().find_map(|(broker, _)| self.transaction_view(broker, id))
+            self.world.running_brokers().find_map(|(broker, _)| self.transaction_view(broker, id))
         {
             self.explain_markers(None, &view);
         } else if self.has_trouble() {
@@ -129,7 +129,7 @@ impl Explainer<'_> {
         subject: &str,
     ) {
         let mut transactions = Vec::new();
-        for (node, broker) in self.world.brokers() {
+        for (node, broker) in self.world.running_brokers() {
             let own = broker.transactions().into_iter().filter(|(_, view)| view.producer_id == producer);
             transactions.extend(own.map(|(id, view)| (node, id, view)));
         }
@@ -218,10 +218,10 @@ impl Explainer<'_> {
     fn explain_hidden_markers(&mut self) {
         let is_known = |producer: i64| {
             self.world
-                .brokers()
+                .running_brokers()
                 .any(|(_, broker)| broker.transactions().values().any(|view| view.producer_id == producer))
         };
-        for (id, broker) in self.world.brokers() {
+        for (id, broker) in self.world.running_brokers() {
             for (at, view) in broker.partitions() {
                 let is_open = view.last_stable_offset < view.log_end
                     && self

@@ -26,12 +26,12 @@ impl World {
     }
 
     /// Iterates over the running brokers.
-    pub(crate) fn brokers(&self) -> impl Iterator<Item = (NodeId, &Broker)> {
+    pub fn running_brokers(&self) -> impl Iterator<Item = (NodeId, &Broker)> {
         self.all_nodes().brokers()
     }
 
     /// Returns a controller if it is running.
-    pub(crate) fn controller(&self, node: NodeId) -> Option<&Controller> {
+    pub fn controller(&self, node: NodeId) -> Option<&Controller> {
         match &self.slots[self.slot(node)?].node {
             Some(Node::Controller(controller)) => Some(controller),
             _ => None,
@@ -91,7 +91,7 @@ impl World {
 
     /// Returns the configuration of a partition's log on the first broker that hosts it.
     pub fn log_config(&self, partition: &TopicPartition) -> Option<&LogConfig> {
-        self.brokers().find_map(|(_, broker)| broker.log_config(partition))
+        self.running_brokers().find_map(|(_, broker)| broker.log_config(partition))
     }
 
     /// Looks up a group on the leader of its partition of `__consumer_offsets`. Unlike
@@ -114,7 +114,7 @@ impl World {
     /// Returns the id of a transaction that has committed, but whose marker has not been replicated
     /// in `partition` yet.
     pub fn committing_transaction(&self, partition: &TopicPartition) -> Option<StrBytes> {
-        let mut transactions = self.brokers().flat_map(|(_, broker)| broker.transactions());
+        let mut transactions = self.running_brokers().flat_map(|(_, broker)| broker.transactions());
         let (id, _) = transactions.find(|(_, view)| {
             view.state == TransactionState::PrepareCommit && view.partitions.contains(partition)
         })?;
@@ -122,7 +122,7 @@ impl World {
     }
 
     /// Returns a node's wall clock time.
-    pub(crate) fn wall_clock(&self, node: NodeId) -> Option<WallTime> {
+    pub fn wall_clock(&self, node: NodeId) -> Option<WallTime> {
         self.slot(node).map(|slot| self.slots[slot].clocks.wall(self.now))
     }
 }

@@ -181,7 +181,7 @@ impl World {
         self.clients.binary_search_by_key(&id.0, |client| client.id().0).ok()
     }
 
-    pub(crate) fn client(&self, id: ClientId) -> Option<&Client> {
+    pub fn client(&self, id: ClientId) -> Option<&Client> {
         Some(&self.clients[self.client_index(id)?])
     }
 

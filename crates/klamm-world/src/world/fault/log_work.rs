@@ -68,7 +68,8 @@ impl World {
         out: &mut Vec<Output>,
     ) {
         for &follower in replicas {
-            let known = self.brokers().filter_map(|(_, leader)| leader.committed_on(partition, follower));
+            let known =
+                self.running_brokers().filter_map(|(_, leader)| leader.committed_on(partition, follower));
             if let Some(committed) = known.max_by_key(|committed| committed.epoch) {
                 self.step_broker(follower, out, |broker, ctx| {
                     broker.raise_follower_high_watermark(ctx, partition, committed);

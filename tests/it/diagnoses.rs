@@ -71,7 +71,7 @@ fn every_fix_has_a_case_that_applies_it() {
         return;
     }
     let cases = cases();
-    for alternative in klamm_findings::FIXES.iter().flat_map(|fix| fix.split(", or ")) {
+    for alternative in klamm_diagnosis::FIXES.iter().flat_map(|fix| fix.split(", or ")) {
         assert!(cases.iter().any(|case| case["fix"] == alternative), "no case applies: {alternative}");
     }
 }

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use klamm_findings::{FindingKind, analyze, analyze_since};
+use klamm_diagnosis::{FindingKind, analyze, analyze_since};
 
 use crate::errors::UsageError;
 use crate::help::HelpLayout as _;

@@ -1,6 +1,6 @@
 //! Judges an application that has run once, next to a scenario, by the rules for a service.
 
-use klamm_findings::{Finding, Guarantee};
+use klamm_diagnosis::{Finding, Guarantee};
 
 use crate::class::Class;
 use crate::evidence::Evidence;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use klamm_diagnosis::{Finding, FindingKind, Severity};
 use klamm_explore_plan::{Api, Name, Point};
-use klamm_findings::{Finding, FindingKind, Severity};
 use klamm_sorted::SortedMap;
 
 use crate::run::Run;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use klamm_diagnosis::{Finding, FindingKind, Guarantee, Severity};
 use klamm_explore_plan::Step;
-use klamm_findings::{Finding, FindingKind, Guarantee, Severity};
 use klamm_wire::ErrorCode;
 
 use crate::backlog::Backlog;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use klamm_findings::{Finding, FindingKind, Guarantee, Severity};
+use klamm_diagnosis::{Finding, FindingKind, Guarantee, Severity};
 use klamm_sorted::DynSort as _;
 
 use crate::class::Class;

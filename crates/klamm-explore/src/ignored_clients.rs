@@ -3,8 +3,8 @@
 //! A pattern is a `client.id`, or a role: `producer=TOPIC` or `consumer=TOPIC`, optionally followed
 //! by `@CLIENT_ID`, or `group=GROUP`. A name is a glob pattern, or `/N` for its order in the run.
 
+use klamm_diagnosis::{Finding, FindingKind};
 use klamm_explore_plan::{Api, Name, Point, Sighting, matches_glob};
-use klamm_findings::{Finding, FindingKind};
 use klamm_sorted::SortedMap;
 
 /// What a client does with a topic.

@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use klamm_common::secrets::Redactor;
+use klamm_diagnosis::Guarantee;
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
-use klamm_findings::Guarantee;
 
 use crate::baseline::Baseline;
 use crate::class::{Allowance, Class};

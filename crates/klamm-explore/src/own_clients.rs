@@ -3,8 +3,8 @@
 //! The guess ranks their faults last, and can excuse a duplicate or an error. Connections identify
 //! the clients. Ids cannot separate them, because both often use the library's default.
 
+use klamm_diagnosis::{Finding, Guarantee};
 use klamm_explore_plan::{Api, Name, Sighting};
-use klamm_findings::{Finding, Guarantee};
 use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;

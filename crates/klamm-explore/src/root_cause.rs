@@ -5,8 +5,8 @@
 //! no fix if its evidence also fits an application that already applies the fix.
 //! `docs/reference/exploration-rules.md` lists the evidence for each.
 
+use klamm_diagnosis::{Finding, FindingKind};
 use klamm_explore_plan::{Action, Api, Sighting, Step};
-use klamm_findings::{Finding, FindingKind};
 
 use crate::class::Class;
 use crate::explanation::shows;
@@ -260,7 +260,7 @@ mod tests {
     fn failed_send_of_a_running_service_was_not_checked() {
         let fail_send = |run: &mut Run| run.evidence.has_unwritten_record = true;
         assert_eq!(fix("not-enough-replicas", Class::Lost, fail_send).unwrap(), CHECK_SENDS);
-        assert!(klamm_findings::FIXES.contains(&CHECK_SENDS));
+        assert!(klamm_diagnosis::FIXES.contains(&CHECK_SENDS));
     }
 
     #[test]

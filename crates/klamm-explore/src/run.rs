@@ -6,8 +6,8 @@ use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use klamm_diagnosis::{Analysis, Cause, Finding, Severity};
 use klamm_explore_plan::{Api, Journal, Name, Plan, Step, run_dir};
-use klamm_findings::{Analysis, Cause, Finding, Severity};
 use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::class::Class;
@@ -294,7 +294,7 @@ fn read_journals(dir: &Path) -> Result<Vec<Journal>, Error> {
 }
 
 fn analyze(recording: &Path) -> Result<Analysis, Box<dyn std::error::Error>> {
-    Ok(klamm_findings::analyze(BufReader::new(File::open(recording)?))?)
+    Ok(klamm_diagnosis::analyze(BufReader::new(File::open(recording)?))?)
 }
 
 fn now_ms() -> u64 {

@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use klamm_common::Timestamp;
-use klamm_findings::activity::{Action, Ending, Moment, Operation, SentRecord};
-use klamm_findings::{Finding, FindingKind};
+use klamm_diagnosis::activity::{Action, Ending, Moment, Operation, SentRecord};
+use klamm_diagnosis::{Finding, FindingKind};
 use klamm_scenario::Line;
 use klamm_sorted::DynSort as _;
 use klamm_world::fault::RequestAction;

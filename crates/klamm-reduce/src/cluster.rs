@@ -6,8 +6,8 @@ use klamm_common::config::{ConfigKind, broker_key, topic_key};
 use klamm_common::{
     LegacyBehavior, LegacyBehaviors, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind,
 };
-use klamm_findings::activity::{Action, Moment, Operation};
-use klamm_findings::{Cause, Departure, Finding, FindingKind};
+use klamm_diagnosis::activity::{Action, Moment, Operation};
+use klamm_diagnosis::{Cause, Departure, Finding, FindingKind};
 use klamm_metadata::ConfigResource;
 use klamm_scenario::{Line, Value};
 use klamm_sorted::{SortedMap, SortedSet};

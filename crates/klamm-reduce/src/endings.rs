@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_findings::Departure;
-use klamm_findings::activity::{Action, Ending, Operation};
+use klamm_diagnosis::Departure;
+use klamm_diagnosis::activity::{Action, Ending, Operation};
 use klamm_scenario::Line;
 
 use crate::clients::{SETTLE_TIME, whole_millis};

@@ -15,8 +15,8 @@ mod shrink;
 mod trial;
 
 use klamm_common::{EventId, TopicPartition};
-use klamm_findings::activity::Activity;
-use klamm_findings::{Cause, Departure, Finding, FindingKind};
+use klamm_diagnosis::activity::Activity;
+use klamm_diagnosis::{Cause, Departure, Finding, FindingKind};
 use klamm_world::recording::RecordingError;
 
 use crate::clients::Variant;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::shrink::remove_chunks;
-use klamm_findings::{Cause, Departure};
+use klamm_diagnosis::{Cause, Departure};
 use klamm_scenario::{Line, Options, Value};
 use klamm_sorted::{SortedMap, SortedSet};
 

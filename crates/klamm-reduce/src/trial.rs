@@ -1,6 +1,6 @@
 //! Runs drafts, and compares their findings with the recording's.
 
-use klamm_findings::{Departure, Finding, FindingKind};
+use klamm_diagnosis::{Departure, Finding, FindingKind};
 use klamm_scenario::{AnalyzedRun, FailedStep, Line, OpenError, run_analyzed};
 
 use crate::clients::SETTLE_TIME;

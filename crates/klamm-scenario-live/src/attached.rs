@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_findings::Finding;
+use klamm_diagnosis::Finding;
 use klamm_net_client::ClientSecurityConfig;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, Changes, ClientCertificates, Server, block_on};
@@ -402,7 +402,7 @@ impl Backend for AttachedBackend {
             return Ok(recent.findings.clone());
         }
         let recording = self.server.recording().map_err(|reason| reason.to_string())?;
-        let analysis = klamm_findings::analyze(&*recording).map_err(|error| error.to_string())?;
+        let analysis = klamm_diagnosis::analyze(&*recording).map_err(|error| error.to_string())?;
         *recent = Some(RecentFindings { at: Instant::now(), findings: analysis.findings.clone() });
         Ok(analysis.findings)
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
-use klamm_findings::Finding;
+use klamm_diagnosis::Finding;
 use klamm_metadata::MetadataImage;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 use klamm_world::sasl::Credentials;

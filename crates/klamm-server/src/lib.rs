@@ -75,4 +75,4 @@ pub use storage::data_dir::{
 };
 pub use storage::initial_disks::InitialDisks;
 pub use storage::load_times::store_imported_topics;
-pub use wait::{WaitError, summarize_state};
+pub use wait::{DescribeWait, WaitError, summarize_state};

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_diagnosis::explain::Explain as _;
+use klamm_diagnosis::explain::Question;
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::report::json;
 use klamm_scenario::syntax::grammar::keywords_json;
 use klamm_scenario::{IncrementalRunner, OpenError, OpenOptions, ScenarioErrors};
 use klamm_views::{About, Why, partition};
-use klamm_world::Question;
 use serde_json::{Value, json};
 
 use crate::recorded::{RecordedRun, ReplayResult};

@@ -1,7 +1,7 @@
 //! Plain-English explanations of a cluster's state.
 
 use klamm_common::TopicPartition;
-use klamm_world::{Explanation, Question};
+use klamm_diagnosis::explain::{Explanation, Question};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

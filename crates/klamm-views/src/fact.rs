@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_world::Fact as Source;
+use klamm_diagnosis::explain::Fact as Source;
 use schemars::JsonSchema;
 use serde::Serialize;
 

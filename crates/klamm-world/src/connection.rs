@@ -43,12 +43,12 @@ pub(crate) struct Connection {
 
 /// The state needed to send the response to an in-flight request.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct InFlight {
+pub struct InFlight {
     pub(crate) ordinal: u64,
     pub(crate) correlation_id: i32,
     pub(crate) api_key: ApiKey,
     pub(crate) api_version: i16,
-    pub(crate) timing: Timing,
+    pub timing: Timing,
 }
 
 impl Connection {

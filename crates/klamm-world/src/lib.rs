@@ -11,8 +11,7 @@
 //! - `clients/` records what the clients have done, and `wait/` derives a group's progress from it.
 //! - [`fault`] defines the faults. `world/fault/` applies them.
 //! - `recipe/` defines the stages of a rolling restart, a failover and the recreation of a topic.
-//! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state, and `explain/`
-//!   explains it.
+//! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state.
 //! - [`recording`] records and replays a run.
 //!
 //! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
@@ -22,7 +21,6 @@ pub mod clients;
 mod clocks;
 mod connection;
 mod event;
-mod explain;
 pub mod fault;
 mod inbox;
 mod input;
@@ -53,8 +51,7 @@ mod world;
 mod probe;
 
 pub use capture::{CapturedMessage, MessageSummary};
-pub use explain::{ChangeOfPartition, ChangeReader};
-pub use explain::{ExplainedChange, Explanation, Fact, Outage, Question, Reason, Scope};
+pub use connection::InFlight;
 pub use fault::faulted_request::FaultedRequest;
 pub use fault::release::FormerRelease;
 pub use fault::{Fault, FaultError, FaultId, FaultStatus};
@@ -92,7 +89,9 @@ pub use livelock::Livelock;
 pub use metrics::{
     ClientSeries, METRICS, Metric, MetricError, MetricFormat, MetricResult, MetricValue, Series,
 };
+pub use network::Network;
 pub use quorum::QuorumView;
+pub use requests::Timing;
 pub use role::{FollowerProgress, Leadership, ReplicaRole};
 pub use settings::{BrokerSpec, LinkSettings, WorldSettings};
 pub use snapshot::{BrokerSnapshot, PartitionSnapshot, Snapshot, SnapshotChange, SnapshotDiff};
@@ -101,5 +100,5 @@ pub use status::{
 };
 pub use tap::{ClientMessage, ClientTraffic, Tapped, Traffic};
 pub use topology::{CombinedNodes, controller_ids};
-pub use world::IdleClose;
 pub use world::{ForkError, World, cluster_id};
+pub use world::{IdleClose, Volume};

@@ -71,7 +71,7 @@ impl fmt::Display for PeerName {
 
 /// All directed links between nodes.
 #[derive(Debug, Clone)]
-pub(crate) struct Network {
+pub struct Network {
     seed: u64,
     default: LinkSettings,
     /// A hash map, because it is accessed for every message and never iterated.
@@ -114,12 +114,12 @@ impl Network {
     }
 
     /// Returns the round-trip time, or `None` if either direction has jitter.
-    pub(crate) fn round_trip(&self, from: NodeId, to: NodeId) -> Option<Duration> {
+    pub fn round_trip(&self, from: NodeId, to: NodeId) -> Option<Duration> {
         Some(self.latency(from, to)? + self.latency(to, from)?)
     }
 
     /// Returns the time until the last message that is on its way has arrived.
-    pub(crate) fn backlog(&self, now: Timestamp, from: NodeId, to: NodeId) -> Duration {
+    pub fn backlog(&self, now: Timestamp, from: NodeId, to: NodeId) -> Duration {
         self.links.get(&(from, to)).map_or(Duration::ZERO, |link| link.last_arrival.since(now))
     }
 

@@ -53,7 +53,7 @@ impl CombinedNodes {
 
     /// Returns the id under which a network fault sees a node. A controller has the id of its
     /// broker, unless the fault names the controller.
-    pub(crate) fn seen_by(&self, fault: &NetworkFault, node: NodeId) -> NodeId {
+    pub fn seen_by(&self, fault: &NetworkFault, node: NodeId) -> NodeId {
         let Some(broker) = self.broker_of(node) else { return node };
         let peer = Peer::Node(node);
         let is_named = match fault {

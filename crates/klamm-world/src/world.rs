@@ -30,6 +30,7 @@ use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
 use crate::tap::{ClientTraffic, Tapped};
 
+pub use self::fault::Volume;
 pub use self::idle_connections::IdleClose;
 use self::replication_fast_path::FastPath;
 use self::schema_registry::SchemaRegistry;
@@ -549,6 +550,7 @@ mod inspect;
 mod lifecycle;
 mod messages;
 mod observer;
+mod obstacles;
 mod replication_fast_path;
 mod schema_registry;
 mod simulated;

@@ -1,8 +1,8 @@
 //! What happened to the clients' records, such as losses and duplicates. See [`Cluster::findings`].
 
 use klamm_common::EventId;
-use klamm_findings::analyze_since;
-pub use klamm_findings::{
+use klamm_diagnosis::analyze_since;
+pub use klamm_diagnosis::{
     Analysis, Cause, Departure, FailedAttempt, Finding, FindingKind, FiredFault, Guarantee, Severity,
 };
 use klamm_server::NoRecording;

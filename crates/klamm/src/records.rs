@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use klamm_common::NodeId;
+use klamm_diagnosis::explain::describe_wait;
 use klamm_server::{RecordBatch, WaitError, block_on};
 use klamm_test_support::api::DEFAULT_TIMEOUT;
 use klamm_test_support::{ProducerRecord, RecordMetadata};
@@ -114,7 +115,7 @@ impl Cluster {
         };
         let name = format!("committed_records({topic:?}, {partition})");
         let _pending = self.handle().monitor().add_pending_call(name);
-        match block_on(self.server().read_replicated(topic, &[partition], timeout, read)) {
+        match block_on(self.server().read_replicated(topic, &[partition], timeout, describe_wait, read)) {
             Ok(records) => records,
             Err(WaitError::Timeout(state)) => {
                 let state = format!("{state}\nTo read the leader's log without waiting, call records().");

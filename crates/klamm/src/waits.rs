@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::NodeId;
+use klamm_diagnosis::explain::describe_wait;
 use klamm_server::{NodeError, WaitError};
 use klamm_world::{LogRecord, World};
 
@@ -25,7 +26,7 @@ impl Cluster {
         topic: &str,
         count: usize,
     ) -> Result<Vec<LogRecord>, Error> {
-        let wait = self.server().wait_for_records(topic, count, timeout);
+        let wait = self.server().wait_for_records(topic, count, timeout, describe_wait);
         self.run_wait(format!("wait_for_records({topic:?}, {count})"), timeout, wait).await
     }
 
@@ -40,7 +41,7 @@ impl Cluster {
         group: &str,
         topic: &str,
     ) -> Result<(), Error> {
-        let wait = self.server().wait_until_consuming(group, topic, timeout);
+        let wait = self.server().wait_until_consuming(group, topic, timeout, describe_wait);
         self.run_wait(format!("wait_until_consuming({group:?}, {topic:?})"), timeout, wait).await
     }
 
@@ -50,7 +51,7 @@ impl Cluster {
     ///
     /// See [`Cluster::wait_until_consuming`].
     pub async fn wait_until_caught_up_for(&self, timeout: Duration, group: &str) -> Result<(), Error> {
-        let wait = self.server().wait_until_caught_up(group, timeout);
+        let wait = self.server().wait_until_caught_up(group, timeout, describe_wait);
         self.run_wait(format!("wait_until_caught_up({group:?})"), timeout, wait).await
     }
 

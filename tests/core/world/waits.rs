@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, WaitReason};
+use klamm_diagnosis::explain::{Explain as _, Fact, Question};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{DeleteTopicsRequest, FetchRequest, TopicName};
 use klamm_wire::{ApiKey, BatchBuilder, Request};
 use klamm_world::fault::NodeFault;
-use klamm_world::{ClientRequest, Command, Fact, Fault, FaultId, Input, Question};
+use klamm_world::{ClientRequest, Command, Fault, FaultId, Input};
 
 use crate::idle::{Cluster, WALL, produce_request, settings};
 

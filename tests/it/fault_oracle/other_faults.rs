@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use klamm::NodeId;
+use klamm_diagnosis::explain::{Explain as _, Question};
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::{EndTxnRequest, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, Request};
+use klamm_world::Fault;
 use klamm_world::fault::{CutMode, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch};
-use klamm_world::{Fault, Question};
 
 use super::fixture::{Fixture, Mode};
 use super::requests::{build, produce};

@@ -30,7 +30,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-broker",
     "klamm-world",
     "klamm-scenario",
-    "klamm-findings",
+    "klamm-diagnosis",
     "klamm-reduce",
     "klamm-report",
     "klamm-views",

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use clap::ArgAction;
 use klamm_common::shard::Shard;
+use klamm_diagnosis::Guarantee;
 use klamm_explore::{Allowance, Baseline, Comparison, Detail, FieldPattern, Language, Options, Selection};
 use klamm_explore_plan::application::Limits;
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, ActionSet, Plan};
-use klamm_findings::Guarantee;
 use klamm_server::records::file::RecordsOption;
 
 use super::framework::Framework;

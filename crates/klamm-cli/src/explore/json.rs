@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
+use klamm_diagnosis::Finding;
 use klamm_explore::{
     Class, Ending, Failure, SideEffect, SideEffectGroup, Style, Summary, Test, Trial, Unexplored, Verdict,
     Warning, text,
 };
-use klamm_findings::Finding;
 use serde_json::{Value, json};
 
 use super::terminal::plain;

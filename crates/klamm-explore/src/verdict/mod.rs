@@ -9,7 +9,7 @@ mod tests;
 
 use std::time::Duration;
 
-use klamm_findings::Guarantee;
+use klamm_diagnosis::Guarantee;
 
 use crate::class::{Allowance, Class};
 use crate::evidence::Evidence;

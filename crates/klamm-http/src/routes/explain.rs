@@ -1,10 +1,10 @@
 //! The endpoint that explains the cluster's state in plain sentences.
 
 use klamm_common::{EventId, NarrativeEvent, NodeId, narrate};
+use klamm_diagnosis::explain::{Explain as _, Question, Scope};
 use klamm_server::Server;
 use klamm_views::{About, Sentence, Why, partition};
 use klamm_wire::StrBytes;
-use klamm_world::{Question, Scope};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

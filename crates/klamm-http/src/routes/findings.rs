@@ -1,6 +1,6 @@
 //! The endpoints that analyze the cluster's run.
 
-use klamm_findings::{Analysis, FindingKind, analyze_since};
+use klamm_diagnosis::{Analysis, FindingKind, analyze_since};
 use klamm_server::{NoRecording, seed_hint};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,6 +2,7 @@
 
 use klamm_common::TopicPartition;
 use klamm_common::state::GroupType;
+use klamm_diagnosis::explain::describe_wait;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
@@ -251,7 +252,7 @@ fn reset(
         if logs.iter().any(|(_, log)| log.as_ref().is_ok_and(|log| position.may_be_after(log.offsets.end))) {
             logs = waits::run(
                 request,
-                server.read_replicated(&topic, &partitions, wait::timeout(None)?, serving),
+                server.read_replicated(&topic, &partitions, wait::timeout(None)?, describe_wait, serving),
             )?;
         }
         for (partition, log) in logs {

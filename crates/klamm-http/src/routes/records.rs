@@ -1,6 +1,7 @@
 //! The endpoint that reads a replica's log.
 
 use klamm_common::NodeId;
+use klamm_diagnosis::explain::describe_wait;
 use klamm_views::FullRecord;
 use klamm_world::World;
 use schemars::JsonSchema;
@@ -54,9 +55,10 @@ pub(super) fn routes() -> Vec<Route> {
                 }
             };
             let records = if filter.read_committed == Some(true) && filter.broker.is_none() {
-                waits::run(request, server.read_replicated(topic, &[index], timeout, read)).map_err(
-                    |error| wait::with_alternative(error, "select the leader's replica with ?broker=ID"),
-                )?
+                waits::run(request, server.read_replicated(topic, &[index], timeout, describe_wait, read))
+                    .map_err(|error| {
+                        wait::with_alternative(error, "select the leader's replica with ?broker=ID")
+                    })?
             } else {
                 server.inspect(read)
             };

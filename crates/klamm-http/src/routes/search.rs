@@ -1,5 +1,6 @@
 //! The endpoint that searches the records of a topic.
 
+use klamm_diagnosis::explain::describe_wait;
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -82,7 +83,7 @@ fn search(
     let logs = if body.wait == Some(false) {
         server.inspect(serving)
     } else {
-        waits::run(request, server.read_replicated(topic, &partitions, timeout, serving))
+        waits::run(request, server.read_replicated(topic, &partitions, timeout, describe_wait, serving))
             .map_err(|error| wait::with_alternative(error, "set \"wait\" to false"))?
     };
     Ok(search.run(&mut TopicReader::new(&server, topic, request), logs))

@@ -4,6 +4,7 @@ use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
 
+use klamm_diagnosis::explain::describe_wait;
 use klamm_server::{WaitError, block_on};
 use klamm_views::{FullRecord, Group};
 use schemars::JsonSchema;
@@ -58,7 +59,10 @@ pub(super) fn routes() -> Vec<Route> {
             |hosted, request, query: CommittedRecordsQuery| {
                 let (timeout, server) = (wait::timeout(query.timeout.as_deref())?, hosted.running_server()?);
                 let count = query.count.unwrap_or(0);
-                let records = run(request, server.wait_for_records(request.path_param(0), count, timeout))?;
+                let records = run(
+                    request,
+                    server.wait_for_records(request.path_param(0), count, timeout, describe_wait),
+                )?;
                 json(Vec::from_iter(records.into_iter().map(FullRecord::from)))
             },
         ),
@@ -70,7 +74,10 @@ pub(super) fn routes() -> Vec<Route> {
             ResponseFormat::Json(|generator| generator.subschema_for::<Group>()),
             |hosted, request, query: ConsumingQuery| {
                 let (timeout, server) = (wait::timeout(query.timeout.as_deref())?, hosted.running_server()?);
-                run(request, server.wait_until_consuming(request.path_param(0), &query.topic, timeout))?;
+                run(
+                    request,
+                    server.wait_until_consuming(request.path_param(0), &query.topic, timeout, describe_wait),
+                )?;
                 json(group(hosted, request)?)
             },
         ),
@@ -82,7 +89,7 @@ pub(super) fn routes() -> Vec<Route> {
             ResponseFormat::Json(|generator| generator.subschema_for::<Group>()),
             |hosted, request, query: CaughtUpQuery| {
                 let (timeout, server) = (wait::timeout(query.timeout.as_deref())?, hosted.running_server()?);
-                run(request, server.wait_until_caught_up(request.path_param(0), timeout))?;
+                run(request, server.wait_until_caught_up(request.path_param(0), timeout, describe_wait))?;
                 json(group(hosted, request)?)
             },
         ),

@@ -3,7 +3,7 @@
 
 use klamm_common::Timestamp;
 use klamm_common::is_internal_topic;
-use klamm_findings::{Finding, FindingKind};
+use klamm_diagnosis::{Finding, FindingKind};
 use serde::Serialize;
 use serde_json::{Value, json};
 

@@ -21,7 +21,7 @@ mod summary;
 use std::sync::Arc;
 
 use klamm_common::{EventId, NodeId, Timestamp, TopicPartition, TraceEvent};
-use klamm_findings::{Analysis, Analyzer};
+use klamm_diagnosis::{Analysis, Analyzer};
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 pub use klamm_world::request_list::RequestFilter;
 use klamm_world::request_list::{partition_of, topic_name};

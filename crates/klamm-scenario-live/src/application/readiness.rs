@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use klamm_common::state::GroupState;
 use klamm_common::trace::phrases::List;
+use klamm_diagnosis::explain::describe_wait;
 use klamm_explore_plan::application::{Application, Limits, Observation, Signs, Start};
 use klamm_scenario::ApplicationScenario;
 use klamm_server::{Server, WaitError, block_on};
@@ -150,7 +151,7 @@ fn check_group(server: &Server, group: &str, topic: Option<&str>) -> Result<(), 
     let topics: Vec<&str> =
         topic.map_or_else(|| subscribed.map(|topic| &**topic).collect(), |topic| vec![topic]);
     for topic in topics {
-        match block_on(server.wait_until_consuming(group, topic, CHECK_INTERVAL)) {
+        match block_on(server.wait_until_consuming(group, topic, CHECK_INTERVAL, describe_wait)) {
             // For a share or streams group, a stable assignment must suffice.
             Ok(()) | Err(WaitError::UnsupportedGroup(_)) => {}
             Err(error) => return Err(error.to_string()),

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use klamm_common::TopicPartition;
-use klamm_findings::Finding;
+use klamm_diagnosis::Finding;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::Fault;
 

@@ -15,8 +15,9 @@ pub mod text;
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent};
+use klamm_diagnosis::explain::ExplainedChange;
 use klamm_sorted::SortedMap;
-use klamm_world::{ExplainedChange, ReplicaRole, SegmentInfo};
+use klamm_world::{ReplicaRole, SegmentInfo};
 
 use crate::run::step_error::StepError;
 
@@ -85,7 +86,7 @@ pub struct TimelineEntry {
     /// An explanation for each partition that the step has newly found blocked.
     pub blocked: Vec<String>,
     /// The causes and predictions that these explanations state.
-    pub blocked_facts: Vec<klamm_world::Fact>,
+    pub blocked_facts: Vec<klamm_diagnosis::explain::Fact>,
     /// The checks that failed.
     pub failures: Vec<Failure>,
     /// The trace events of the step.

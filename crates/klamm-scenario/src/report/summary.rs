@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_diagnosis::explain::Outage;
 use klamm_sorted::SortedMap;
-use klamm_world::Outage;
 
 use super::{ChangedRecord, LogDifference, RecordStatus};
 

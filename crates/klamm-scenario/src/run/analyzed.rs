@@ -1,6 +1,6 @@
 //! Runs a scenario for its findings, as if its clients were an application.
 
-use klamm_findings::Finding;
+use klamm_diagnosis::Finding;
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
+use klamm_diagnosis::explain::{Explanation, Fact, Scope};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
-use klamm_world::{Explanation, Fact, Scope};
 
 use super::Runner;
 use super::symptoms::Symptom;
@@ -114,14 +114,20 @@ impl<T: Backend> Runner<T> {
         if has_error && has_client && !is_named {
             // A request that has timed out was sent up to one request timeout before the step.
             let window = took + self.request_timeout_of(step);
-            self.blocked.add(self.backend.with_world(|world| world.recent_client_faults(window)).flatten());
+            self.blocked.add(
+                self.backend
+                    .with_world(|world| klamm_diagnosis::explain::recent_client_faults(world, window))
+                    .flatten(),
+            );
         }
     }
 
     fn explain_partitions(&mut self, before: &SortedMap<String, Explained>) {
         for at in self.partitions() {
-            let Some(explanation) =
-                self.backend.with_world(|world| world.blockers_within(&at, CURRENT_STATE)).flatten()
+            let Some(explanation) = self
+                .backend
+                .with_world(|world| klamm_diagnosis::explain::blockers_within(world, &at, CURRENT_STATE))
+                .flatten()
             else {
                 continue;
             };
@@ -129,7 +135,9 @@ impl<T: Backend> Runner<T> {
                 self.backend.partition(&at.topic, at.partition).map(|status| status.partition_epoch);
             let explained = Explained { partition_epoch, causes: causes_of(&explanation) };
             if before.get(&at.to_string()) != Some(&explained) {
-                self.blocked.add(self.backend.with_world(|world| world.blockers(&at)).flatten());
+                self.blocked.add(
+                    self.backend.with_world(|world| klamm_diagnosis::explain::blockers(world, &at)).flatten(),
+                );
             }
             self.blocked.explained.insert(at.to_string(), explained);
             if self.blocked.explained.len() == MAX_EXPLAINED {
@@ -175,6 +183,10 @@ impl<T: Backend> Runner<T> {
 
     /// Explains what blocks a partition, if anything does.
     pub(super) fn blockers(&self, partition: &TopicPartition) -> Option<String> {
-        Some(self.backend.with_world(|world| world.blockers(partition))??.to_string())
+        Some(
+            self.backend
+                .with_world(|world| klamm_diagnosis::explain::blockers(world, partition))??
+                .to_string(),
+        )
     }
 }

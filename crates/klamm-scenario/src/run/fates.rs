@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use klamm_common::TopicPartition;
-use klamm_findings::{Finding, FindingKind};
+use klamm_diagnosis::{Finding, FindingKind};
 use klamm_sorted::SortedSet;
 use klamm_world::World;
 use klamm_world::scripted::HistoryEvent;

@@ -1,7 +1,8 @@
 //! Counts the partitions that each broker leads.
 
+use klamm_diagnosis::explain::Explain as _;
+use klamm_diagnosis::explain::Question;
 use klamm_sorted::SortedMap;
-use klamm_world::Question;
 
 use super::Runner;
 use crate::backend::Backend;

@@ -58,9 +58,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::{EventId, Rng, Timestamp, TraceEvent};
+use klamm_diagnosis::explain::ChangeReader;
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
-use klamm_world::{ChangeReader, Fault, LinkSettings};
+use klamm_world::{Fault, LinkSettings};
 
 use self::acknowledged::AcknowledgedRecords;
 use self::blocked::BlockedPartitions;

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use klamm_common::{EventId, TraceEvent};
-use klamm_findings::{Analyzer, Finding};
+use klamm_diagnosis::{Analyzer, Finding};
 use klamm_sim_client::ClientEvent;
 use klamm_world::{ClientMessage, Input, Output, World};
 

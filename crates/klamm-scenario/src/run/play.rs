@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
-use klamm_findings::Finding;
+use klamm_diagnosis::Finding;
 use klamm_sorted::SortedMap;
 
 use super::{LineIndex, Session};

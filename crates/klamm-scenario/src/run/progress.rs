@@ -90,7 +90,9 @@ impl<T: Backend> Runner<T> {
 
 fn describe(world: &World, reason: NotYet) -> String {
     match reason {
-        NotYet::Blocked(blockers) => wait::describe_blockers(world, &blockers).trim_start().to_owned(),
+        NotYet::Blocked(blockers) => {
+            klamm_diagnosis::explain::describe_blockers(world, &blockers).trim_start().to_owned()
+        }
         NotYet::UnsupportedGroup(message) => message,
     }
 }

@@ -1,8 +1,8 @@
 //! Collects the summary at the end of a run.
 
 use klamm_common::TopicPartition;
+use klamm_diagnosis::explain::{Explain as _, Explanation, Fact, Outage, Question};
 use klamm_sorted::SortedSet;
-use klamm_world::{Explanation, Fact, Outage, Question};
 
 use super::Runner;
 use super::blocked::{CURRENT_STATE, causes_of};
@@ -60,9 +60,12 @@ impl<T: Backend> Runner<T> {
     fn blocked_partitions(&self) -> Vec<Entry> {
         let mut entries: Vec<Entry> = Vec::new();
         for at in self.partitions() {
-            let found = self
-                .backend
-                .with_world(|world| Some((world.blockers_within(&at, CURRENT_STATE)?, world.outage(&at))));
+            let found = self.backend.with_world(|world| {
+                Some((
+                    klamm_diagnosis::explain::blockers_within(world, &at, CURRENT_STATE)?,
+                    klamm_diagnosis::explain::outage(world, &at),
+                ))
+            });
             let Some((explanation, outage)) = found.flatten() else { continue };
             let causes = causes_of(&explanation);
             let is_comparable = causes.iter().any(has_identity);

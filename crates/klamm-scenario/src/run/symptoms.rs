@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
+use klamm_diagnosis::explain::{Explain as _, Explanation, Question, Scope};
 use klamm_wire::{ErrorCode, StrBytes};
-use klamm_world::{Explanation, Question, Scope, World};
+use klamm_world::World;
 
 use super::Runner;
 use crate::backend::Backend;
@@ -32,8 +33,8 @@ impl Symptom {
             Self::Question { question, client } => {
                 world.why_for(question, Scope { client_id: client.as_deref(), omits_history })
             }
-            Self::ProducerId => world.producer_id_blockers(),
-            Self::Assignor(group) => world.protocol_requirement(group),
+            Self::ProducerId => klamm_diagnosis::explain::producer_id_blockers(world),
+            Self::Assignor(group) => klamm_diagnosis::explain::protocol_requirement(world, group),
         }
     }
 

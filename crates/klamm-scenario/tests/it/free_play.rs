@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use klamm_common::{NodeId, Rng, TopicPartition};
+use klamm_diagnosis::explain::Explain as _;
+use klamm_diagnosis::explain::Question;
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::report::{RecordStatus, SendStatus, TimelineEntry};
 use klamm_scenario::{IncrementalRunner, OpenOptions, Session, SimulatedBackend};
-use klamm_world::{PartitionStatus, Question};
+use klamm_world::PartitionStatus;
 
 const BROKERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const CONTROLLER: NodeId = NodeId(100);

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use super::Server;
 use crate::runtime::block_on;
-use crate::wait::{self, WaitError};
+use crate::wait::{self, DescribeWait, WaitError};
 
 /// A subscription to the changes of a cluster.
 #[derive(Debug)]
@@ -37,8 +37,9 @@ impl Server {
         topic: &str,
         count: usize,
         timeout: Duration,
+        describe: DescribeWait,
     ) -> Result<Vec<LogRecord>, WaitError> {
-        wait::for_records(&self.core.driver, topic, count, timeout).await
+        wait::for_records(&self.core.driver, topic, count, timeout, describe).await
     }
 
     /// Waits until a group will receive the next record of every partition of a topic: the group is
@@ -52,8 +53,9 @@ impl Server {
         group: &str,
         topic: &str,
         timeout: Duration,
+        describe: DescribeWait,
     ) -> Result<(), WaitError> {
-        wait::until_consuming(&self.core.driver, group, topic, timeout).await
+        wait::until_consuming(&self.core.driver, group, topic, timeout, describe).await
     }
 
     /// Waits until a group's committed offsets have passed every record that a `read_committed`
@@ -63,8 +65,13 @@ impl Server {
     /// # Errors
     ///
     /// See [`Server::wait_until_consuming`].
-    pub async fn wait_until_caught_up(&self, group: &str, timeout: Duration) -> Result<(), WaitError> {
-        wait::until_caught_up(&self.core.driver, group, timeout).await
+    pub async fn wait_until_caught_up(
+        &self,
+        group: &str,
+        timeout: Duration,
+        describe: DescribeWait,
+    ) -> Result<(), WaitError> {
+        wait::until_caught_up(&self.core.driver, group, timeout, describe).await
     }
 
     /// Calls `read` once the high watermarks of the `partitions` have passed the records that were
@@ -78,8 +85,9 @@ impl Server {
         topic: &str,
         partitions: &[i32],
         timeout: Duration,
+        describe: DescribeWait,
         read: impl Fn(&World) -> T,
     ) -> Result<T, WaitError> {
-        wait::read_replicated(&self.core.driver, topic, partitions, timeout, read).await
+        wait::read_replicated(&self.core.driver, topic, partitions, timeout, describe, read).await
     }
 }

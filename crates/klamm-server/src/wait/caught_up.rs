@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use klamm_wire::StrBytes;
 use klamm_world::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 
-use super::{Expected, WaitError, run};
+use super::{DescribeWait, Expected, WaitError, run};
 use crate::driver::{Driver, State};
 
 /// How long the wait continues for records that were acknowledged after it started. By default, a
@@ -14,9 +14,15 @@ use crate::driver::{Driver, State};
 const MAX_WAIT_FOR_LATER_RECORDS: Duration = Duration::from_secs(3);
 
 /// Waits until a group has caught up with the records that were acknowledged before the call.
-pub(crate) async fn until_caught_up(driver: &Driver, group: &str, limit: Duration) -> Result<(), WaitError> {
+pub(crate) async fn until_caught_up(
+    driver: &Driver,
+    group: &str,
+    limit: Duration,
+    describe: DescribeWait,
+) -> Result<(), WaitError> {
     let (started, group) = (Instant::now(), StrBytes::from(group.to_owned()));
-    let expected = Expected { text: format!("group {group} to catch up"), group: Some(group.clone()) };
+    let expected =
+        Expected { text: format!("group {group} to catch up"), group: Some(group.clone()), describe };
     let mut counter = RecordCounter::default();
     let mut check = |state: &State, ends: &LogEnds, acknowledged: &mut AcknowledgedRecords| {
         let topics = Vec::from_iter(state.world.client_table().assigned_topics(&group).cloned());

@@ -12,9 +12,7 @@ use std::time::{Duration, Instant};
 use klamm_common::TopicPartition;
 use klamm_common::trace::phrases;
 use klamm_wire::StrBytes;
-use klamm_world::wait::{
-    AcknowledgedRecords, Blocker, NotYet, RecordCounter, check_records, describe_blockers, describe_stall,
-};
+use klamm_world::wait::{AcknowledgedRecords, Blocker, NotYet, RecordCounter, check_records};
 use klamm_world::{LogRecord, World};
 use tokio::time::{sleep, timeout};
 
@@ -29,6 +27,9 @@ const TIME_PER_CHECK_TIME: u32 = 50;
 const MAX_BURST: Duration = Duration::from_millis(500);
 /// The longest pause after a slow check.
 const MAX_PAUSE: Duration = Duration::from_millis(100);
+
+/// Describes the blockers of a wait that has timed out, and the group that it waits for.
+pub type DescribeWait = fn(&World, &[Blocker], Option<&StrBytes>) -> String;
 
 /// The reason that a wait has failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -49,10 +50,11 @@ pub(crate) async fn for_records(
     topic: &str,
     count: usize,
     limit: Duration,
+    describe: DescribeWait,
 ) -> Result<Vec<LogRecord>, WaitError> {
     let expected = format!("topic {topic} to have {}", phrases::count(count, "committed record"));
     let (mut acknowledged, mut counter) = (AcknowledgedRecords::default(), RecordCounter::default());
-    let expected = Expected { text: expected, group: None };
+    let expected = Expected { text: expected, group: None, describe };
     run(driver, &expected, (Instant::now(), limit), |state| {
         check_records(&state.world, topic, count, &mut acknowledged, &mut counter)
     })
@@ -65,10 +67,11 @@ pub(crate) async fn read_replicated<T>(
     topic: &str,
     partitions: &[i32],
     limit: Duration,
+    describe: DescribeWait,
     read: impl Fn(&World) -> T,
 ) -> Result<T, WaitError> {
     let text = format!("the acknowledged records of topic {topic} to be replicated");
-    let expected = Expected { text, group: None };
+    let expected = Expected { text, group: None, describe };
     let mut acknowledged = AcknowledgedRecords::default();
     let mut check = |world: &World| {
         let mut blockers = Vec::new();
@@ -93,10 +96,11 @@ pub(crate) async fn until_consuming(
     group: &str,
     topic: &str,
     limit: Duration,
+    describe: DescribeWait,
 ) -> Result<(), WaitError> {
     let text = format!("group {group} to consume topic {topic}");
     let group = StrBytes::from(group.to_owned());
-    let expected = Expected { text, group: Some(group.clone()) };
+    let expected = Expected { text, group: Some(group.clone()), describe };
     run(driver, &expected, (Instant::now(), limit), |state| consuming::check(state, &group, topic)).await
 }
 
@@ -106,6 +110,7 @@ struct Expected {
     text: String,
     /// The group whose members must make progress.
     group: Option<StrBytes>,
+    describe: DescribeWait,
 }
 
 /// Calls `check` immediately and after the cluster changes, until it succeeds or `limit` has passed
@@ -157,9 +162,8 @@ fn timeout_error(state: &State, expected: &Expected, limit: Duration, blockers: 
     let mut message = format!(
         "expected {} within {limit:?}, but:\n{}",
         expected.text,
-        describe_blockers(&state.world, blockers)
+        (expected.describe)(&state.world, blockers, expected.group.as_ref())
     );
-    message.extend(expected.group.as_ref().and_then(|group| describe_stall(&state.world, group, blockers)));
     if state.clock.is_paused() {
         message += "\nThe cluster's clock is paused; advance or resume it.";
     }

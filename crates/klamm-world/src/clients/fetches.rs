@@ -39,7 +39,7 @@ pub struct Fetch {
     /// The leader epoch of the batch before `next`, if the consumer has received it.
     pub(super) leader_epoch: Option<i32>,
     /// The group whose committed offset it follows from. See `origin.rs`.
-    pub(crate) group: Option<StrBytes>,
+    pub group: Option<StrBytes>,
     /// Whether its consumer has continued on another connection.
     pub(super) has_moved: bool,
 }

@@ -16,7 +16,7 @@ pub(crate) mod faulted_request;
 pub(crate) mod matching;
 pub(crate) mod release;
 
-pub use armed::{Aim, LinkExt, NetworkRules, Passage};
+pub use armed::{Aim, Capacity, ExtraFilter, LinkExt, NetworkRules, Passage, PeerExt, Registry, RequestRule};
 pub use error::FaultError;
 pub use klamm_types::fault::*;
 pub use matching::{MatchedRequest, SchemaRegistryRequest};

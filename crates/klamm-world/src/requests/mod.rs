@@ -13,8 +13,8 @@ use self::histogram::Histogram;
 
 /// The timestamps of a request's processing stages.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Timing {
-    pub(crate) arrived: Timestamp,
+pub struct Timing {
+    pub arrived: Timestamp,
     /// The time at which the node started handling the request.
     handled: Timestamp,
     /// The time at which the node finished its local processing.

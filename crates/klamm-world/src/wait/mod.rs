@@ -11,7 +11,7 @@ use klamm_common::state::GroupType;
 use klamm_wire::StrBytes;
 
 pub use self::acknowledged::AcknowledgedRecords;
-pub use self::blocker::{Blocker, describe_blockers, describe_stall};
+pub use self::blocker::Blocker;
 pub use self::caught_up::check_caught_up;
 pub use self::progress::{Ambiguity, GroupProgress, LogEnds, PartitionProgress, RecordsLeft, group_progress};
 pub use self::records::check_records;

@@ -23,11 +23,6 @@ impl World {
         self.incarnations().map(lifecycle_changes).sum()
     }
 
-    /// Returns `true` if a node's process is paused, as by `SIGSTOP`.
-    pub fn is_paused(&self, node: NodeId) -> bool {
-        self.slot(node).is_some_and(|slot| self.slots[slot].inbox.paused.is_some())
-    }
-
     pub fn clients(&self) -> &[Client] {
         &self.clients
     }

@@ -84,7 +84,7 @@ impl World {
     }
 
     /// Returns the nodes that a fault is pausing.
-    pub(crate) fn paused_by(&self, fault: FaultId) -> Vec<NodeId> {
+    pub fn paused_by(&self, fault: FaultId) -> Vec<NodeId> {
         self.slots.iter().filter(|slot| slot.inbox.paused == Some(fault)).map(|slot| slot.id).collect()
     }
 

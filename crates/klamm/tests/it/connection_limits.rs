@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use klamm::{Cluster, TestResult, blocking};
+use klamm_diagnosis::explain::{Explain as _, Question};
 use klamm_wire::messages::MetadataRequest;
 use klamm_wire::{ApiKey, Request};
+use klamm_world::World;
 use klamm_world::recording::{Fidelity, RecordingReader, Replay};
-use klamm_world::{Question, World};
 
 use crate::client::Client;
 

@@ -7,6 +7,7 @@ use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
 use klamm::{ApiKey, Cluster, ErrorKind, ProducerRecord, TestResult};
+use klamm_diagnosis::explain::describe_wait;
 use klamm_server::{Server, ServerSettings, WaitError, block_on};
 use klamm_wire::messages::FindCoordinatorRequest;
 
@@ -29,7 +30,7 @@ async fn records_of_a_topic_that_is_created_later_have_their_partitions() -> Tes
 #[test]
 fn wait_ends_when_the_cluster_stops() {
     let server = Server::start(ServerSettings { port: 0, ..ServerSettings::default() }).unwrap();
-    let mut wait = pin!(server.wait_until_caught_up("g", Duration::MAX));
+    let mut wait = pin!(server.wait_until_caught_up("g", Duration::MAX, describe_wait));
     assert!(wait.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
     server.close();
     assert!(matches!(block_on(wait), Err(WaitError::Stopped(_))));

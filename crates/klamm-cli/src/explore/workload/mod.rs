@@ -168,7 +168,7 @@ impl<'a> WorkloadRunner<'a> {
             Err(Stop::Unusable(problem)) => {
                 let has_failed_to_start = !session.state.has_connected && !session.state.restarted.is_empty();
                 let output = session.deployment.finish(TestResult::default())?.output;
-                let analysis = klamm_findings::analyze(BufReader::new(File::open(
+                let analysis = klamm_diagnosis::analyze(BufReader::new(File::open(
                     job.dir.join(run_dir::recording(0)),
                 )?))?;
                 let facts = if has_failed_to_start { String::new() } else { analysis.explanation() };

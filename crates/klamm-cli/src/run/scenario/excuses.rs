@@ -4,7 +4,7 @@
 //! commit a record if none has followed it.
 
 use klamm_common::TopicPartition;
-use klamm_findings::activity::{Activity, Interference};
+use klamm_diagnosis::activity::{Activity, Interference};
 use klamm_wire::StrBytes;
 use klamm_world::World;
 use klamm_world::clients::{Commit, Host, PartitionId};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_common::state::GroupType;
-use klamm_findings::activity::Activity;
+use klamm_diagnosis::activity::Activity;
 use klamm_scenario_live::ClientOwner;
 use klamm_server::Server;
 use klamm_sorted::{SortedMap, SortedSet};

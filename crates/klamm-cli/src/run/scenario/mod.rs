@@ -20,8 +20,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use klamm_diagnosis::Guarantee;
 use klamm_explore_plan::application::Limits;
-use klamm_findings::Guarantee;
 use klamm_scenario::ApplicationScenario;
 use klamm_server::Server;
 use klamm_server::records::Encoders;

@@ -4,10 +4,10 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_common::trace::phrases::{List, count};
+use klamm_diagnosis::activity::{Consumption, PendingRecord};
+use klamm_diagnosis::{Finding, Guarantee, Severity};
 use klamm_explore::{ApplicationRun, Class, Judgement, judge_application};
 use klamm_explore_plan::application::Limits;
-use klamm_findings::activity::{Consumption, PendingRecord};
-use klamm_findings::{Finding, Guarantee, Severity};
 use klamm_scenario::Ending;
 use klamm_sorted::SortedSet;
 use klamm_world::wait::LogEnds;

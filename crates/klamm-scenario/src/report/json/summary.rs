@@ -1,7 +1,7 @@
 //! Renders the summary of a run as JSON.
 
+use klamm_diagnosis::explain::Outage;
 use klamm_sorted::SortedMap;
-use klamm_world::Outage;
 use serde_json::{Value, json};
 
 use super::{changed_record, log_difference, millis};

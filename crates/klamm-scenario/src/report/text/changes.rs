@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use klamm_common::{Timestamp, TopicPartition};
+use klamm_diagnosis::explain::ExplainedChange;
 use klamm_sorted::SortedMap;
-use klamm_world::ExplainedChange;
 
 use super::{Style, partition_names, render_list};
 use crate::report::TimelineEntry;

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use klamm_common::TopicPartition;
 use klamm_common::trace::phrases::{List, count};
+use klamm_diagnosis::explain::Outage;
 use klamm_sorted::SortedMap;
-use klamm_world::Outage;
 
 use super::{Paint, Style, render_list};
 use crate::report::record_change::describe_records;

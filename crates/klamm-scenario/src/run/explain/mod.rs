@@ -1,8 +1,9 @@
 //! Adds explanations to failed steps and expectations about partitions.
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_diagnosis::explain::Explain as _;
+use klamm_diagnosis::explain::Question;
 use klamm_wire::ErrorCode;
-use klamm_world::Question;
 
 use super::Runner;
 use crate::backend::Backend;

@@ -1,7 +1,9 @@
 //! Checks the exact text of the explanations for cluster states that are set up by steps.
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_world::{LinkSettings, Question};
+use klamm_diagnosis::explain::Explain as _;
+use klamm_diagnosis::explain::Question;
+use klamm_world::LinkSettings;
 
 use crate::backend::Backend as _;
 use crate::plan::ClusterSpec;

@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use klamm_common::{Rng, TopicPartition, TraceKind};
-use klamm_world::{Fact, PartitionStatus};
+use klamm_diagnosis::explain::Fact;
+use klamm_world::PartitionStatus;
 
 use super::Verdicts;
 use super::generate::{self, pick};

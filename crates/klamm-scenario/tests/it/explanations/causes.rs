@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::TopicPartition;
-use klamm_world::Fact;
+use klamm_diagnosis::explain::Fact;
 
 use super::Verdicts;
 use super::play::{Play, t0};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_world::{Explanation, Fact};
+use klamm_diagnosis::explain::{Explanation, Fact};
 
 use super::Verdicts;
 

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_diagnosis::explain::{Explain as _, Explanation, Fact, Question};
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::{IncrementalRunner, OpenOptions, ScenarioErrors, Session, SimulatedBackend};
 use klamm_wire::StrBytes;
-use klamm_world::{Command, Explanation, Fact, Fault, NodeState, PartitionStatus, Question, World};
+use klamm_world::{Command, Fault, NodeState, PartitionStatus, World};
 
 pub(super) fn t0() -> TopicPartition {
     TopicPartition::new("t", 0)

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::{GroupEvent, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind};
-use klamm_world::{Fact, Question};
+use klamm_diagnosis::explain::{Fact, Question};
 
 use super::play::Play;
 use super::symptom::SYMPTOMS;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Rng};
-use klamm_world::{Fact, Question};
+use klamm_diagnosis::explain::{Fact, Question};
 
 use super::Verdicts;
 use super::generate::pick;

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm_common::Rng;
+use klamm_diagnosis::explain::{Fact, Question};
 use klamm_wire::ErrorCode;
-use klamm_world::{ClientId, Fact, Question};
+use klamm_world::ClientId;
 
 use super::generate::pick;
 use super::play::Play;

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_world::{NodeState, Question, World};
+use klamm_diagnosis::explain::Question;
+use klamm_world::{NodeState, World};
 
 use super::play::{Play, t0};
 

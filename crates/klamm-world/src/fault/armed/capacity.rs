@@ -8,11 +8,11 @@ use crate::fault::FaultId;
 
 /// A limit on the stored bytes.
 #[derive(Debug, Clone)]
-pub(crate) struct Capacity {
-    pub(crate) fault: FaultId,
-    pub(crate) bytes: u64,
+pub struct Capacity {
+    pub fault: FaultId,
+    pub bytes: u64,
     /// The directory with a trailing slash, or an empty string for the whole disk.
-    pub(crate) prefix: String,
+    pub prefix: String,
     /// A lower bound of the free bytes. Counting them visits every file.
     known_free: Cell<u64>,
 }

@@ -72,7 +72,7 @@ pub enum Passage {
 }
 
 /// The nodes that a [`Peer`] stands for.
-pub(crate) trait PeerExt {
+pub trait PeerExt {
     fn matches(self, node: NodeId) -> bool;
 }
 

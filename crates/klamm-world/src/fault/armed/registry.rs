@@ -10,7 +10,7 @@ use crate::fault::{DiskFault, Fault, FaultId, FaultStatus};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Registry {
+pub struct Registry {
     all: SortedMap<FaultId, Entry>,
     armed: SortedSet<FaultId>,
     /// The nodes that have had bit rot, which outlasts its fault.
@@ -86,19 +86,19 @@ impl Registry {
         Some(self.fired_requests[index].1)
     }
 
-    pub(crate) fn get(&self, id: FaultId) -> Option<&Fault> {
+    pub fn get(&self, id: FaultId) -> Option<&Fault> {
         self.all.get(&id).map(|entry| &entry.fault)
     }
 
-    pub(crate) fn has_fired(&self, id: FaultId) -> bool {
+    pub fn has_fired(&self, id: FaultId) -> bool {
         self.all.get(&id).is_some_and(|entry| entry.fired > 0)
     }
 
-    pub(crate) fn is_armed(&self, id: FaultId) -> bool {
+    pub fn is_armed(&self, id: FaultId) -> bool {
         self.armed.contains(&id)
     }
 
-    pub(crate) fn armed(&self) -> impl Iterator<Item = (FaultId, &Fault)> {
+    pub fn armed(&self) -> impl Iterator<Item = (FaultId, &Fault)> {
         self.armed.iter().filter_map(|id| Some((*id, self.get(*id)?)))
     }
 
@@ -116,7 +116,7 @@ impl Registry {
         Some(FaultStatus { id, fault: fault.clone(), armed: self.is_armed(id), fired: *fired, held: 0 })
     }
 
-    pub(crate) fn infos(&self) -> impl Iterator<Item = FaultStatus> {
+    pub fn infos(&self) -> impl Iterator<Item = FaultStatus> {
         self.all.keys().filter_map(|id| self.info(*id))
     }
 

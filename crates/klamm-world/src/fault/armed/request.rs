@@ -16,9 +16,9 @@ use crate::fault::{FaultId, MatchedRequest, RequestAction, RequestMatch, Request
 #[derive(Debug, Clone)]
 pub struct RequestRule {
     pub id: FaultId,
-    pub(crate) on: RequestMatch,
-    pub(crate) extra_filter: ExtraFilter,
-    pub(crate) action: RequestAction,
+    pub on: RequestMatch,
+    pub extra_filter: ExtraFilter,
+    pub action: RequestAction,
     /// Whether an error follows the handling of the request.
     pub(crate) errors_after_handling: bool,
     /// Whether the error is sent even in versions of an API for which Kafka replaces it, as in
@@ -48,7 +48,7 @@ pub(crate) struct Matches {
 
 /// An extra filter for conditions that `RequestMatch` cannot express.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ExtraFilter {
+pub enum ExtraFilter {
     /// No extra condition.
     All,
     /// Produce requests with `acks=all`.

@@ -16,3 +16,5 @@ mod node;
 mod recipes;
 mod request;
 mod selection;
+
+pub use self::recipes::Volume;

@@ -191,7 +191,7 @@ impl Checker {
         // A leader rejects appends based on the ISR that it knows, which can lag the controller's.
         let cannot_write =
             replica.is_some_and(|replica| replica.view.isr.len() < replica.view.effective_min_isr);
-        world.is_paused(node) || cannot_write || self.waiting.is_held(node)
+        world.pausing_fault(node).is_some() || cannot_write || self.waiting.is_held(node)
     }
 
     /// Checks the liveness of groups. Call this once the faults have healed and producers have

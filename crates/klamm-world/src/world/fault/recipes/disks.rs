@@ -13,9 +13,9 @@ use crate::world::{World, empty_disk};
 const HOUSEKEEPING_BYTES: u64 = 16 << 10;
 
 /// A disk or a log directory that has a capacity.
-pub(crate) struct Volume {
-    pub(crate) capacity: Capacity,
-    pub(crate) used: u64,
+pub struct Volume {
+    pub capacity: Capacity,
+    pub used: u64,
 }
 
 impl Volume {
@@ -24,19 +24,19 @@ impl Volume {
     }
 
     /// Returns whether even the writes of an idle node can fail.
-    pub(crate) const fn is_full(&self) -> bool {
+    pub const fn is_full(&self) -> bool {
         self.free() < HOUSEKEEPING_BYTES
     }
 
     /// Returns the directory as in `log.dirs`, or `/` for the whole disk.
-    pub(crate) fn path(&self) -> String {
+    pub fn path(&self) -> String {
         format!("/{}", self.capacity.prefix.trim_end_matches('/'))
     }
 }
 
 impl World {
     /// Returns the parts of a node's disk that have a capacity.
-    pub(crate) fn volumes(&self, of: NodeId) -> Vec<Volume> {
+    pub fn volumes(&self, of: NodeId) -> Vec<Volume> {
         let mut volumes = Vec::new();
         for (id, fault) in self.faults.registry.armed() {
             if let Fault::DiskCapacity { node, bytes, directory } = fault

@@ -12,7 +12,7 @@ use crate::world::World;
 
 impl World {
     /// Returns the armed fault that holds the nodes' periodic work.
-    pub(crate) fn freeze(&self) -> Option<FaultId> {
+    pub fn freeze(&self) -> Option<FaultId> {
         self.faults.registry.armed().find(|(_, fault)| **fault == Fault::Freeze).map(|(id, _)| id)
     }
 

@@ -14,6 +14,7 @@ mod versions;
 use klamm_common::{ConnectionId, Effect, IN_PROCESS_HOST, Incoming, NodeId, Origin, Principal, ReplyTo};
 use klamm_wire::{Request, Response, StrBytes};
 
+pub use self::disks::Volume;
 use crate::fault::armed::{Capacity, RequestRule, VersionLimit};
 use crate::fault::matching::validate_keys;
 use crate::fault::{Fault, FaultError, FaultId, RequestAction};

@@ -8,7 +8,7 @@ use klamm_http::EngineCommand;
 use klamm_studio_engine::Engine;
 use serde_json::json;
 
-use crate::{output, platform, serve};
+use crate::{output, serve};
 
 #[derive(clap::Args)]
 pub(crate) struct Arguments {
@@ -34,7 +34,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     // `fail` must not be the first user of stdout, because its buffer is allocated then.
     drop(output::stdout());
     std::panic::set_hook(Box::new(|panic| fail(&format!("internal error in klamm: {panic}"))));
-    platform::limit_allocations(arguments.max_memory, |limit| {
+    klamm_allocator::limit_allocations(arguments.max_memory, |limit| {
         let limit_mib = limit >> 20;
         fail(&format!(
             "The run needs more than {limit_mib} MiB of memory, which is the limit for one tab. Use fewer \

@@ -2,12 +2,9 @@
 
 use std::process::ExitCode;
 
-use crate::output::ClosedStdout;
+pub(crate) use klamm_supervisor::UsageError;
 
-/// Invalid input, or another problem that only the user can fix. Exits with code 2.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(crate) struct UsageError(pub(crate) String);
+use crate::output::ClosedStdout;
 
 /// Prints an error as one line on stderr and returns the exit code: 0 for success and for
 /// [`ClosedStdout`], 2 for a [`UsageError`], 1 otherwise.

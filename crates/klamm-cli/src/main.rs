@@ -3,7 +3,6 @@
 #[macro_use]
 mod stderr_macros;
 
-mod application;
 mod browser;
 mod client;
 mod consume;
@@ -21,7 +20,6 @@ mod help;
 mod kafka_tools;
 mod lag;
 mod output;
-mod platform;
 mod produce;
 mod proxy;
 mod recording_file;
@@ -29,18 +27,17 @@ mod replay;
 mod run;
 mod scenario;
 mod schemas;
-mod secrets;
 mod serve;
 #[cfg(feature = "http")]
 mod studio;
 mod topics;
 mod trace;
 mod view;
-mod virtual_time;
 
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+use klamm_supervisor::{platform, secrets, virtual_time};
 
 use crate::help::{Group, HelpLayout as _};
 

@@ -1,58 +1,11 @@
 //! Tables, JSON and plain lines on standard output.
 
-use std::io::{self, IsTerminal, Write};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::io::Write as _;
 
-pub(crate) use klamm_common::printable;
+pub(crate) use klamm_supervisor::output::{
+    ClosedStdout, ensure_open, has_colours, line, printable, stdout, warn,
+};
 use serde_json::{Map, Value};
-
-/// Whether the reader of standard output, such as `head`, has closed the pipe.
-static IS_CLOSED: AtomicBool = AtomicBool::new(false);
-
-/// Standard output that discards what is written after its reader has closed the pipe. The command
-/// therefore continues to its result and its exit code.
-pub(crate) struct Stdout(io::StdoutLock<'static>);
-
-/// Locks standard output.
-pub(crate) fn stdout() -> Stdout {
-    Stdout(io::stdout().lock())
-}
-
-impl Stdout {
-    pub(crate) fn is_terminal(&self) -> bool {
-        self.0.is_terminal()
-    }
-}
-
-impl Write for Stdout {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        ignore_closed_pipe(self.0.write_all(bytes)).map(|()| bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        ignore_closed_pipe(self.0.flush())
-    }
-}
-
-fn ignore_closed_pipe(result: io::Result<()>) -> io::Result<()> {
-    let Err(error) = result else { return Ok(()) };
-    if error.kind() != io::ErrorKind::BrokenPipe {
-        return Err(io::Error::new(error.kind(), format!("cannot write to stdout: {error}")));
-    }
-    IS_CLOSED.store(true, Ordering::Relaxed);
-    Ok(())
-}
-
-/// The end of a command that only prints, because its output has no reader. Exits with code 0.
-#[derive(Debug, thiserror::Error)]
-#[error("stdout was closed")]
-pub(crate) struct ClosedStdout;
-
-/// Returns an error if earlier output was discarded. A command that prints without an end calls
-/// this to stop.
-pub(crate) fn ensure_open() -> Result<(), ClosedStdout> {
-    if IS_CLOSED.load(Ordering::Relaxed) { Err(ClosedStdout) } else { Ok(()) }
-}
 
 /// Rows of typed cells with named columns, printed as a table or as JSON objects.
 pub(crate) struct Table {
@@ -106,16 +59,6 @@ fn print_aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints a warning on standard error.
-pub(crate) fn warn(text: &str) {
-    eprintln!("klamm: {}", printable(text));
-}
-
-/// Prints one line.
-pub(crate) fn line(text: &str) -> anyhow::Result<()> {
-    Ok(writeln!(stdout(), "{text}")?)
-}
-
 /// Reports the result of deleting the `kind` (topic or group) called `name`. Returns the error, if
 /// any, with the name as context.
 pub(crate) fn report_deletion(
@@ -131,10 +74,4 @@ pub(crate) fn report_deletion(
         line(&format!("deleted {}", printable(name)))?;
     }
     result.map_err(|error| error.context(format!("{kind} {name}")))
-}
-
-/// Returns whether to use colors: `stream` is a terminal and `NO_COLOR` is not set
-/// (<https://no-color.org>).
-pub(crate) fn has_colours(stream: &impl IsTerminal) -> bool {
-    stream.is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
 }

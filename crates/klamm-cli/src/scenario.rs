@@ -19,6 +19,7 @@ use klamm_scenario::syntax;
 use klamm_scenario::{Options, ScenarioErrors, StateDetail, run_with_progress};
 use klamm_server::RemoteControlClient;
 use klamm_sorted::DynSort as _;
+pub(crate) use klamm_supervisor::application::print_diagnostics;
 
 use klamm_scenario_live::{LockstepBackend, RemoteBackend};
 
@@ -410,8 +411,4 @@ fn print_line(text: &str) -> std::io::Result<()> {
 
 fn print_error(text: &str) {
     eprintln!("klamm: {text}");
-}
-
-pub(crate) fn print_diagnostics(diagnostics: &ScenarioErrors) {
-    eprint!("{}", diagnostics.render(output::has_colours(&std::io::stderr())));
 }

@@ -14,16 +14,12 @@ use klamm_explore_plan::application::Limits;
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, ActionSet, Plan};
 use klamm_server::records::file::RecordsOption;
+use klamm_supervisor::exploration::{Limit, NamedCommand, Settings, cpus};
 
-use super::framework::Framework;
-use super::named_command::NamedCommand;
-use super::ports;
 use crate::help::{Group, HelpLayout as _};
 use crate::platform::ProcessTree;
 use crate::{duration, run, serve, virtual_time};
 
-/// The maximum number of CPUs that the default for `--jobs` uses.
-const MAX_CPUS: usize = 8;
 /// The default number of simultaneous runs for each CPU if klamm is the test. Those mostly wait.
 const SERVICE_JOBS_PER_CPU: usize = 8;
 /// The default of `--max-delay`. A lease of five minutes may be checked only every five minutes.
@@ -297,13 +293,6 @@ pub(crate) struct Arguments {
     pub(super) cluster: serve::Arguments,
 }
 
-/// A time limit, and the option that sets it.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Limit {
-    pub(super) duration: Duration,
-    pub(super) option: &'static str,
-}
-
 /// Parses the value of `--records`. A file for `--feed` gets an empty topic.
 #[expect(clippy::unnecessary_wraps, reason = "clap value parsers must return a Result")]
 fn records(text: &str) -> Result<RecordsOption, Infallible> {
@@ -321,36 +310,11 @@ fn language(name: &str) -> Result<Language, String> {
     })
 }
 
-/// Returns the number of CPUs to keep busy.
-pub(super) fn cpus() -> usize {
-    std::thread::available_parallelism().map_or(1, NonZero::get).min(MAX_CPUS)
-}
-
 impl Arguments {
-    /// Returns whether klamm is the test of the service.
-    pub(super) const fn is_service_alone(&self) -> bool {
-        !self.service.is_empty() && self.command.is_empty()
-    }
-
     /// Returns whether a scenario is tried or replayed.
     pub(super) fn has_scenarios(&self) -> bool {
         !self.cluster.scenario.scenario.is_empty()
             || self.replay.as_ref().is_some_and(|it| it.scenario().is_some())
-    }
-
-    /// Returns whether klamm feeds the service by writing to topics.
-    pub(super) const fn writes_input(&self) -> bool {
-        self.is_service_alone() && self.feed.is_none()
-    }
-
-    /// Returns whether some faults are carried out by this process instead of the cluster.
-    pub(super) fn follows_journal(&self) -> bool {
-        self.processes().next().is_some() || self.inject.is_some()
-    }
-
-    /// Returns the services, and then the dependencies.
-    pub(super) fn processes(&self) -> impl Iterator<Item = &NamedCommand> {
-        self.service.iter().chain(&self.dependency)
     }
 
     /// A service that stores its input in a database may send it on a schedule of its own.
@@ -359,7 +323,7 @@ impl Arguments {
         self.max_delay.unwrap_or(if stores_input { MAX_DELAY } else { Duration::ZERO })
     }
 
-    pub(super) fn startup_limit(&self) -> Limit {
+    fn startup_limit(&self) -> Limit {
         match (self.startup_timeout, self.timeout) {
             (None, Some(duration)) => Limit { duration, option: "--timeout" },
             (given, _) => {
@@ -368,44 +332,45 @@ impl Arguments {
         }
     }
 
-    pub(super) fn limits(&self) -> Limits {
+    /// Returns what each run consists of.
+    pub(super) fn settings(&self) -> Settings {
+        let startup_limit = self.startup_limit();
         let join = self.startup_timeout.unwrap_or(Limits::EXPLORE.join);
-        Limits { startup: self.startup_limit().duration, join, ..Limits::EXPLORE }
-    }
-
-    /// Returns a clause with what two runs may share, if anything, and how to make them parallel.
-    pub(super) fn shared_state(&self) -> Option<String> {
-        let is_for_one_run = |script: &String| script.contains(ports::OWN_VARIABLE);
-        let mut with_port = self.dependency.iter().map(|dependency| &dependency.script).chain(&self.feed);
-        // Without a dependency, the user's commands probably act on a database that all runs share.
-        let has_commands = [&self.observe, &self.setup, &self.inject].iter().any(|command| command.is_some());
-        if self.cluster.is_exclusive() {
-            Some("the cluster may have a fixed port or directory; if it has none, pass --jobs N".to_owned())
-        } else if Framework::of(&self.command).shares_build_directory() {
-            Some(
-                "they share a build directory; to use several machines or checkouts, pass --shard".to_owned(),
-            )
-        } else if !with_port.all(is_for_one_run) {
-            let variable = ports::OWN_VARIABLE;
-            Some(format!(
-                "--feed or --dependency may use a fixed port; use ${variable} in it, or pass --jobs N"
-            ))
-        } else if has_commands && self.dependency.is_empty() {
-            Some("--observe, --setup or --inject may use a shared database; if all state is in $KLAMM_RUN_DIR, pass --jobs N".to_owned())
-        } else {
-            None
+        Settings {
+            command: self.command.clone(),
+            test: self.test.clone(),
+            service: self.service.clone(),
+            dependency: self.dependency.clone(),
+            ready: self.ready.clone(),
+            records: self.cluster.records.clone(),
+            feed: self.feed.clone(),
+            feed_files: self.feed_files.clone(),
+            observe: self.observe.clone(),
+            setup: self.setup.clone(),
+            inject: self.inject.clone(),
+            heal: self.heal.clone(),
+            ignore_topic: self.ignore_topic.clone(),
+            scenario_choice: self.cluster.scenario_choice(),
+            replay: self.replay.clone(),
+            jobs: self.jobs,
+            timeout: self.timeout,
+            startup_limit,
+            limits: Limits { startup: startup_limit.duration, join, ..Limits::EXPLORE },
+            fault_duration: self.fault_duration.unwrap_or(DEFAULT_FAULT_DURATION),
+            real_time: self.real_time,
+            ignore_udp: self.ignore_udp,
+            is_exclusive: self.cluster.is_exclusive(),
+            exits_with_parent: self.cluster.exits_with_parent(),
+            is_worker: self.worker.is_some(),
         }
     }
 
-    pub(super) fn fault_duration(&self) -> Duration {
-        self.fault_duration.unwrap_or(DEFAULT_FAULT_DURATION)
-    }
-
-    /// Returns the settings of an exploration that starts now.
+    /// Returns the options of an exploration that starts now.
     pub(super) fn options(&self) -> anyhow::Result<Options> {
+        let settings = self.settings();
         let default = if self.has_scenarios() { ActionSet::empty } else { ActionSet::default };
         let mut actions = self.faults.clone().unwrap_or_else(default);
-        actions.extend_defaults(if self.is_service_alone() {
+        actions.extend_defaults(if settings.is_service_alone() {
             Action::is_lasting
         } else {
             |action| matches!(action, Action::Custom | Action::DependencyDown)
@@ -419,9 +384,9 @@ impl Arguments {
         if !ProcessTree::HAS_SIGNALS {
             [Action::Restart, Action::Suspend].into_iter().for_each(|action| actions.remove(action));
         }
-        let jobs_per_cpu = if self.is_service_alone() { SERVICE_JOBS_PER_CPU } else { 1 };
-        let default_jobs = if self.shared_state().is_some() { 1 } else { cpus() * jobs_per_cpu };
-        let inputs = self.cluster.records.iter().filter(|_| self.writes_input());
+        let jobs_per_cpu = if settings.is_service_alone() { SERVICE_JOBS_PER_CPU } else { 1 };
+        let default_jobs = if settings.shared_state().is_some() { 1 } else { cpus() * jobs_per_cpu };
+        let inputs = self.cluster.records.iter().filter(|_| settings.writes_input());
         Ok(Options {
             secrets: crate::secrets::SECRETS.clone(),
             style: klamm_explore::OptionStyle::Flags,
@@ -441,7 +406,7 @@ impl Arguments {
             jobs: self.jobs.map_or(default_jobs, NonZero::get),
             deadline: self.budget.map(|budget| virtual_time::real_now() + budget),
             timeout: self.timeout,
-            fault_duration: self.fault_duration(),
+            fault_duration: settings.fault_duration,
             max_delay: self.max_delay(),
             shard: self.shard.map_or((0, 1), Shard::position),
             guarantee: self.guarantee,
@@ -466,8 +431,8 @@ impl Arguments {
             return name.clone();
         }
         match &self.service[..] {
-            [only] if self.is_service_alone() => crate::secrets::redact_script(&only.script),
-            services if self.is_service_alone() => {
+            [only] if self.settings().is_service_alone() => crate::secrets::redact_script(&only.script),
+            services if self.settings().is_service_alone() => {
                 Vec::from_iter(services.iter().map(|service| &*service.name)).join(", ")
             }
             _ => crate::secrets::redact_command(self.command.clone()).join(" "),

@@ -2,8 +2,9 @@
 
 use klamm_explore_plan::{Action, Step};
 use klamm_sorted::SortedSet;
+use klamm_supervisor::exploration::port_variable;
 
-use super::{Arguments, ports};
+use super::Arguments;
 use crate::errors::UsageError;
 
 impl Arguments {
@@ -20,7 +21,7 @@ impl Arguments {
                 }
             }
         }
-        if self.has_scenarios() && !self.is_service_alone() {
+        if self.has_scenarios() && !self.settings().is_service_alone() {
             return Err(UsageError(
                 "a scenario needs --service COMMAND and --records instead of a test command; to play one next \
                  to a test, use klamm run --scenario"
@@ -50,7 +51,7 @@ impl Arguments {
         }
         let mut variables = SortedSet::new();
         if let Some(second) =
-            self.processes().find(|process| !variables.insert(ports::variable(&process.name)))
+            self.settings().processes().find(|process| !variables.insert(port_variable(&process.name)))
         {
             return Err(format!("two services or dependencies have the name {}; rename one", second.name));
         }
@@ -70,9 +71,9 @@ impl Arguments {
         let (service, dependency) = (&step.point.service, &step.point.dependency);
         let missing = if step.needs_service() && self.service.is_empty() {
             "--service COMMAND".to_owned()
-        } else if step.point.traffic.is_some() && !self.is_service_alone() {
+        } else if step.point.traffic.is_some() && !self.settings().is_service_alone() {
             "--records instead of a test command, because its token has a traffic".to_owned()
-        } else if step.action == Action::AbortedRecord && !self.writes_input() {
+        } else if step.action == Action::AbortedRecord && !self.settings().writes_input() {
             "--records TOPIC=FILE, and neither a test command nor --feed".to_owned()
         } else if !service.is_empty() && self.service.iter().all(|known| known.name != *service) {
             format!("--service '{service}: COMMAND'")

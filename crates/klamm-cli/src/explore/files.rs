@@ -8,7 +8,7 @@ use klamm_report::TestReport;
 use klamm_sorted::SortedMap;
 use klamm_test_support::Report;
 
-use super::{Arguments, reproduce, service_log};
+use super::{Arguments, reproduce};
 use crate::run::report;
 use crate::secrets;
 
@@ -108,7 +108,7 @@ impl<'a> Reports<'a> {
                 }
                 let run_dir = recording.parent().unwrap_or(recording);
                 let recording = std::fs::read(recording)?;
-                let actions = service_log::read(run_dir, &recording);
+                let actions = klamm_supervisor::exploration::read_service_log(run_dir, &recording);
                 let contents = TestReport::new(&title, &recording)
                     .with_token(&token)
                     .with_actions(&actions)

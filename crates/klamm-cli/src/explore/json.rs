@@ -9,7 +9,7 @@ use klamm_explore::{
 };
 use serde_json::{Value, json};
 
-use super::terminal::plain;
+use klamm_supervisor::exploration::plain;
 
 pub(super) fn render(summary: &Summary<'_>) -> Value {
     let failures = |is_wanted| Vec::from_iter(summary.failures_with(is_wanted).map(failure));

@@ -1,9 +1,7 @@
 //! `klamm explore`: reruns passing tests once for each fault that could affect them.
 //!
-//! `klamm-explore` has the loop. This module gives it a runner, and prints the results. The runner
-//! is a test framework at the other end of a pipe (`protocol.rs`), or `runner.rs`. That one runs a
-//! test command (`command.rs`) or klamm itself as the test of a service (`workload/`), for virtual
-//! time in a `worker.rs`.
+//! `klamm-explore` has the loop, and `klamm-supervisor` executes its runs. This module prints the
+//! results.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -12,6 +10,9 @@ use anyhow::{Context as _, bail};
 use klamm_explore::text::{self, Layout};
 use klamm_explore::{Ending, Line, Options, Replay, Results, Runner, Style, Summary, Workspace};
 use klamm_explore_plan::Plan;
+use klamm_supervisor::exploration::{
+    Context, Guard, PipeRunner, ProcessRunner, Terminal, plain, serve_as_guard, serve_as_worker,
+};
 use serde_json::{Value, json};
 
 use crate::errors;
@@ -19,42 +20,16 @@ use crate::output::{self, printable};
 
 mod arguments;
 mod checks;
-mod cluster;
-mod command;
-mod context;
-mod dependency;
-mod deployment;
-mod excerpt;
 mod files;
-mod framework;
-mod guard;
-mod instance;
-mod interrupt;
+mod host;
 mod json;
 mod junit;
-mod named_command;
 mod overview;
-mod ports;
-mod progress;
-mod protocol;
 mod reproduce;
-mod runner;
 mod scenarios;
-mod service;
-mod service_log;
-mod terminal;
-mod wakeup;
-mod worker;
-mod workload;
 
 pub(crate) use arguments::Arguments;
-use context::Context;
 use files::Reports;
-use guard::Guard;
-use progress::note;
-use protocol::PipeRunner;
-use runner::ProcessRunner;
-use terminal::Terminal;
 
 /// The exit code if the tests could not be explored.
 const NOT_EXPLORED: u8 = 2;
@@ -62,15 +37,17 @@ const NOT_EXPLORED: u8 = 2;
 const INTERRUPTED: u8 = 130;
 
 pub(crate) fn run(mut arguments: Arguments) -> ExitCode {
-    let is_service_alone = arguments.is_service_alone();
+    let is_service_alone = arguments.settings().is_service_alone();
     let result = if let Err(error) = arguments.complete() {
         Err(error.into())
     } else if let Some(dir) = &arguments.guard {
-        Ok(guard::run(dir))
+        Ok(serve_as_guard(dir))
     } else if arguments.host_cluster {
-        cluster::host(arguments)
+        host::run(arguments)
     } else if let Some(root) = arguments.worker.clone() {
-        worker::serve(arguments, &root)
+        // The parent has read the file, which may have been a pipe, and a run does not need it.
+        arguments.baseline = None;
+        arguments.options().and_then(|options| serve_as_worker(&arguments.settings(), &options, &root))
     } else if arguments.runner.is_some() {
         explore_through_pipe(&arguments)
     } else {
@@ -100,19 +77,20 @@ fn explore_command(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let options = arguments.options()?;
     let workspace = Workspace::new()?;
     let guard = Guard::start(workspace.path())?;
-    let context = Context::new(arguments, workspace.path(), &guard, options.jobs)?;
-    let runner = ProcessRunner::new(&context)?;
+    let settings = arguments.settings();
+    let context = Context::new(&settings, workspace.path(), &guard, options.jobs)?;
+    let runner = ProcessRunner::new(&context, scenarios::read(arguments)?)?;
     let exit_code = match &arguments.replay {
         Some(plan) => replay(arguments, &options, &runner, &workspace, plan),
         None => {
             klamm_explore::explore(&options, &runner, &workspace).map_err(Into::into).and_then(|results| {
-                runner.progress.finish();
+                runner.finish();
                 let Conclusion { exit_code, json, layout } =
                     conclude(arguments, &options, &results, runner.has_fallen_back())?;
                 let printed = match Terminal::of(&std::io::stdout()) {
                     _ if arguments.cluster.json => json.to_string(),
                     Some(terminal) => terminal.format(&layout.with_problems_last()),
-                    None => terminal::plain(&layout.with_problems_first()),
+                    None => plain(&layout.with_problems_first()),
                 };
                 // A closed pipe must not change the exit code.
                 let _ = output::line(&printed);
@@ -120,7 +98,7 @@ fn explore_command(arguments: &Arguments) -> anyhow::Result<ExitCode> {
             })
         }
     };
-    runner.progress.finish();
+    runner.finish();
     Ok(ExitCode::from(if runner.is_interrupted() { INTERRUPTED } else { exit_code? }))
 }
 
@@ -129,7 +107,7 @@ fn explore_through_pipe(arguments: &Arguments) -> anyhow::Result<ExitCode> {
     let explore = || {
         let (options, workspace) = (Options { jobs: 1, ..arguments.options()? }, Workspace::new()?);
         let _guard = Guard::start(workspace.path())?;
-        let results = klamm_explore::explore(&options, &PipeRunner::new(), &workspace)?;
+        let results = klamm_explore::explore(&options, &PipeRunner::default(), &workspace)?;
         conclude(arguments, &options, &results, false)
             .map(|conclusion| (conclusion.exit_code, conclusion.json))
     };
@@ -168,9 +146,9 @@ fn conclude(
     }
     let mut json = json::render(&summary);
     match overview::write(&reports, &arguments.title(), &summary, json.clone()) {
-        Ok(Some(file)) => note(&format!("the overview was written to {}", file.display())),
+        Ok(Some(file)) => output::warn(&format!("the overview was written to {}", file.display())),
         Ok(None) => {}
-        Err(error) => note(&format!("no overview was written: {error:#}")),
+        Err(error) => output::warn(&format!("no overview was written: {error:#}")),
     }
     if options.each_test {
         let explored = (0..results.tests.len()).map(|index| {

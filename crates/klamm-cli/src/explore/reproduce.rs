@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use klamm_explore::Language;
 use klamm_explore::text::quote;
 use klamm_explore_plan::Plan;
+use klamm_supervisor::exploration::program;
 
 use super::arguments::SEARCH_OPTIONS;
-use super::framework::program;
 
 /// Returns the command that replays `plan` in a test. `arguments` are those after `klamm explore`.
 pub(super) fn command(

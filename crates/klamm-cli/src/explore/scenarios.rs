@@ -1,245 +1,36 @@
-//! The scenarios of `--scenario`, and their adaptation to a service.
+//! Reads the scenarios of `--scenario`.
 
 use std::path::Path;
-use std::time::Duration;
 
-use klamm_common::trace::phrases::List;
-use klamm_explore::service::{Expectation, OBSERVED};
-use klamm_explore::{Scenario, Scenarios, Untried};
-use klamm_explore_plan::{Plan, ScenarioId, Step};
-use klamm_scenario::{ApplicationScenario, RecordContent, Roles, ScenarioChoice};
-use klamm_sorted::{SortedMap, SortedSet};
-use serde::{Deserialize, Serialize};
+use klamm_explore_plan::Plan;
+use klamm_supervisor::exploration::ScenarioText;
 
 use super::Arguments;
-use crate::application::{self, Contents};
-use crate::errors::UsageError;
 use crate::scenario::included;
-use crate::serve::{records, scenario};
+use crate::serve::scenario;
 
 /// The value of `--scenario` that selects the included scenarios that fit the service.
 const ALL: &str = "all";
 
-/// A scenario, and what klamm has learned about the service. A run's cluster reads this from its
-/// directory, because the scenario's file may be a pipe.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-pub(super) struct Definition {
-    name: String,
-    text: String,
-    variant: Option<String>,
-    inputs: SortedSet<String>,
-    outputs: SortedSet<String>,
-    groups: SortedSet<String>,
-    no_commits: bool,
-    min_wait: Duration,
-}
-
-impl Definition {
-    fn roles(&self) -> Roles {
-        Roles { inputs: self.inputs.clone(), outputs: self.outputs.clone(), groups: self.groups.clone() }
+/// Returns the named scenarios, and then the included ones. The token of a replay can name one too.
+pub(super) fn read(arguments: &Arguments) -> anyhow::Result<Vec<ScenarioText>> {
+    let paths = &arguments.cluster.scenario.scenario;
+    let is_all = |path: &Path| path == Path::new(ALL) && path.symlink_metadata().is_err();
+    let mut texts = Vec::new();
+    for path in paths.iter().filter(|path| !is_all(path)) {
+        texts.push(ScenarioText {
+            name: path.display().to_string(),
+            text: scenario::read(path)?,
+            is_named: true,
+        });
     }
-
-    pub(super) fn load(&self, arguments: &Arguments) -> Result<ApplicationScenario, UsageError> {
-        let choice = ScenarioChoice {
-            variant: self.variant.clone(),
-            service: Some(self.roles()),
-            no_commits: self.no_commits,
-            min_wait: self.min_wait,
-            ..arguments.cluster.scenario_choice()
-        };
-        scenario::load(&self.name, &self.text, &choice)
-    }
-}
-
-/// A scenario that the user has selected.
-struct Source {
-    definition: Definition,
-    id: String,
-    /// The variants to try. A scenario without any has one that is `None`.
-    variants: Vec<Option<String>>,
-    /// Whether the user has named it, so that it must fit.
-    is_named: bool,
-}
-
-/// The scenarios that the user has selected.
-pub(super) struct Selected(Vec<Source>);
-
-impl Selected {
-    /// Reads and validates the scenarios. The token of a replay can name an included one.
-    pub(super) fn read(arguments: &Arguments) -> anyhow::Result<Self> {
-        let (mut selected, paths) = (Self(Vec::new()), &arguments.cluster.scenario.scenario);
-        let is_all = |path: &Path| path == Path::new(ALL) && path.symlink_metadata().is_err();
-        for path in paths.iter().filter(|path| !is_all(path)) {
-            let source = Source::new(arguments, path.display().to_string(), scenario::read(path)?)?;
-            if let Some(other) = selected.0.iter().find(|other| other.id == source.id) {
-                let (first, second) = (&other.definition.name, &source.definition.name);
-                let problem = format!("the scenarios {first} and {second} both have the id {}", source.id);
-                return Err(
-                    UsageError(format!("{problem}, which must identify one in a token; change it")).into()
-                );
-            }
-            selected.0.push(source);
-        }
-        let included = match arguments.replay.as_ref().and_then(Plan::scenario) {
-            _ if paths.iter().any(|path| is_all(path)) => included::for_applications()?,
-            Some(replayed) if paths.is_empty() => vec![replayed.id.clone()],
-            _ => Vec::new(),
-        };
-        for id in included {
-            if selected.0.iter().all(|source| source.id != id) {
-                let text = included::text_of_id(&id)?;
-                selected.0.push(Source { is_named: paths.is_empty(), ..Source::new(arguments, id, text)? });
-            }
-        }
-        Ok(selected)
-    }
-
-    /// Adapts the scenarios to a service that has run without faults.
-    pub(super) fn adapt(&self, arguments: &Arguments, service: &Expectation) -> anyhow::Result<Scenarios> {
-        let mut scenarios = Scenarios::default();
-        if self.0.is_empty() {
-            return Ok(scenarios);
-        }
-        let (template, contents) = (describe_service(arguments, service), placeholders(arguments)?);
-        // The scenarios that each note is about.
-        let mut adapted: SortedMap<String, SortedSet<&str>> = SortedMap::new();
-        for source in &self.0 {
-            for variant in &source.variants {
-                let Definition { name, text, .. } = source.definition.clone();
-                let mut definition = Definition { name, text, variant: variant.clone(), ..template.clone() };
-                let loaded = definition.load(arguments)?;
-                let group = loaded.application().and_then(|application| application.group.as_ref());
-                definition.no_commits |= group.is_some_and(|group| !definition.groups.contains(group));
-                let id = ScenarioId { id: source.id.clone(), variant: variant.clone() };
-                match source.check(&loaded, &definition, &contents) {
-                    Ok(supplied) => {
-                        for note in notes(&loaded, &definition) {
-                            adapted.entry(note).or_default().insert(&source.id);
-                        }
-                        scenarios.fitting.push(summarize(id, &definition, &supplied, &contents)?);
-                    }
-                    Err(reason) if source.is_named => {
-                        scenarios.unfit.push(Untried { plan: Plan(vec![Step::of_scenario(id)]), reason });
-                    }
-                    Err(reason) => {
-                        scenarios.omissions.push(format!("Left out: {}, because {reason}.", source.id));
-                    }
-                }
-            }
-        }
-        if scenarios.fitting.is_empty() && scenarios.unfit.is_empty() {
-            let reasons = scenarios.omissions.join(" ");
-            return Err(UsageError(format!("no included scenario fits the service. {reasons}")).into());
-        }
-        scenarios.omissions.dedup();
-        for (note, ids) in adapted {
-            scenarios.notes.push(format!("In {}, {note}.", List(&Vec::from_iter(ids))));
-        }
-        Ok(scenarios)
-    }
-}
-
-impl Source {
-    fn new(arguments: &Arguments, name: String, text: String) -> Result<Self, UsageError> {
-        let choice = arguments.cluster.scenario_choice();
-        let loaded = scenario::load(&name, &text, &choice)?;
-        let mut variants: Vec<Option<String>> = loaded.variants.iter().cloned().map(Some).collect();
-        if variants.is_empty() || choice.variant.is_some() {
-            variants = vec![choice.variant];
-        }
-        let definition = Definition { name, text, ..Definition::default() };
-        Ok(Self { definition, id: loaded.id, variants, is_named: true })
-    }
-
-    /// Returns the scenario with contents for its records, or a clause that states why it does not
-    /// fit the service.
-    fn check(
-        &self,
-        loaded: &ApplicationScenario,
-        definition: &Definition,
-        contents: &Contents,
-    ) -> Result<ApplicationScenario, String> {
-        if let Err(mismatch) = loaded.check_topics(&definition.roles()) {
-            let advice = if self.is_named { "; see --rename-topic" } else { "" };
-            return Err(format!("{mismatch}{advice}"));
-        }
-        let group = loaded.application().and_then(|application| application.group.as_ref());
-        if !self.is_named && loaded.needs_group() && group.is_some_and(|it| !definition.groups.contains(it)) {
-            return Err("it needs a service with exactly one group".to_owned());
-        }
-        if !self.is_named && loaded.needs_commits() && definition.no_commits {
-            return Err("it needs a service that commits its offsets".to_owned());
-        }
-        application::supply(loaded, contents, "--records")
-    }
-}
-
-/// Returns a definition without a scenario.
-fn describe_service(arguments: &Arguments, service: &Expectation) -> Definition {
-    let [first, second] = &service.states;
-    let is_ignored = |topic: &str| {
-        topic == OBSERVED
-            || arguments.ignore_topic.iter().any(|it| klamm_explore_plan::matches_glob(it, topic))
+    let included = match arguments.replay.as_ref().and_then(Plan::scenario) {
+        _ if paths.iter().any(|path| is_all(path)) => included::for_applications()?,
+        Some(replayed) if paths.is_empty() => vec![replayed.id.clone()],
+        _ => Vec::new(),
     };
-    // A group with a generated id has no name that a scenario could use.
-    let groups: SortedSet<String> = first.groups.intersection(&second.groups).cloned().collect();
-    let inputs = arguments.cluster.records.iter().filter(|_| arguments.writes_input());
-    Definition {
-        inputs: inputs.map(|records| records.topic.clone()).collect(),
-        outputs: second.output.keys().filter(|topic| !is_ignored(topic)).cloned().collect(),
-        no_commits: !service.commits() || groups.is_empty(),
-        groups,
-        min_wait: service.timing.allowed_silence(second),
-        ..Definition::default()
+    for id in included {
+        texts.push(ScenarioText { text: included::text_of_id(&id)?, name: id, is_named: paths.is_empty() });
     }
-}
-
-/// Returns as many contents as the files have records. Only a cluster can encode the real ones.
-fn placeholders(arguments: &Arguments) -> Result<Contents, UsageError> {
-    let mut contents = Contents::new();
-    for option in arguments.cluster.records.iter().filter(|_| arguments.writes_input()) {
-        let count = records::read(option)?.lines.len();
-        contents.entry(option.topic.clone()).or_default().extend(vec![RecordContent::default(); count]);
-    }
-    Ok(contents)
-}
-
-/// Returns clauses about how a scenario is adapted to the service.
-fn notes(scenario: &ApplicationScenario, definition: &Definition) -> Vec<String> {
-    let mut notes = Vec::new();
-    if !scenario.renamed.is_empty() {
-        notes.push(format!("klamm used the service's names: {}", List(&scenario.renamed)));
-    }
-    if definition.no_commits && scenario.application().is_some_and(|application| application.group.is_some())
-    {
-        notes.push(
-            "a wait for the group to catch up ended once the service had fetched every record".to_owned(),
-        );
-    }
-    for topic in scenario.written_topics().into_iter().filter(|topic| !definition.inputs.contains(*topic)) {
-        notes.push(format!(
-            "{topic} was not compared, because the steps write to it and --records has no file for it"
-        ));
-    }
-    notes
-}
-
-/// Counts the records in the order of `workload/scenario.rs`: those of the files that the steps do
-/// not use, and then those of the steps.
-fn summarize(
-    id: ScenarioId,
-    definition: &Definition,
-    supplied: &ApplicationScenario,
-    contents: &Contents,
-) -> anyhow::Result<Scenario> {
-    let (written, of_steps) = (supplied.written_topics(), supplied.supplied_records().all());
-    let unused = contents.iter().filter(|(topic, _)| !written.contains(&topic.as_str()));
-    let first: usize = unused.map(|(_, contents)| contents.len()).sum();
-    let special = (first..).zip(of_steps).filter(|(_, record)| record.name.is_none());
-    Ok(Scenario {
-        id,
-        definition: serde_json::to_string(definition)?,
-        records: first + of_steps.len(),
-        special_records: special.map(|(index, _)| index).collect(),
-    })
+    Ok(texts)
 }

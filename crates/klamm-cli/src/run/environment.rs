@@ -2,71 +2,44 @@
 
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::process::Command;
 
-use klamm_sorted::SortedMap;
+use klamm_supervisor::Environment;
 
 use crate::serve::Banner;
 
-/// The variables of one cluster. A variable without a value is removed, so that a command never
-/// inherits one that describes another cluster.
-#[derive(Clone)]
-pub(crate) struct Environment(Vec<(String, Option<OsString>)>);
-
-impl Environment {
-    /// Collects the variables, and writes the client configuration files of a secured cluster.
-    /// `exports` names further variables for the bootstrap servers.
-    pub(crate) fn new(banner: &Banner<'_>, exports: &[String]) -> anyhow::Result<Self> {
-        let bootstrap = banner.server.bootstrap_servers();
-        let clients = banner.secured.map(|secured| secured.write(&bootstrap)).transpose()?;
-        let properties = clients.unwrap_or_default().into_iter().next().map(|(_, stem)| {
-            let mut path = stem.into_os_string();
-            path.push(".properties");
-            path
-        });
-        let registry = banner.server.schema_registry();
-        let url = registry.map(|registry| OsString::from(registry.url()));
-        let own = [
-            ("KLAMM_BOOTSTRAP_SERVERS", Some(OsString::from(&bootstrap))),
-            ("KLAMM_HTTP_URL", banner.api.map(|api| format!("http://{}", connectable(api)).into())),
-            (
-                "KLAMM_SCENARIO_SERVER",
-                banner.scenario_server.map(|port| connectable(port).to_string().into()),
-            ),
-            ("KLAMM_SCHEMA_REGISTRY_URL", url.clone()),
-            ("KLAMM_CLIENT_PROPERTIES", properties),
-            ("KLAMM_CLIENT_CONFIG_DIR", banner.secured.map(|secured| secured.directory().into())),
-        ];
-        let exported = exports.iter().map(|name| (name.as_str(), Some(OsString::from(&bootstrap))));
-        // Without a registry these are left alone, because they may describe the user's own.
-        let conventional = registry.into_iter().flat_map(|registry| {
-            let user_info =
-                registry.first_user().map(|user| format!("{}:{}", user.name, user.password).into());
-            [("SCHEMA_REGISTRY_URL", url.clone()), ("SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO", user_info)]
-        });
-        Ok(Self(
-            own.into_iter()
-                .chain(conventional)
-                .chain(exported)
-                .map(|(name, value)| (name.to_owned(), value))
-                .collect(),
-        ))
-    }
-
-    /// Returns the variables in a form that can be passed to another process.
-    pub(crate) fn to_strings(&self) -> SortedMap<String, Option<String>> {
-        let to_string = |value: &OsString| value.to_string_lossy().into_owned();
-        self.0.iter().map(|(name, value)| (name.clone(), value.as_ref().map(to_string))).collect()
-    }
-
-    pub(super) fn apply(&self, command: &mut Command) {
-        for (name, value) in &self.0 {
-            match value {
-                Some(value) => command.env(name, value),
-                None => command.env_remove(name),
-            };
-        }
-    }
+/// Collects the variables, and writes the client configuration files of a secured cluster.
+/// `exports` names further variables for the bootstrap servers.
+pub(crate) fn environment_of(banner: &Banner<'_>, exports: &[String]) -> anyhow::Result<Environment> {
+    let bootstrap = banner.server.bootstrap_servers();
+    let clients = banner.secured.map(|secured| secured.write(&bootstrap)).transpose()?;
+    let properties = clients.unwrap_or_default().into_iter().next().map(|(_, stem)| {
+        let mut path = stem.into_os_string();
+        path.push(".properties");
+        path
+    });
+    let registry = banner.server.schema_registry();
+    let url = registry.map(|registry| OsString::from(registry.url()));
+    let own = [
+        ("KLAMM_BOOTSTRAP_SERVERS", Some(OsString::from(&bootstrap))),
+        ("KLAMM_HTTP_URL", banner.api.map(|api| format!("http://{}", connectable(api)).into())),
+        ("KLAMM_SCENARIO_SERVER", banner.scenario_server.map(|port| connectable(port).to_string().into())),
+        ("KLAMM_SCHEMA_REGISTRY_URL", url.clone()),
+        ("KLAMM_CLIENT_PROPERTIES", properties),
+        ("KLAMM_CLIENT_CONFIG_DIR", banner.secured.map(|secured| secured.directory().into())),
+    ];
+    let exported = exports.iter().map(|name| (name.as_str(), Some(OsString::from(&bootstrap))));
+    // Without a registry these are left alone, because they may describe the user's own.
+    let conventional = registry.into_iter().flat_map(|registry| {
+        let user_info = registry.first_user().map(|user| format!("{}:{}", user.name, user.password).into());
+        [("SCHEMA_REGISTRY_URL", url.clone()), ("SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO", user_info)]
+    });
+    Ok(Environment(
+        own.into_iter()
+            .chain(conventional)
+            .chain(exported)
+            .map(|(name, value)| (name.to_owned(), value))
+            .collect(),
+    ))
 }
 
 /// Returns the address at which a local client reaches a listener: loopback instead of a wildcard.

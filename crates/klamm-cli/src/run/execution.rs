@@ -1,11 +1,13 @@
 //! One execution of a command: starts a cluster, and runs the command.
 
 use std::ffi::OsString;
+use std::io;
 use std::path::Path;
 use std::time::Duration;
-use std::{fmt, io};
 
-use super::environment::Environment;
+use klamm_supervisor::{Environment, Exit};
+
+use super::environment::environment_of;
 use crate::errors::UsageError;
 use crate::platform::{self, Supervisor};
 use crate::secrets::redact_command;
@@ -32,14 +34,6 @@ pub(crate) struct Execution {
     pub(super) environment: Environment,
     supervisor: Supervisor,
     runtime: tokio::runtime::Runtime,
-}
-
-/// How a command ended.
-pub(crate) enum Exit {
-    Code(i32),
-    /// This signal terminated the command, or arrived before the command had started.
-    Signal(i32),
-    NotStarted(io::Error),
 }
 
 impl Job {
@@ -95,7 +89,7 @@ impl Job {
         let defaults = Defaults { port: 0, keep_recording };
         let started = Cluster::start(&runtime, options, defaults, |banner, warnings| {
             announce(banner, warnings)?;
-            Environment::new(banner, &self.exports)
+            environment_of(banner, &self.exports)
         })?;
         let Some((cluster, environment)) = started else {
             return Ok(Start::Interrupted(runtime.block_on(supervisor.interruption())));
@@ -124,37 +118,5 @@ impl Execution {
             }
         };
         self.runtime.block_on(self.supervisor.run(command, cancelled, service_shutdown, on_start))
-    }
-}
-
-impl Exit {
-    /// Returns the exit code that a POSIX shell would report.
-    pub(crate) fn code(&self) -> u8 {
-        let code = match self {
-            Self::Code(code) => *code,
-            Self::Signal(signal) => 128 + signal,
-            Self::NotStarted(error) if error.kind() == io::ErrorKind::NotFound => 127,
-            Self::NotStarted(_) => 126,
-        };
-        u8::try_from(code).unwrap_or(u8::MAX)
-    }
-}
-
-/// Completes a sentence that starts with the program's name.
-impl fmt::Display for Exit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Code(code) => write!(f, "exited with code {code}"),
-            Self::Signal(signal) => write!(f, "was terminated by signal {signal}"),
-            Self::NotStarted(error) => match error.kind() {
-                io::ErrorKind::NotFound => {
-                    write!(f, "was not found; check its path and PATH, or use sh -c '...' for shell syntax")
-                }
-                io::ErrorKind::PermissionDenied => {
-                    write!(f, "cannot be executed: permission denied; check that it is an executable file")
-                }
-                _ => write!(f, "cannot be executed: {error}"),
-            },
-        }
     }
 }

@@ -1,14 +1,14 @@
 //! `klamm run`: runs a command with a new cluster, and exits with the command's exit code.
 
 use std::ffi::OsString;
-use std::io::Write as _;
 use std::process::ExitCode;
 
 use klamm_virtual_time::Settings;
 
 use crate::errors::UsageError;
 use crate::help::HelpLayout as _;
-use crate::{output, serve, virtual_time};
+use crate::output::warn as note;
+use crate::{serve, virtual_time};
 
 mod environment;
 mod execution;
@@ -16,9 +16,10 @@ mod recording;
 pub(crate) mod report;
 mod scenario;
 
-pub(crate) use environment::{Environment, connectable, variable_name};
+pub(crate) use environment::{connectable, environment_of, variable_name};
+pub(crate) use execution::Job;
 use execution::{Execution, Start};
-pub(crate) use execution::{Exit, Job};
+pub(crate) use klamm_supervisor::Exit;
 
 /// Start a cluster, run a command with KLAMM_BOOTSTRAP_SERVERS set, and exit with its exit code
 #[derive(clap::Args)]
@@ -157,10 +158,4 @@ fn run_command(
         note(&format!("{failure}; {}", report::write(&job.name(), &failure, recording)));
     }
     Ok(code)
-}
-
-/// Prints a line to stderr. A closed pipe or terminal must not change the exit code, so errors are
-/// ignored.
-fn note(text: &str) {
-    let _ = writeln!(std::io::stderr(), "klamm: {}", output::printable(text));
 }

@@ -15,7 +15,6 @@ use klamm_sorted::SortedSet;
 
 use super::clients::ClientConfigs;
 use super::compose::ContainerConfig;
-use super::records;
 use super::scenario::ScenarioOptions;
 use super::schema_registry::{self, SchemaRegistryOptions};
 use super::{set_default_replication, topic};
@@ -513,7 +512,11 @@ impl Arguments {
         settings.loaded_topics = self.records.iter().map(|option| option.topic.clone()).collect();
         settings.expire_by_timestamp = self.expire_by_timestamp;
         if !self.records.is_empty() && !self.feeds_records {
-            let files = self.records.iter().map(records::read).collect::<Result<_, _>>()?;
+            let files = self
+                .records
+                .iter()
+                .map(klamm_supervisor::application::read_records)
+                .collect::<Result<_, _>>()?;
             settings.records = Some(klamm_server::records::file::initial(files));
         }
         // `--user` implies SASL if no listener is configured for it.

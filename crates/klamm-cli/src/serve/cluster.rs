@@ -11,7 +11,7 @@ use super::clients::ClientConfigs;
 use super::warnings::StartupWarnings;
 use super::{Arguments, Banner, ShutdownSignal, join_trace_writer, listen, spawn_trace_writer, start};
 use crate::errors::UsageError;
-use crate::platform::{self, Parent};
+use crate::platform::Parent;
 use crate::trace::file::Writer;
 
 /// The settings that apply unless the options specify others.
@@ -49,7 +49,7 @@ impl Cluster {
         announce: impl FnOnce(&Banner<'_>, &[String]) -> anyhow::Result<T>,
     ) -> anyhow::Result<Option<(Self, T)>> {
         klamm_server::raise_file_limit();
-        klamm_server::monitor_memory(arguments.max_memory, platform::release_free_memory)
+        klamm_server::monitor_memory(arguments.max_memory, klamm_allocator::release_free_memory)
             .map_err(|error| UsageError(format!("--max-memory: {error}")))?;
         #[cfg(feature = "http")]
         let allowed_hosts = arguments.allowed_hosts.clone();

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use clap::ArgAction;
 use clap::builder::NonEmptyStringValueParser;
-use klamm_scenario::{ApplicationScenario, LoadError, ScenarioChoice};
+use klamm_scenario::{ApplicationScenario, ScenarioChoice};
 use klamm_server::records::file::RecordsOption;
+use klamm_supervisor::application::load_scenario;
 
 use super::Arguments;
 use crate::errors::UsageError;
-use crate::scenario::{print_diagnostics, read_text};
+use crate::scenario::read_text;
 
 #[derive(clap::Args)]
 #[group(skip)]
@@ -40,7 +41,8 @@ impl Arguments {
     pub(crate) fn load_scenario(&mut self) -> Result<Option<Arc<ApplicationScenario>>, UsageError> {
         let (choice, options) = (&self.scenario_choice(), &mut self.scenario);
         if let Some(path) = options.scenario.first().filter(|_| options.loaded.is_none()) {
-            options.loaded = Some(Arc::new(load(&path.display().to_string(), &read(path)?, choice)?));
+            options.loaded =
+                Some(Arc::new(load_scenario(&path.display().to_string(), &read(path)?, choice)?));
         }
         Ok(options.loaded.clone())
     }
@@ -52,7 +54,7 @@ impl Arguments {
     ) -> Result<Vec<ApplicationScenario>, UsageError> {
         let Some(path) = self.scenario.scenario.first() else { return Ok(Vec::new()) };
         let (name, text) = (path.display().to_string(), read(path)?);
-        let first = load(&name, &text, choice)?;
+        let first = load_scenario(&name, &text, choice)?;
         if choice.variant.is_some() || first.variants.is_empty() {
             return Ok(vec![first]);
         }
@@ -60,7 +62,7 @@ impl Arguments {
             .variants
             .into_iter()
             .map(|variant| ScenarioChoice { variant: Some(variant), ..choice.clone() });
-        choices.map(|choice| load(&name, &text, &choice)).collect()
+        choices.map(|choice| load_scenario(&name, &text, &choice)).collect()
     }
 
     /// Makes the cluster start with a result of [`Self::load_variants`].
@@ -108,20 +110,5 @@ pub(crate) fn read(path: &Path) -> Result<String, UsageError> {
             "cannot read the scenario {}: {error}; give a file, or an id from `klamm scenario list`",
             path.display()
         ))
-    })
-}
-
-/// Plans a scenario. Prints its errors if it is invalid.
-pub(crate) fn load(
-    name: &str,
-    text: &str,
-    choice: &ScenarioChoice,
-) -> Result<ApplicationScenario, UsageError> {
-    ApplicationScenario::load(name, text, choice).map_err(|error| match error {
-        LoadError::Invalid(diagnostics) => {
-            print_diagnostics(&diagnostics);
-            UsageError(format!("the scenario {name} is invalid"))
-        }
-        LoadError::Choice(message) => UsageError(message),
     })
 }

@@ -12,9 +12,9 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::compose::ContainerConfig;
-use super::shutdown::ShutdownSignal;
 use super::start_error_for;
 use crate::errors::UsageError;
+use klamm_supervisor::ShutdownSignal;
 
 /// Time allowed for an interrupted startup to close its files cleanly. After that the process
 /// exits, and the next startup recovers the logs.

@@ -1,41 +1,24 @@
-//! `klamm run --scenario`: plays a scenario next to a command, and judges the application.
+//! `klamm run --scenario`: plays a scenario next to a command, and prints the verdict.
 //!
-//! The main thread supervises the command. A second thread waits until it is ready and plays the
-//! steps (`player.rs`), and lets it catch up (`catch_up.rs`). `evidence.rs` collects the facts
-//! about the application, with the records that it has left (`lags.rs`, `excuses.rs`), and
-//! `verdict.rs` states them. `comparison.rs` has the command that would compare its output.
-//! `variants.rs` repeats all of that for each variant.
+//! `comparison.rs` has the command that would compare the application's output, and `variants.rs`
+//! repeats a run for each variant.
 
-mod catch_up;
 mod comparison;
-mod evidence;
-mod excuses;
-mod lags;
-mod player;
 mod variants;
-mod verdict;
 
-use std::sync::atomic::Ordering;
-use std::sync::{Arc, OnceLock};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use klamm_diagnosis::Guarantee;
 use klamm_explore_plan::application::Limits;
 use klamm_scenario::ApplicationScenario;
-use klamm_server::Server;
-use klamm_server::records::Encoders;
-use klamm_server::records::file::{RecordsFile, RecordsOption};
-use tokio::sync::oneshot;
+use klamm_server::records::file::RecordsOption;
+use klamm_supervisor::playback::{self, Outcome, Settings};
 
-use self::player::Player;
 pub(super) use self::variants::play as play_variants;
-use self::verdict::{CommandEnd, Verdict};
 use super::execution::Execution;
-use super::{Exit, Job, note, recording, report};
-use crate::application::{self, Contents, Stage};
+use super::{Job, note, recording, report};
 use crate::duration;
-use crate::errors::UsageError;
 use crate::help::Group;
 
 pub(super) const HELP: &str = "Play this scenario next to the command";
@@ -57,8 +40,6 @@ pub(super) const OPTION_GROUPS: &[Group] = &[
     },
     Group { heading: "Verdict of a scenario", members: &["guarantee", "no_commits", "allow_fewer_writes"] },
 ];
-
-const RECORDS_OPTION: &str = "--scenario-records";
 
 /// The options about the application that runs next to a scenario.
 #[derive(clap::Args)]
@@ -95,40 +76,18 @@ pub(super) struct Options {
 }
 
 impl Options {
-    fn guarantee(&self) -> Guarantee {
-        self.guarantee.unwrap_or(Guarantee::AtLeastOnce)
-    }
-
-    fn limits(&self) -> Limits {
-        Limits { startup: self.startup_timeout.unwrap_or(Limits::SCENARIO.startup), ..Limits::SCENARIO }
-    }
-
-    /// Returns the scenario with the contents of `--scenario-records`, which the cluster encodes.
-    fn supply(&self, scenario: &ApplicationScenario, server: &Server) -> Result<ApplicationScenario, String> {
-        let (written, mut contents) = (scenario.written_topics(), Contents::new());
-        for option in &self.scenario_records {
-            if !written.contains(&option.topic.as_str()) {
-                return Err(format!(
-                    "{RECORDS_OPTION}: the scenario writes no record to the topic {}; see --rename-topic",
-                    option.topic
-                ));
-            }
-            let file = RecordsFile::read(option).map_err(|error| format!("{RECORDS_OPTION}: {error}"))?;
-            let entries = file.parse(server)?;
-            contents
-                .entry(option.topic.clone())
-                .or_default()
-                .extend(entries.iter().map(application::content_of));
+    fn settings(&self) -> Settings {
+        let startup = self.startup_timeout.unwrap_or(Limits::SCENARIO.startup);
+        Settings {
+            scenario_records: self.scenario_records.clone(),
+            ready_group: self.ready_group.clone(),
+            ready: self.ready.clone(),
+            limits: Limits { startup, ..Limits::SCENARIO },
+            catch_up_timeout: self.catch_up_timeout,
+            guarantee: self.guarantee.unwrap_or(Guarantee::AtLeastOnce),
+            no_commits: self.no_commits,
+            allow_fewer_writes: self.allow_fewer_writes,
         }
-        for topic in written.into_iter().filter(|topic| !contents.contains_key(*topic)) {
-            if Encoders::of_topic(server, topic).is_ok_and(|encoders| encoders.value.is_some()) {
-                note(&format!(
-                    "the scenario's records for {topic} are not encoded with its schema; to encode them, put \
-                     their contents in a file, and pass {RECORDS_OPTION} {topic}=FILE"
-                ));
-            }
-        }
-        application::supply(scenario, &contents, RECORDS_OPTION)
     }
 }
 
@@ -140,67 +99,31 @@ pub(super) fn run(
     options: &Options,
 ) -> anyhow::Result<u8> {
     let server = execution.cluster.server().context("the cluster has no server")?;
-    let scenario = &options.supply(scenario, &server).map_err(UsageError)?;
-    let player = Player {
-        stage: Stage { server, listener: None, is_cancelled: Arc::default() },
-        environment: execution.environment.clone(),
-        process: OnceLock::new(),
+    let (name, environment) = (job.name(), execution.environment.clone());
+    let outcome = playback::play(
+        name.clone(),
+        server,
+        environment,
         scenario,
-        options,
+        &options.settings(),
+        |finished, shutdown, on_start| execution.run(job, finished, Some(shutdown), on_start),
+    )?;
+    let verdict = match outcome {
+        Outcome::Judged(verdict) => verdict,
+        Outcome::NotStarted(exit) => {
+            note(&format!("{name} {exit}"));
+            return Ok(exit.code());
+        }
     };
-    announce(scenario);
-    let (is_playing, has_played) = oneshot::channel::<()>();
-    let mut terminated_at: Option<Instant> = None;
-    let (exit, played) = std::thread::scope(|scope| {
-        let thread = scope.spawn(|| {
-            // Dropping the sender terminates the command, even after a panic.
-            let _is_playing = is_playing;
-            player.play()
-        });
-        let finished = async {
-            let _ = has_played.await;
-            terminated_at = Some(Instant::now());
-        };
-        let exit =
-            execution.run(job, finished, Some(options.limits().shutdown), |id| _ = player.process.set(id));
-        player.stage.is_cancelled.store(true, Ordering::Relaxed);
-        (exit, thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-    });
-    let end =
-        CommandEnd { name: job.name(), exit: exit?, shutdown_time: terminated_at.map(|at| at.elapsed()) };
-    if let Exit::NotStarted(_) = end.exit {
-        note(&format!("{} {}", end.name, end.exit));
-        return Ok(end.exit.code());
-    }
-    let verdict = Verdict::new(&player, played, &end);
     verdict.details.iter().flat_map(|text| text.lines()).for_each(note);
     if verdict.has_evidence {
         let command = comparison::command(job, scenario, crate::secrets::own_arguments());
         note(&format!("to compare the output, run: {command}"));
     }
     if verdict.exit_code != 0 && report::is_enabled() {
-        let name =
-            scenario.variant().map_or_else(|| end.name.clone(), |variant| format!("{} {variant}", end.name));
+        let name = scenario.variant().map_or_else(|| name.clone(), |variant| format!("{name} {variant}"));
         note(&report::write(&name, &verdict.headline, recording::of(&execution.cluster)));
     }
     note(&verdict.headline);
     Ok(verdict.exit_code)
-}
-
-fn announce(scenario: &ApplicationScenario) {
-    let separator = if scenario.title.is_empty() { "" } else { ": " };
-    let variant = scenario.variant().map(|name| format!(", variant {name}")).unwrap_or_default();
-    note(&format!("scenario {}{variant}{separator}{}", scenario.id, scenario.title));
-    if scenario.has_other_releases {
-        let release = scenario.cluster().release;
-        note(&format!(
-            "running only on Kafka {release}; --kafka-version selects the scenario's other releases"
-        ));
-    }
-    let minutes = scenario.min_duration().as_secs() / 60;
-    if minutes >= 60 {
-        note(&format!(
-            "this will take long, because the application runs through all {minutes} minutes of the steps"
-        ));
-    }
 }

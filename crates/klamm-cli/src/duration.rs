@@ -5,9 +5,10 @@ use std::time::Duration;
 use klamm_scenario::syntax;
 
 /// Parses a duration in the syntax of scenario files and the HTTP API, such as `500us` or `1.5s`.
-/// Also accepts a bare number, which is in seconds, and any floating-point notation, such as `.5s`.
+/// Also accepts a bare number, which is in seconds.
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
-    syntax::time(text).or_else(|| parse_float(text)).ok_or_else(|| {
+    let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
+    syntax::time(&format!("{text}{unit}")).ok_or_else(|| {
         "expected a duration such as 500ms or 1.5s (units: ns, us, ms, s, m, h, d; default: s)".to_owned()
     })
 }
@@ -17,15 +18,6 @@ pub(crate) fn parse_up_to_a_day(text: &str) -> Result<Duration, String> {
     const MAX_DURATION: Duration = Duration::from_secs(24 * 60 * 60);
     let duration = parse(text)?;
     if duration > MAX_DURATION { Err("must be at most 24h".to_owned()) } else { Ok(duration) }
-}
-
-fn parse_float(text: &str) -> Option<Duration> {
-    let number = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let unit = match &text[number.len()..] {
-        "" => Duration::from_secs(1),
-        unit => syntax::time(&format!("1{unit}"))?,
-    };
-    Duration::try_from_secs_f64(number.parse::<f64>().ok()? * unit.as_secs_f64()).ok()
 }
 
 #[cfg(test)]
@@ -45,8 +37,6 @@ mod tests {
             ("0", 0),
             ("5", 5_000_000),
             ("0.25", 250_000),
-            (".5s", 500_000),
-            ("1e3ms", 1_000_000),
         ] {
             assert_eq!(parse(text), Ok(Duration::from_micros(micros)), "{text}");
         }

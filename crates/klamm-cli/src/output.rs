@@ -6,6 +6,7 @@ pub(crate) use klamm_supervisor::output::{
     ClosedStdout, ensure_open, has_colours, line, printable, stdout, warn,
 };
 use serde_json::{Map, Value};
+use unicode_width::UnicodeWidthStr as _;
 
 /// Rows of typed cells with named columns, printed as a table or as JSON objects.
 pub(crate) struct Table {
@@ -48,12 +49,12 @@ fn cell(value: &Value) -> String {
 /// Prints rows with each column padded to its widest cell.
 fn print_aligned(rows: &[Vec<String>]) -> anyhow::Result<()> {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
-    let width =
-        |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count()).max();
+    let width = |column: usize| rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.width()).max();
     let widths: Vec<usize> = (0..columns).map(|column| width(column).unwrap_or(0)).collect();
     let mut stdout = stdout();
     for row in rows {
-        let cells: Vec<_> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
+        let pad = |(cell, width): (&String, &usize)| format!("{cell}{}", " ".repeat(width - cell.width()));
+        let cells: Vec<_> = row.iter().zip(&widths).map(pad).collect();
         writeln!(stdout, "{}", cells.join("  ").trim_end())?;
     }
     Ok(())

@@ -201,28 +201,18 @@ fn report_diagnostics(json: bool, diagnostics: &[ScenarioErrors]) -> std::io::Re
     Ok(())
 }
 
-/// Reads an included scenario, or a file as UTF-8. Stops reading once it exceeds the maximum size.
+/// Reads an included scenario, or a file. Stops reading once it exceeds the maximum size.
 pub(crate) fn read_text(file: &Path) -> std::io::Result<String> {
     if let Some(text) = included::text_of(file) {
         return Ok(text);
     }
     let mut bytes = Vec::new();
     fs::File::open(file)?.take(syntax::MAX_LEN as u64 + 1).read_to_end(&mut bytes)?;
-    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]) {
-        if bytes.len() > syntax::MAX_LEN {
-            return Err(std::io::Error::other(format!(
-                "it exceeds {} MiB; save it as UTF-8",
-                syntax::MAX_LEN >> 20
-            )));
-        }
-        return new::decode(&bytes);
+    if bytes.len() > syntax::MAX_LEN {
+        let limit = syntax::MAX_LEN >> 20;
+        return Err(std::io::Error::other(format!("the scenario is too large; the limit is {limit} MiB")));
     }
-    String::from_utf8(bytes).map_err(|error| {
-        let text =
-            String::from_utf8_lossy(&error.as_bytes()[..error.utf8_error().valid_up_to()]).into_owned();
-        let line = 1 + text.matches('\n').count();
-        std::io::Error::other(format!("line {line} is not valid UTF-8"))
-    })
+    klamm_common::text::decode(&bytes).map(String::from).map_err(std::io::Error::other)
 }
 
 /// Returns `path` if it is a file or an id. For a directory, returns all `.kdl` files below it,

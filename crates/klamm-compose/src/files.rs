@@ -41,24 +41,13 @@ pub(crate) fn read_text(path: &Path) -> Result<String, String> {
 
 /// Reads a text file, which an error calls `name`.
 pub(crate) fn read_text_as(path: &Path, name: &dyn fmt::Display) -> Result<String, String> {
-    let text = read_bytes(path, 1, "check the path").and_then(|bytes| Ok(decode(&bytes)?));
+    let text = read_bytes(path, 1, "check the path").and_then(|bytes| decode(&bytes));
     text.map_err(|reason| format!("cannot read {name}: {reason}"))
 }
 
-/// Decodes UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes.
-pub(crate) fn decode(bytes: &[u8]) -> Result<String, &'static str> {
-    let utf16 = |unit: fn([u8; 2]) -> u16| {
-        String::from_utf16_lossy(&Vec::from_iter(bytes.as_chunks().0.iter().copied().map(unit)))
-    };
-    let text = match bytes {
-        [0xff, 0xfe, ..] => utf16(u16::from_le_bytes),
-        [0xfe, 0xff, ..] => utf16(u16::from_be_bytes),
-        _ => String::from_utf8_lossy(bytes).into_owned(),
-    };
-    if text.contains('\0') {
-        return Err("it contains NUL characters; save it as UTF-8");
-    }
-    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+/// Decodes text, and converts its line endings to `\n`.
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
+    let text = klamm_common::text::decode(bytes).map_err(|error| error.to_string())?.replace("\r\n", "\n");
     Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
 }
 

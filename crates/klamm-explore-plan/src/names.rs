@@ -1,6 +1,8 @@
 //! Client ids, group ids and topic names: their identity across runs, escaping and glob patterns.
 
-use std::fmt::{self, Write as _};
+use std::fmt;
+
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// A client id, a group id, a topic or a subject.
 ///
@@ -90,27 +92,13 @@ fn is_uuid(text: &str) -> bool {
 
 /// Percent-encodes every byte that a shell, a string literal or a token could interpret.
 pub(crate) fn escape(name: &str) -> String {
-    let mut escaped = String::new();
-    for byte in name.bytes() {
-        if byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-') {
-            escaped.push(byte.into());
-        } else {
-            let _ = write!(escaped, "%{byte:02X}");
-        }
-    }
-    escaped
+    const SPECIAL: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'_').remove(b'-');
+    utf8_percent_encode(name, SPECIAL).to_string()
 }
 
 /// Reverses [`escape`].
 pub(crate) fn unescape(text: &str) -> Option<String> {
-    let mut parts = text.split('%');
-    let mut bytes = Vec::from(parts.next()?);
-    for part in parts {
-        let (hex, rest) = part.split_at_checked(2)?;
-        bytes.push(u8::from_str_radix(hex, 16).ok()?);
-        bytes.extend(rest.bytes());
-    }
-    String::from_utf8(bytes).ok()
+    percent_decode_str(text).decode_utf8().ok().map(String::from)
 }
 
 /// Returns whether `name` matches a pattern in which `*` stands for any characters.

@@ -1,6 +1,5 @@
 //! The baseline file, which lists the failures that a team has accepted.
 
-use std::io;
 use std::path::Path;
 use std::str::FromStr;
 
@@ -29,11 +28,10 @@ impl Baseline {
     ///
     /// Returns an error with the path if the file cannot be read or has an invalid line.
     pub fn read(file: &Path) -> Result<Self, Error> {
-        let text = std::fs::read_to_string(file).map_err(|error| match error.kind() {
-            io::ErrorKind::InvalidData => Error::new("it is not UTF-8; save it in that encoding"),
-            _ => Error::new(error.to_string()),
+        let bytes = std::fs::read(file).map_err(|error| Error::new(error.to_string()));
+        let baseline = bytes.and_then(|bytes| {
+            klamm_common::text::decode(&bytes).map_err(|error| Error::new(error.to_string()))?.parse()
         });
-        let baseline = text.and_then(|text| text.parse());
         baseline
             .map_err(|error| Error::new(format!("cannot use the baseline file {}: {error}", file.display())))
     }
@@ -84,7 +82,7 @@ impl FromStr for Baseline {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        let text = text.replace("\r\n", "\n");
         let mut entries = Vec::new();
         for (number, line) in (1..).zip(text.split(['\n', '\r']).map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
@@ -122,8 +120,7 @@ mod tests {
 
     #[test]
     fn file_from_a_windows_editor_is_read() {
-        let text =
-            "\u{feff}# Accepted\r\n\r\nduplicate\tlose-response@Produce:t  A#b c # the sink # dedupes \r\n";
+        let text = "# Accepted\r\n\r\nduplicate\tlose-response@Produce:t  A#b c # the sink # dedupes \r\n";
         let baseline: Baseline = text.parse().unwrap();
         assert_eq!(
             baseline.reason(Class::Duplicate, "lose-response@Produce:t A#b c").unwrap(),

@@ -85,7 +85,7 @@ impl OptionStyle {
     /// Returns an option with its value, such as `--allow error` or `.allow("error")`.
     pub(crate) fn with_value(self, flag: &str, value: &str) -> String {
         match self {
-            Self::Flags => format!("{flag} {}", crate::text::quote(value)),
+            Self::Flags => format!("{flag} {}", klamm_common::shell::quote(value)),
             Self::Methods => format!(".{}({value:?})", method(flag)),
         }
     }

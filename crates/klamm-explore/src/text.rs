@@ -443,23 +443,3 @@ pub fn truncate(text: &str, length: usize) -> String {
         None => text.to_owned(),
     }
 }
-
-/// Quotes a word for a POSIX shell, if necessary. The result is one line.
-pub fn quote(word: &str) -> String {
-    let is_plain = |character: char| character.is_ascii_alphanumeric() || "@%+=:,./_-".contains(character);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        return word.to_owned();
-    }
-    if !word.contains(|character: char| character.is_ascii_control()) {
-        return format!("'{}'", word.replace('\'', r"'\''"));
-    }
-    let mut quoted = "$'".to_owned();
-    for character in word.chars() {
-        match character {
-            '\n' | '\t' | '\r' | '\\' | '\'' => quoted.extend(character.escape_default()),
-            _ if character.is_ascii_control() => quoted += &format!("\\{:03o}", u32::from(character)),
-            _ => quoted.push(character),
-        }
-    }
-    quoted + "'"
-}

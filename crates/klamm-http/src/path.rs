@@ -46,19 +46,7 @@ fn path_params(route: &str, path: &str) -> Option<Vec<String>> {
 
 /// Percent-decodes a path segment.
 fn percent_decode(text: &str) -> Option<String> {
-    let mut bytes = Vec::new();
-    let mut rest = text.as_bytes();
-    while let Some((first, after)) = rest.split_first() {
-        if *first == b'%' {
-            let digits = std::str::from_utf8(after.get(..2)?).ok()?;
-            bytes.push(u8::from_str_radix(digits, 16).ok()?);
-            rest = &after[2..];
-        } else {
-            bytes.push(*first);
-            rest = after;
-        }
-    }
-    String::from_utf8(bytes).ok()
+    percent_encoding::percent_decode_str(text).decode_utf8().ok().map(String::from)
 }
 
 #[cfg(test)]
@@ -70,7 +58,7 @@ mod tests {
         let route = "/v1/topics/{topic}/partitions/{partition}";
         let found = path_params(route, "/v1/topics/a%20b%2Fc/partitions/0");
         assert_eq!(found, Some(vec!["a b/c".to_owned(), "0".to_owned()]));
-        for other in ["/v1/topics/a", "/v1/topics/a/partitions/0/", "/v1/topics/%/partitions/0", "/"] {
+        for other in ["/v1/topics/a", "/v1/topics/a/partitions/0/", "/v1/topics/%ff/partitions/0", "/"] {
             assert_eq!(path_params(route, other), None, "{other}");
         }
     }

@@ -80,13 +80,8 @@ impl ApiRequest {
     /// Parses the body as JSON. A plain-text body is treated as the value of the field
     /// `text_field`.
     pub(crate) fn body<B: DeserializeOwned>(&self, text_field: Option<&str>) -> Result<B, ApiError> {
-        let text = std::str::from_utf8(&self.body).map_err(|error| {
-            ApiError::invalid(format!(
-                "the request body is not valid UTF-8: invalid byte at offset {}",
-                error.valid_up_to()
-            ))
-        })?;
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let text = &*klamm_common::text::decode(&self.body)
+            .map_err(|error| ApiError::invalid(format!("invalid request body: {error}")))?;
         let value = match text_field {
             // No scenario line starts with a brace, so such a body is JSON even without the
             // `Content-Type` header.

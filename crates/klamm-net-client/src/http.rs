@@ -7,6 +7,7 @@ use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::client::conn::http1;
 use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 use crate::AsyncStream;
@@ -67,11 +68,27 @@ async fn exchange(
         }
         None => AsyncStream::Plain(socket),
     };
-    let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(HttpError::other)?;
-    // Errors of the connection also surface through the request.
-    tokio::spawn(connection);
-    let response = sender.send_request(request).await.map_err(HttpError::other)?;
-    let status = response.status();
-    let body = Limited::new(response.into_body(), limit).collect().await;
-    Ok((status, body.map_err(HttpError::other)?.to_bytes()))
+    exchange_http(stream, request, limit).await.map_err(HttpError::Other)
+}
+
+/// Sends a request on a new connection, and returns the status and a body of at most `limit` bytes.
+///
+/// # Errors
+///
+/// Returns the reason if there is no complete response.
+pub async fn exchange_http(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    request: Request<Full<Bytes>>,
+    limit: usize,
+) -> Result<(StatusCode, Bytes), String> {
+    let handshake = http1::handshake(TokioIo::new(stream)).await;
+    let (mut sender, connection) = handshake.map_err(|error| error.to_string())?;
+    let response = async move {
+        let response = sender.send_request(request).await.map_err(|error| error.to_string())?;
+        let status = response.status();
+        let body = Limited::new(response.into_body(), limit).collect().await;
+        Ok((status, body.map_err(|error| error.to_string())?.to_bytes()))
+    };
+    // The connection completes once the sender is dropped. The request has its errors too.
+    tokio::join!(response, connection).0
 }

@@ -28,6 +28,7 @@ mod tls;
 pub use async_stream::AsyncStream;
 pub use channel::{Channel, ConnectionError, MAX_FRAME};
 pub use credentials::Credentials;
+pub use http::exchange_http;
 pub use sasl_client::{SaslClientAuthenticator, SaslStep};
 pub use schema_registry::{SchemaRegistryClient, SchemaRegistryError};
 pub use security_config::{ClientSecurityConfig, SecurityConfigError};

@@ -50,10 +50,3 @@ pub fn raise_file_limit() {
 pub(crate) fn is_too_many_open_files(error: &io::Error) -> bool {
     cfg!(unix) && error.raw_os_error() == Some(24)
 }
-
-/// Converts the path of a `file:` URL to a local path. On Windows, `/C:/keys` is `C:/keys`.
-#[cfg(feature = "oauth")]
-pub(crate) fn local_path(url_path: &str) -> &str {
-    let has_drive = matches!(url_path.as_bytes(), [b'/', drive, b':', ..] if drive.is_ascii_alphabetic());
-    if cfg!(windows) && has_drive { &url_path[1..] } else { url_path }
-}

@@ -38,13 +38,7 @@ fn invalid_requests_return_descriptive_errors() {
     let api = Api::start(&["--topic", "orders:1:3"]);
     let json = "Content-Type: application/json\r\n";
     for (line, headers, body, status, output) in [
-        (
-            "POST /v1/steps",
-            "",
-            &b"crash \xff"[..],
-            400,
-            "the request body is not valid UTF-8: invalid byte at offset 6",
-        ),
+        ("POST /v1/steps", "", &b"crash \xff"[..], 400, "invalid request body: line 1 is not valid UTF-8"),
         ("POST /v1/topics", json, b"{\"name\": \"a\"", 400, "the request body is not valid JSON: EOF"),
         ("POST /v1/topics", json, b"[1]", 400, "the request body must be a JSON object"),
         ("POST /v1/topics", json, b"{}", 400, "missing field `name`"),

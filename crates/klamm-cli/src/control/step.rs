@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use klamm_explore::text::quote;
+use klamm_common::shell::quote;
 use klamm_scenario::syntax::grammar::{Scope, keyword};
 use minreq::Method;
 

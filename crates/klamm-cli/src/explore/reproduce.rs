@@ -2,8 +2,8 @@
 
 use std::ffi::OsString;
 
+use klamm_common::shell::quote;
 use klamm_explore::Language;
-use klamm_explore::text::quote;
 use klamm_explore_plan::Plan;
 use klamm_supervisor::exploration::program;
 

@@ -54,7 +54,7 @@ impl Job {
     /// Returns the command as a line for a shell, without its secrets.
     pub(super) fn script(&self) -> String {
         let words = redact_command([&self.program].into_iter().chain(&self.arguments).cloned());
-        Vec::from_iter(words.iter().map(|word| klamm_explore::text::quote(word))).join(" ")
+        Vec::from_iter(words.iter().map(|word| klamm_common::shell::quote(word))).join(" ")
     }
 
     /// Runs the command with this process's standard streams.

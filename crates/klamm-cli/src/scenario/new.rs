@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use klamm_import::describe::Description;
-use klamm_server::records::lines::Lines;
 
 use super::{EXIT_INVALID, TEMPLATE, live_cluster, print_error, print_line};
 use crate::client::security;
@@ -96,14 +95,5 @@ fn read_description(file: &Path) -> anyhow::Result<Description> {
         len as u64 <= MAX_INPUT_MIB << 20,
         "it exceeds {MAX_INPUT_MIB} MiB; describe fewer topics"
     );
-    Description::parse(&decode(&bytes)?)
-}
-
-/// Decodes UTF-8, or UTF-16 with a byte order mark.
-pub(super) fn decode(bytes: &[u8]) -> io::Result<String> {
-    let (mut lines, mut line, mut text) = (Lines::new(1 << 16, bytes), Vec::new(), String::new());
-    while lines.next(&mut line)? {
-        text.extend([&String::from_utf8_lossy(&line), "\n"]);
-    }
-    Ok(text)
+    Description::parse(&klamm_common::text::decode(&bytes)?)
 }

@@ -27,6 +27,7 @@ mod classes;
 pub mod client_metrics;
 pub mod def;
 mod duration;
+mod file_url;
 pub mod group;
 pub mod group_resource;
 mod jaas;
@@ -58,6 +59,7 @@ pub use def::{
     ConfigError, ConfigKey, ConfigKind, ConfigType, Importance, Key, Password, Scope, Synonym, Valid, Value,
 };
 pub use duration::duration_ms;
+pub use file_url::{file_url_path, strip_file_scheme};
 pub use group::GROUP_COORDINATOR_KEYS;
 pub use group_resource::{
     GROUP_KEYS, describe_group, group_key, validate_group_configs, validate_group_defaults,

@@ -1,6 +1,6 @@
 //! Parses Java `.properties` files like `Properties.load`.
 
-use std::char::{REPLACEMENT_CHARACTER, decode_utf16};
+use crate::text::{Decoded, TextError};
 
 /// The characters that Java treats as whitespace within a line.
 const WHITESPACE: [char; 3] = [' ', '\t', '\x0C'];
@@ -15,40 +15,39 @@ pub struct Property {
     pub line: usize,
 }
 
-/// A syntax error in a `.properties` file.
+/// An error in a `.properties` file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("line {line}: {why}")]
-pub struct PropertiesError {
-    /// The 1-based line number.
-    pub line: usize,
-    /// A description of the error.
-    pub why: String,
+pub enum PropertiesError {
+    #[error(transparent)]
+    Text(#[from] TextError),
+    /// A syntax error in the entry that starts on this 1-based line.
+    #[error("line {line}: {why}")]
+    Syntax { line: usize, why: String },
 }
 
-/// Parses a `.properties` file. The encoding is UTF-16 (as saved by Windows) or UTF-8, with a
-/// fallback to Latin-1 for lines that are not valid UTF-8. Duplicate names are all returned; Java
-/// uses the last one.
+/// Parses a `.properties` file. Duplicate names are all returned; Java uses the last one.
 ///
 /// # Errors
 ///
-/// Returns an error if the file is binary or has a `\u` escape without four hexadecimal digits.
+/// Returns an error for an invalid byte outside a comment, and for a `\u` escape without four
+/// hexadecimal digits.
 pub fn read_properties(bytes: &[u8]) -> Result<Vec<Property>, PropertiesError> {
-    let text = decode(bytes);
-    let mut lines = (1..).zip(lines(&text));
+    let decoded = Decoded::new(bytes);
+    let mut lines = (1..).zip(lines(&decoded.text));
     let mut properties = Vec::new();
     while let Some((line, first)) = lines.next() {
-        let invalid = |why: String| PropertiesError { line, why };
-        if first.contains('\0') {
-            return Err(invalid("not a text file (found a NUL character)".to_owned()));
-        }
+        let invalid = |why: String| PropertiesError::Syntax { line, why };
         let mut part = first.trim_start_matches(WHITESPACE);
         if part.is_empty() || part.starts_with(['#', '!']) {
             continue;
         }
+        decoded.check_line(line, part)?;
         let mut whole = part.to_owned();
         while has_continuation(part) {
             whole.pop();
-            part = lines.next().map_or("", |(_, next)| next.trim_start_matches(WHITESPACE));
+            let (number, next) = lines.next().unwrap_or_default();
+            decoded.check_line(number, next)?;
+            part = next.trim_start_matches(WHITESPACE);
             whole.push_str(part);
         }
         let (name, value) = split(&whole);
@@ -56,31 +55,6 @@ pub fn read_properties(bytes: &[u8]) -> Result<Vec<Property>, PropertiesError> {
         properties.push(Property { name: name.map_err(invalid)?, value: value.map_err(invalid)?, line });
     }
     Ok(properties)
-}
-
-fn decode(bytes: &[u8]) -> String {
-    let wide = |bytes: &[u8], read: fn([u8; 2]) -> u16| {
-        let units = bytes.chunks_exact(2).map(|pair| read([pair[0], pair[1]]));
-        decode_utf16(units).map(|c| c.unwrap_or(REPLACEMENT_CHARACTER)).collect()
-    };
-    match bytes {
-        [0xFF, 0xFE, rest @ ..] => wide(rest, u16::from_le_bytes),
-        [0xFE, 0xFF, rest @ ..] => wide(rest, u16::from_be_bytes),
-        // Without a byte order mark, assume that the first character is ASCII.
-        [_, 0, ..] => wide(bytes, u16::from_le_bytes),
-        [0, _, ..] => wide(bytes, u16::from_be_bytes),
-        _ => {
-            let rest = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes);
-            // Decode each line separately, so that a line added in another encoding does not affect
-            // the others.
-            let lines =
-                rest.split_inclusive(|byte| *byte == b'\n').map(|line| match std::str::from_utf8(line) {
-                    Ok(text) => text.to_owned(),
-                    Err(_) => line.iter().copied().map(char::from).collect(),
-                });
-            lines.collect()
-        }
-    }
 }
 
 /// Splits text into lines that end with LF, CRLF or CR.
@@ -183,23 +157,12 @@ mod tests {
     }
 
     #[test]
-    fn utf8_utf16_and_latin1_are_decoded() {
-        let text = "broker.rack=Zürich\nnode.id=1\n";
-        let expected = pairs(&[("broker.rack", "Zürich"), ("node.id", "1")]);
-        let wide = |order: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(order).collect::<Vec<u8>>();
-        let latin_1 = text.chars().map(|c| u8::try_from(u32::from(c)).unwrap()).collect::<Vec<u8>>();
-        for bytes in [
-            text.as_bytes().to_vec(),
-            [b"\xEF\xBB\xBF", text.as_bytes()].concat(),
-            latin_1,
-            [&[0xFF, 0xFE], &*wide(u16::to_le_bytes)].concat(),
-            [&[0xFE, 0xFF], &*wide(u16::to_be_bytes)].concat(),
-            wide(u16::to_le_bytes),
-            wide(u16::to_be_bytes),
-        ] {
-            assert_eq!(read(&bytes), expected, "{bytes:?}");
-        }
-        assert_eq!(read(b"a=\xC3\xBC\nb=\xFC\n"), pairs(&[("a", "ü"), ("b", "ü")]));
+    fn invalid_byte_is_accepted_only_in_a_comment() {
+        assert_eq!(read(b"# Z\xFCrich\na=\xC3\xBC\n"), pairs(&[("a", "ü")]));
+        assert_eq!(read(b"\xFF\xFEa\0=\0\xFC\0"), pairs(&[("a", "ü")]));
+        let invalid = |line| Err(TextError::Invalid { line, encoding: "UTF-8" }.into());
+        assert_eq!(read_properties(b"a=1\rb=Z\xFCrich"), invalid(2));
+        assert_eq!(read_properties(b"a=1\nb=x,\\\n  #Z\xFCrich"), invalid(3));
     }
 
     #[test]
@@ -214,6 +177,6 @@ mod tests {
         );
         assert!(error(b"a=\\u+123").contains("\\u+123"));
         assert!(error("a=\\u12é4".as_bytes()).contains("\\u12é4"));
-        assert_eq!(error(b"PK\x03\x04\0\0\0\0"), "line 1: not a text file (found a NUL character)");
+        assert_eq!(error(b"PK\x03\x04\0\0\0\0"), "line 1 contains NUL characters; encode the text as UTF-8");
     }
 }

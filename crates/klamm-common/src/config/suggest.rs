@@ -1,5 +1,7 @@
 //! Suggests the known key that a misspelled one most likely means.
 
+pub use strsim::levenshtein as edit_distance;
+
 use super::{broker_keys, topic_key};
 
 /// Names longer than this many bytes get no suggestion. No key is this long.
@@ -23,22 +25,6 @@ pub fn suggest_key(name: &str) -> Option<&'static str> {
         .min()
         .filter(|(distance, _)| *distance <= tolerated)
         .map(|(_, key)| key)
-}
-
-/// Returns the Levenshtein distance between two strings.
-pub fn edit_distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, x) in a.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, y) in b.iter().enumerate() {
-            let replaced = diagonal + usize::from(x != *y);
-            diagonal = row[j + 1];
-            row[j + 1] = replaced.min(row[j] + 1).min(diagonal + 1);
-        }
-    }
-    row[b.len()]
 }
 
 #[cfg(test)]

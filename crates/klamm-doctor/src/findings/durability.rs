@@ -6,7 +6,7 @@ use serde_json::json;
 use super::reassignment::execute;
 use super::{Area, Finding, RuleContext, Severity, Subject, count};
 use crate::observed::Topic;
-use crate::shell::quote;
+use klamm_common::shell::quote;
 
 /// The recommended replication factor, which is the one of Kafka's internal topics.
 const RECOMMENDED_REPLICAS: usize = 3;

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::{Area, Finding, RuleContext, Severity, Subject, bytes, count};
 use crate::observed::{AddingReplica, Throttle, Topic};
-use crate::shell::quote;
+use klamm_common::shell::quote;
 
 /// The lowest throttle that is suggested, in bytes per second.
 const SUGGESTED_RATE: i64 = 50 << 20;

@@ -62,8 +62,8 @@ impl Topology {
             return Ok(None);
         }
         let bytes = read_file(&path)?.unwrap_or_default();
-        let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
-        let topology: Self = serde_json::from_slice(json).with_context(|| {
+        let parse = || anyhow::Ok(serde_json::from_str(&klamm_common::text::decode(&bytes)?)?);
+        let topology: Self = parse().with_context(|| {
             format!("{} is invalid; remove it, and give the brokers with --broker-ids", path.display())
         })?;
         ensure!(

@@ -7,6 +7,7 @@ mod unsecured;
 use std::path::PathBuf;
 
 use klamm_common::config::LoginModule;
+use klamm_common::config::{file_url_path, strip_file_scheme};
 use klamm_sorted::SortedMap;
 
 use self::token_endpoint::TokenEndpoint;
@@ -57,8 +58,12 @@ impl OAuthLogin {
             extensions.extend(name.map(|name| (name.to_owned(), value.clone())));
         }
         let source = match properties.get(URL).filter(|url| !url.is_empty()) {
-            Some(url) => match url.strip_prefix("file:") {
-                Some(path) => TokenSource::File(path.strip_prefix("//").unwrap_or(path).into()),
+            Some(url) => match strip_file_scheme(url) {
+                Some(rest) => {
+                    let reason = "no absolute path: expected a URL such as file:///run/secrets/token";
+                    let path = file_url_path(rest).ok_or_else(|| SecurityConfigError::key(URL, reason))?;
+                    TokenSource::File(path.into())
+                }
                 None => TokenSource::Endpoint(Box::new(TokenEndpoint::read(url, properties, &options)?)),
             },
             None if !config.is_empty() => TokenSource::Unsecured(

@@ -3,9 +3,10 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
-use hyper::Uri;
-
-use super::http;
+use hyper::header::{ACCEPT, HOST};
+use hyper::{Request, StatusCode, Uri};
+use klamm_common::config::{file_url_path, strip_file_scheme};
+use tokio::net::TcpStream;
 
 /// The location of a JWKS.
 #[derive(Debug, PartialEq, Eq)]
@@ -32,17 +33,10 @@ impl JwksLocation {
                  or a loopback HTTP URL (http://127.0.0.1:8080/keys)"
             )
         };
-        let scheme = url.split(':').next().unwrap_or_default().to_ascii_lowercase();
-        if scheme == "file" {
-            let rest = &url["file:".len()..];
-            // The host of a file URL is ignored.
-            let path =
-                rest.strip_prefix("//").map_or(Some(rest), |rest| rest.find('/').map(|at| &rest[at..]));
-            let path =
-                path.filter(|path| path.starts_with('/')).ok_or_else(|| invalid("no absolute path"))?;
-            return Ok(Self::File(crate::platform::local_path(path).into()));
+        if let Some(rest) = strip_file_scheme(url) {
+            return Ok(Self::File(file_url_path(rest).ok_or_else(|| invalid("no absolute path"))?.into()));
         }
-        if scheme != "http" {
+        if !url.split(':').next().unwrap_or_default().eq_ignore_ascii_case("http") {
             return Err(invalid("unsupported URL scheme"));
         }
         let uri: Uri = url.parse().map_err(|_| invalid("invalid URL"))?;
@@ -66,10 +60,17 @@ impl JwksLocation {
 
     /// Fetches the JWKS from an HTTP location.
     pub(super) async fn fetch(&self, max_bytes: usize) -> Result<String, String> {
-        match self {
-            Self::File(_) => Err("not an HTTP URL".to_owned()),
-            Self::Http { uri, sockets } => http::get(uri, sockets, max_bytes).await,
+        let Self::Http { uri, sockets } = self else { return Err("not an HTTP URL".to_owned()) };
+        let stream = TcpStream::connect(&sockets[..]).await.map_err(|error| error.to_string())?;
+        let path = uri.path_and_query().map_or("/", |path| path.as_str());
+        let host = uri.authority().map_or("localhost", |authority| authority.as_str());
+        let request = Request::get(path).header(HOST, host).header(ACCEPT, "application/json");
+        let request = request.body(Default::default()).map_err(|error| error.to_string())?;
+        let (status, body) = klamm_net_client::exchange_http(stream, request, max_bytes).await?;
+        if status != StatusCode::OK {
+            return Err(format!("HTTP status {status}"));
         }
+        String::from_utf8(body.into()).map_err(|_| "the response body is not valid UTF-8".to_owned())
     }
 }
 

@@ -4,7 +4,6 @@
 //! A file is checked whenever a client starts to authenticate, as in Kafka. An HTTP endpoint is
 //! refreshed periodically, and when a JWT has an unknown key id (`RefreshingHttpsJwks`).
 
-mod http;
 mod location;
 
 use std::fs::{self, Metadata};

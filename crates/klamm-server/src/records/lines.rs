@@ -2,6 +2,8 @@
 
 use std::io::{self, BufRead as _, BufReader, Read};
 
+use klamm_common::text::{Encoding, TextError};
+
 /// The problem of input for which [`Lines::has_cr_endings`] is true, with its remedy.
 pub const CR_ENDINGS: &str = "its lines end with CR alone; convert them with tr '\\r' '\\n'";
 
@@ -15,17 +17,19 @@ pub struct Lines<R> {
     /// The number of lines read so far.
     count: u64,
     /// `None` unless the input is UTF-16.
-    unit: Option<DecodeUnit>,
+    utf16: Option<&'static Encoding>,
     has_cr_endings: bool,
 }
-
-/// Decodes a UTF-16 code unit in the input's byte order.
-type DecodeUnit = fn([u8; 2]) -> u16;
 
 impl<R: Read> Lines<R> {
     /// Creates a reader with a buffer of `capacity` bytes.
     pub fn new(capacity: usize, input: R) -> Self {
-        Self { input: BufReader::with_capacity(capacity, input), count: 0, unit: None, has_cr_endings: false }
+        Self {
+            input: BufReader::with_capacity(capacity, input),
+            count: 0,
+            utf16: None,
+            has_cr_endings: false,
+        }
     }
 
     /// Reads the next line into `line`. Returns `false` at the end of the input.
@@ -46,8 +50,8 @@ impl<R: Read> Lines<R> {
             }
         }
         self.count += 1;
-        if let Some(unit) = self.unit {
-            self.read_utf16_line(unit, line)?;
+        if let Some(encoding) = self.utf16 {
+            self.read_utf16_line(encoding, line)?;
         }
         if line.last() == Some(&b'\n') {
             line.pop();
@@ -79,41 +83,30 @@ impl<R: Read> Lines<R> {
 
     /// Removes a byte-order mark and records the encoding that it indicates.
     fn strip_bom(&mut self, line: &mut Vec<u8>) {
-        let (len, unit): (usize, Option<DecodeUnit>) = match line.as_slice() {
-            [0xEF, 0xBB, 0xBF, ..] => (3, None),
-            [0xFF, 0xFE, ..] => (2, Some(u16::from_le_bytes)),
-            [0xFE, 0xFF, ..] => (2, Some(u16::from_be_bytes)),
-            _ => return,
-        };
-        line.drain(..len);
-        self.unit = unit;
+        if let Some((encoding, length)) = Encoding::for_bom(line) {
+            line.drain(..length);
+            self.utf16 = Some(encoding).filter(|encoding| !encoding.is_ascii_compatible());
+        }
     }
 
     /// Reads the rest of a UTF-16 line and converts it to UTF-8. On entry, `line` ends at the first
     /// `0x0A` byte, which may be part of another character.
-    fn read_utf16_line(&mut self, unit: DecodeUnit, line: &mut Vec<u8>) -> io::Result<()> {
+    fn read_utf16_line(&mut self, encoding: &'static Encoding, line: &mut Vec<u8>) -> io::Result<()> {
         loop {
             if line.len() % 2 == 1 {
                 self.input.by_ref().take(1).read_to_end(line)?;
             }
             let (pairs, rest) = line.as_chunks::<2>();
-            let ended = pairs.last().is_some_and(|pair| unit(*pair) == u16::from(b'\n'));
+            let ended = pairs.last().is_some_and(|pair| encoding.decode_without_bom_handling(pair).0 == "\n");
             if ended || !rest.is_empty() || self.input.read_until(b'\n', line)? == 0 {
                 break;
             }
         }
-        let (pairs, rest) = line.as_chunks::<2>();
-        let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-        match text {
-            Ok(text) if rest.is_empty() => *line = text.into_bytes(),
-            _ => {
-                let message = format!(
-                    "line {}: invalid UTF-16 (the input starts with a UTF-16 byte-order mark)",
-                    self.count
-                );
-                return Err(io::Error::new(io::ErrorKind::InvalidData, message));
-            }
-        }
+        let Some(text) = encoding.decode_without_bom_handling_and_without_replacement(line) else {
+            let error = TextError::Invalid { line: self.count as usize, encoding: encoding.name() };
+            return Err(io::Error::new(io::ErrorKind::InvalidData, error));
+        };
+        *line = text.into_owned().into_bytes();
         Ok(())
     }
 }
@@ -152,10 +145,7 @@ mod tests {
             assert_eq!(lines(&input), ["\u{010a}\u{0a05} 🦀", "", "end"]);
         }
         let error = Lines::new(8, &b"\xFF\xFEa\0b"[..]).next(&mut Vec::new()).unwrap_err();
-        assert_eq!(
-            error.to_string(),
-            "line 1: invalid UTF-16 (the input starts with a UTF-16 byte-order mark)"
-        );
+        assert_eq!(error.to_string(), "line 1 is not valid UTF-16LE; encode the text as UTF-8");
     }
 
     #[test]

@@ -79,10 +79,13 @@ impl DataDir {
         dir.add_nodes(nodes.map(NodeId))?;
         let owners = dir.scan_log_dirs();
         let file = path.join(CLUSTER_ID_FILE);
-        let stored_id = match fs::read_to_string(&file) {
+        let stored_id = match fs::read(&file) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(io_error(error)),
-            text => text.unwrap_or_default().trim_start_matches('\u{feff}').trim().to_owned(),
+            bytes => bytes.unwrap_or_default(),
         };
+        let stored_id =
+            klamm_common::text::decode(&stored_id).map_err(|error| io_error(io::Error::other(error)))?;
+        let stored_id = stored_id.trim().to_owned();
         // If the file is missing, take the cluster id from a node's `meta.properties`.
         let id_from_nodes =
             if stored_id.is_empty() { owners.first().map(|(_, meta)| meta.cluster_id.clone()) } else { None };

@@ -6,6 +6,9 @@ use std::sync::LazyLock;
 use anstyle::{AnsiColor, Style as Ansi};
 use klamm_explore::{Line, Style};
 use regex::Regex;
+use textwrap::WordSeparator;
+use textwrap::core::{Word, display_width};
+use textwrap::wrap_algorithms::wrap_first_fit;
 
 use crate::output::{has_colours, printable};
 
@@ -57,7 +60,7 @@ impl Terminal {
 
     fn rows(self, line: &Line) -> Vec<String> {
         let (label, text) = (printable(&line.label), printable(&line.text));
-        let label_width = label.chars().count();
+        let label_width = display_width(&label);
         let hanging = line.indent + if label_width <= MAX_HANGING_LABEL { label_width } else { 2 };
         let mut rows = match line.style {
             Style::Verbatim => vec![text],
@@ -114,18 +117,14 @@ pub(super) fn shorten_names(text: &str) -> String {
 /// Splits text at spaces into rows. `first` and `further` are their widths. A word that is longer
 /// has its own row.
 fn wrap(text: &str, first: usize, further: usize) -> Vec<String> {
-    let (mut rows, mut row, mut width) = (Vec::new(), String::new(), first);
-    for word in text.split(' ') {
-        let length = row.chars().count() + usize::from(!row.is_empty()) + word.chars().count();
-        if length > width && (!row.is_empty() || width < further) {
-            rows.push(std::mem::take(&mut row));
-            width = further;
-        } else if !row.is_empty() {
-            row.push(' ');
-        }
-        row.push_str(word);
+    // This lets a word that is too wide for the first row start on the second.
+    let mut words = Vec::from_iter((first < further).then(|| Word::from("")));
+    words.extend(WordSeparator::AsciiSpace.find_words(text));
+    let mut rows = Vec::new();
+    for row in wrap_first_fit(&words, &[first as f64, further as f64]) {
+        let row: String = row.iter().flat_map(|word| [word.word, word.whitespace]).collect();
+        rows.push(row.trim_end().to_owned());
     }
-    rows.push(row);
     rows
 }
 
@@ -164,5 +163,10 @@ mod tests {
         assert!(printed.starts_with("\x1b[1m\x1b[91mFAILED\x1b[0m: a "), "{printed:?}");
         assert_eq!(printed.matches('\x1b').count(), 3);
         assert!(!Terminal { width: 80, has_colours: false }.format(&lines).contains('\x1b'));
+    }
+
+    #[test]
+    fn wide_characters_take_two_columns() {
+        assert_eq!(wrap("注文 注文 ab", 8, 8), ["注文", "注文 ab"]);
     }
 }

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 
 use clap::Args as _;
-use klamm_explore::text::quote;
+use klamm_common::shell::quote;
 use klamm_scenario::ApplicationScenario;
 
 use crate::run::Job;

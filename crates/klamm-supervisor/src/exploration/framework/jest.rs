@@ -43,8 +43,8 @@ impl Flavor {
             .iter()
             .find(|word| *word != "run")
             .filter(|_| ["npm", "yarn", "pnpm"].contains(&name))?;
-        let manifest = fs::read_to_string("package.json").ok()?;
-        let manifest: Value = serde_json::from_str(manifest.trim_start_matches('\u{feff}')).ok()?;
+        let manifest = fs::read("package.json").ok()?;
+        let manifest: Value = serde_json::from_str(&klamm_common::text::decode(&manifest).ok()?).ok()?;
         let last = manifest["scripts"][script.to_str()?].as_str()?.rsplit(['&', '|', ';']).next()?;
         let is_vitest = last.split(' ').find_map(|word| runner(program(&word.into())))?;
         Some(Self { is_vitest, needs_dashes: name == "npm" && !command.contains(&"--".into()) })

@@ -5,7 +5,6 @@
 //! page uses the binary's. A file needs the WebAssembly engine, which `cargo xtask install` and
 //! `cargo xtask release` add.
 
-#[cfg(feature = "page")]
 mod extract;
 pub mod history;
 #[cfg(feature = "page")]
@@ -18,6 +17,9 @@ mod report;
 mod rerun;
 #[cfg(feature = "page")]
 mod start;
+#[cfg(feature = "page")]
+#[cfg(feature = "views")]
+pub mod views;
 mod wait;
 
 #[cfg(feature = "page")]

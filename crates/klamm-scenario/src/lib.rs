@@ -12,6 +12,8 @@ mod event_pattern;
 mod expect;
 mod line;
 mod plan;
+#[cfg(feature = "reduce")]
+pub mod reduce;
 pub mod report;
 mod run;
 mod step;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_report::views::{Message, messages};
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Transport as _;
-use klamm_views::{Message, messages};
 
 /// Takes the messages captured since the last call, in the order they were sent. `elapsed` is the
 /// time since the first step.

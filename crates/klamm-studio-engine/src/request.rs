@@ -1,7 +1,7 @@
 //! The requests of the engine.
 
+use klamm_report::views::About;
 use klamm_scenario::{OpenOptions, Options, StateDetail};
-use klamm_views::About;
 use serde::Deserialize;
 
 use crate::playback::Subject;

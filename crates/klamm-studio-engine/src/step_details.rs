@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use klamm_report::views::{groups_with_lag, metrics};
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Backend as _;
-use klamm_views::{groups_with_lag, metrics};
 use serde_json::{Value, json};
 
 use crate::messages;

@@ -31,9 +31,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-world",
     "klamm-scenario",
     "klamm-diagnosis",
-    "klamm-reduce",
     "klamm-report",
-    "klamm-views",
     "klamm-studio-engine",
 ];
 

@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use klamm_reduce::{ReduceError, Reducer};
+use klamm_scenario::reduce::{ReduceError, Reducer};
 use klamm_world::recording::RecordingError;
 
 use super::{print_error, print_line};

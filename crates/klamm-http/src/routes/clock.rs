@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use klamm_report::views::Clock;
 use klamm_scenario::syntax;
 use klamm_server::Server;
-use klamm_views::Clock;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use klamm_report::views::{Cluster, Snapshot};
 use klamm_scenario::Session;
 use klamm_server::{NodeError, RestoreError, block_on};
-use klamm_views::{Cluster, Snapshot};
 
 use super::nodes::addresses;
 use super::steps::SessionResult;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_report::views::messages;
 use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, PartitionSelection, json};
 use klamm_server::NetworkCapture;
-use klamm_views::messages;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;

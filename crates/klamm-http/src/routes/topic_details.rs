@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use klamm_report::views::Partition;
 use klamm_server::Server;
 use klamm_sorted::DynSort as _;
-use klamm_views::Partition;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::{DescribeConfigsRequest, IncrementalAlterConfigsRequest, ResponseKind};

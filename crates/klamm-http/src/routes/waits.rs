@@ -5,8 +5,8 @@ use std::pin::pin;
 use std::task::Poll;
 
 use klamm_diagnosis::explain::describe_wait;
+use klamm_report::views::{FullRecord, Group};
 use klamm_server::{WaitError, block_on};
-use klamm_views::{FullRecord, Group};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

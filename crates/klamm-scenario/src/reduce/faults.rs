@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use crate::syntax::grammar;
+use crate::{Line, Value};
 use klamm_common::{NodeId, TopicPartition};
-use klamm_scenario::syntax::grammar;
-use klamm_scenario::{Line, Value};
 use klamm_wire::{ApiKey, StrBytes};
 use klamm_world::fault::{
     ClusterFault, CutMode, DiskFault, DiskLocation, DiskScope, Link, LogWork, MessageFilter, NetworkFault,
@@ -12,7 +12,7 @@ use klamm_world::fault::{
 };
 use klamm_world::{Fault, WorldSettings};
 
-use crate::draft::OptionalProp as _;
+use crate::reduce::draft::OptionalProp as _;
 
 /// What the scenario keeps of the recording, and its names there.
 #[derive(Debug)]

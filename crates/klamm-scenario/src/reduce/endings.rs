@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use crate::Line;
 use klamm_diagnosis::Departure;
 use klamm_diagnosis::activity::{Action, Ending, Operation};
-use klamm_scenario::Line;
 
-use crate::clients::{SETTLE_TIME, whole_millis};
-use crate::cluster::Cluster;
-use crate::draft::{OptionalProp as _, Step};
+use crate::reduce::clients::{SETTLE_TIME, whole_millis};
+use crate::reduce::cluster::Cluster;
+use crate::reduce::draft::{OptionalProp as _, Step};
 
 /// The name of the consumer that only joins the group.
 pub(crate) const PEER: &str = "peer";

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_scenario::syntax::grammar::{self, Keyword, Scope};
-use klamm_scenario::{Line, Value};
+use crate::syntax::grammar::{self, Keyword, Scope};
+use crate::{Line, Value};
 use klamm_sorted::SortedSet;
 
 /// The name of the client that commits without consuming.

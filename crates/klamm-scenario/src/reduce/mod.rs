@@ -19,9 +19,9 @@ use klamm_diagnosis::activity::Activity;
 use klamm_diagnosis::{Cause, Departure, Finding, FindingKind};
 use klamm_world::recording::RecordingError;
 
-use crate::clients::Variant;
-use crate::cluster::Cluster;
-use crate::trial::Trials;
+use crate::reduce::clients::Variant;
+use crate::reduce::cluster::Cluster;
+use crate::reduce::trial::Trials;
 
 /// The numbers of routine operations to keep around each other event, for successive drafts.
 const CONTEXTS: [usize; 3] = [1, 4, 32];

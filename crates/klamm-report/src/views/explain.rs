@@ -5,7 +5,7 @@ use klamm_diagnosis::explain::{Explanation, Question};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::fact::Fact;
+use crate::views::fact::Fact;
 
 /// The aspect of a partition to explain.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]

@@ -1,10 +1,10 @@
 //! Runs drafts, and compares their findings with the recording's.
 
+use crate::{AnalyzedRun, FailedStep, Line, OpenError, run_analyzed};
 use klamm_diagnosis::{Departure, Finding, FindingKind};
-use klamm_scenario::{AnalyzedRun, FailedStep, Line, OpenError, run_analyzed};
 
-use crate::clients::SETTLE_TIME;
-use crate::draft::{Draft, Step};
+use crate::reduce::clients::SETTLE_TIME;
+use crate::reduce::draft::{Draft, Step};
 
 /// The number of instants that all runs may simulate. Unlike a timeout, it is repeatable.
 const MAX_INSTANTS: u64 = 1_000_000;
@@ -44,7 +44,7 @@ impl<'a> Trials<'a> {
 
     /// Describes why no draft had the finding.
     pub(crate) fn mismatch(&self) -> String {
-        let keyword = crate::keyword_of(self.wanted.kind).unwrap_or_default();
+        let keyword = crate::reduce::keyword_of(self.wanted.kind).unwrap_or_default();
         self.difference
             .clone()
             .unwrap_or_else(|| format!("no record is {keyword} when klamm's clients repeat the operations"))

@@ -6,7 +6,7 @@ use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{Group, Node, Topic, groups, nodes, topics};
+use crate::views::{Group, Node, Topic, groups, nodes, topics};
 
 /// A summary of the cluster and its nodes.
 #[derive(Debug, Serialize, JsonSchema)]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::{Line, Value};
 use klamm_common::config::{ConfigKind, broker_key, topic_key};
 use klamm_common::{
     LegacyBehavior, LegacyBehaviors, NodeId, Timestamp, TopicPartition, TraceEvent, TraceKind,
@@ -9,7 +10,6 @@ use klamm_common::{
 use klamm_diagnosis::activity::{Action, Moment, Operation};
 use klamm_diagnosis::{Cause, Departure, Finding, FindingKind};
 use klamm_metadata::ConfigResource;
-use klamm_scenario::{Line, Value};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::api::api_of;
 use klamm_wire::{ApiKey, KafkaVersion, Request, StrBytes};
@@ -17,9 +17,9 @@ use klamm_world::fault::{DiskFault, DiskScope, NodeFault, PowerLossPolicy};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};
 use klamm_world::{Command, Fault, FaultId, Input, World, WorldSettings};
 
-use crate::clients::SETTLE_TIME;
-use crate::draft::{OptionalProp as _, Step};
-use crate::faults::{Scope, name_of};
+use crate::reduce::clients::SETTLE_TIME;
+use crate::reduce::draft::{OptionalProp as _, Step};
+use crate::reduce::faults::{Scope, name_of};
 
 const OFFSETS_PARTITIONS: &str = "offsets.topic.num.partitions";
 
@@ -96,7 +96,7 @@ impl Cluster {
                 brokers: settings.brokers.iter().map(|broker| broker.node).collect(),
                 controllers: settings.controllers.clone(),
             },
-            keyword: crate::keyword_of(finding.kind).unwrap_or_default(),
+            keyword: crate::reduce::keyword_of(finding.kind).unwrap_or_default(),
             departure: finding.cause_detail.as_ref().and_then(Cause::departure),
             header: header(finding, settings),
             topic: Line::new("topic").arg(&*partition.topic),

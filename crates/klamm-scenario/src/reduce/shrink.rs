@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use crate::{Line, Options, Value};
 use klamm_common::shrink::remove_chunks;
 use klamm_diagnosis::{Cause, Departure};
-use klamm_scenario::{Line, Options, Value};
 use klamm_sorted::{SortedMap, SortedSet};
 
-use crate::draft::{Draft, Step};
-use crate::trial::{Repeated, Trials};
+use crate::reduce::draft::{Draft, Step};
+use crate::reduce::trial::{Repeated, Trials};
 
 /// Its first line differs from that of release 0.6.0, whose files the parser upgrades.
 const COMMENT: &str = "// Created by `klamm scenario from`.\n\
@@ -189,8 +189,8 @@ impl Shrinker<'_> {
             rename(&mut draft);
             let Some(repeated) = self.trials.run(draft) else { continue };
             let text = comments(&repeated.draft, self.trials.wanted_departure()) + &repeated.draft.render();
-            let reports = klamm_scenario::run("scenario", &text, Options::default())
-                .map_err(|error| error.to_string())?;
+            let reports =
+                crate::run("scenario", &text, Options::default()).map_err(|error| error.to_string())?;
             let Some(failure) =
                 reports.iter().flat_map(|report| &report.entries).find_map(|entry| entry.failures.first())
             else {

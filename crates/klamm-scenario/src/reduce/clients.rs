@@ -3,18 +3,18 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use crate::Line;
 use klamm_common::Timestamp;
 use klamm_diagnosis::activity::{Action, Ending, Moment, Operation, SentRecord};
 use klamm_diagnosis::{Finding, FindingKind};
-use klamm_scenario::Line;
 use klamm_sorted::DynSort as _;
 use klamm_world::fault::RequestAction;
 use klamm_world::fault::{Fault, RequestFault};
 
-use crate::cluster::{Cluster, TimedStep};
-use crate::draft::{ADMIN, Draft, OptionalProp as _, Step};
-use crate::endings::{self, PEER};
-use crate::faults::{name_of, with_action};
+use crate::reduce::cluster::{Cluster, TimedStep};
+use crate::reduce::draft::{ADMIN, Draft, OptionalProp as _, Step};
+use crate::reduce::endings::{self, PEER};
+use crate::reduce::faults::{name_of, with_action};
 
 /// The time that a consumer gets to join its group, and the cluster to show the finding.
 pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(10);

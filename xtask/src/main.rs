@@ -6,6 +6,7 @@ mod check;
 mod clients;
 mod codegen;
 mod conformance;
+mod crate_groups;
 mod kafka;
 mod release;
 mod scenarios;

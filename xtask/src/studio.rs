@@ -45,7 +45,7 @@ pub(crate) struct EmbeddedEngine(PathBuf);
 
 impl EmbeddedEngine {
     pub(crate) fn build() -> Result<Self> {
-        let file = workspace::root().join("crates/klamm-report").join(studio::ENGINE_FILE);
+        let file = workspace::root().join("crates/diagnosis/klamm-report").join(studio::ENGINE_FILE);
         fs::copy(build()?.with_file_name(studio::ENGINE_FILE), &file)?;
         Ok(Self(file))
     }

@@ -18,7 +18,8 @@ const TERMS: &[(&[&str], &str)] = &[
 ];
 
 /// The files that list old words.
-const EXEMPT: [&str; 2] = ["crates/klamm-scenario/src/syntax/former_line.rs", "xtask/src/terminology.rs"];
+const EXEMPT: [&str; 2] =
+    ["crates/scenario/klamm-scenario/src/syntax/former_line.rs", "xtask/src/terminology.rs"];
 
 /// Checks the identifiers, comments and literals of a source file.
 pub(crate) fn check_source(name: &str, text: &str, violations: &mut Vec<String>) {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
 
-use crate::terminology;
+use crate::{crate_groups, terminology};
 
 /// The maximum width of a comment line, except for table rows.
 const COMMENT: usize = 100;
@@ -69,7 +69,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
         let (name, text) = (relative(root, path), read(path)?);
         check_rust(&name, &text, &mut violations);
         terminology::check_source(&name, &text, &mut violations);
-        if let Some(module_path) = name.strip_prefix("crates/klamm-broker/src/") {
+        if let Some(module_path) = name.strip_prefix("crates/kafka/klamm-broker/src/") {
             check_layer(&name, module_path, &text, &mut violations);
         }
     }
@@ -89,6 +89,7 @@ pub(crate) fn check(root: &Path) -> anyhow::Result<()> {
             ));
         }
         check_tests_are_built(root, path, &rust, &mut violations)?;
+        crate_groups::check(root, &relative(root, path), &text, &mut violations);
     }
     if violations.is_empty() { Ok(()) } else { bail!("untidy:\n  {}", violations.join("\n  ")) }
 }
@@ -202,9 +203,8 @@ fn check_links(root: &Path, path: &Path, text: &str, violations: &mut Vec<String
 fn check_clippy(root: &Path, paths: &[PathBuf], violations: &mut Vec<String>) -> anyhow::Result<()> {
     let crates: Vec<_> = paths.iter().filter(|path| path.starts_with(root.join("crates"))).collect();
     for name in crate::check::CORE {
-        let path = root.join("crates").join(name).join("clippy.toml");
-        if !crates.contains(&&path) {
-            violations.push(format!("crates/{name} has no clippy.toml of its own"));
+        if !crates.iter().any(|path| path.ends_with(Path::new(name).join("clippy.toml"))) {
+            violations.push(format!("{name} has no clippy.toml of its own"));
         }
     }
     let Some((first, others)) = crates.split_first() else { return Ok(()) };
@@ -222,7 +222,7 @@ fn check_clippy(root: &Path, paths: &[PathBuf], violations: &mut Vec<String>) ->
 fn is_member(root: &Path, path: &Path) -> bool {
     let name = relative(root, path);
     let depth = name.matches('/').count();
-    (name.starts_with("crates/") && depth == 2)
+    (name.starts_with("crates/") && (2..=3).contains(&depth))
         || (depth == 1 && (name.starts_with("tests/") || name.starts_with("xtask/")))
 }
 

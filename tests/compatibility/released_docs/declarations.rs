@@ -50,8 +50,8 @@ const RUST_ITEMS: &[&str] = &[
 /// A field of a Rust struct.
 const FIELD: &str = r"^ +(pub\S* )?\K\w+(?=: [&A-Za-z].*,$)";
 const FLAGS: &[&str] = &[r#"\blong = "\K[\w-]+"#, FIELD];
-const SHARED_METHODS: &str = "crates/klamm-test-support/src";
-const SHARED_TYPES: &str = "crates/klamm-types/src";
+const SHARED_METHODS: &str = "crates/support/klamm-test-support/src";
+const SHARED_TYPES: &str = "crates/kafka/klamm-types/src";
 const ALL_CRATES: &[&str] = &["crates/*/src/*.rs"];
 
 /// Where an interface is declared, and how.
@@ -140,7 +140,7 @@ impl Interface {
                 Sources { paths: &["packages/go/steps", "packages/go/expected"], ..Self::Go.sources() }
             }
             Self::Rust => Sources {
-                paths: &["crates/klamm/src", "crates/klamm-macros/src", SHARED_METHODS, SHARED_TYPES],
+                paths: &["crates/klamm/src", "crates/support/klamm-macros/src", SHARED_METHODS, SHARED_TYPES],
                 patterns: RUST_ITEMS,
             },
             Self::RustProcess => Sources {
@@ -150,7 +150,7 @@ impl Interface {
             Self::RustEngine => Sources { paths: ALL_CRATES, patterns: RUST_ITEMS },
             Self::Flags => Sources { paths: &["crates/klamm-cli/src", ":!*/kafka_tools/*"], patterns: FLAGS },
             Self::ToolFlags => {
-                Sources { paths: &["crates/*/kafka_tools/*", "crates/klamm-compose/src"], patterns: FLAGS }
+                Sources { paths: &["crates/*/kafka_tools/*", "crates/*klamm-compose/src/*"], patterns: FLAGS }
             }
             Self::Json => Sources { paths: ALL_CRATES, patterns: &[r#""\K\w+(?="[:\],.])"#, FIELD] },
             Self::Keywords => Sources { paths: ALL_CRATES, patterns: &[r#""\K\w+[-_][\w-]+(?=")"#] },

@@ -7,7 +7,7 @@ use klamm_tests::workspace;
 use super::rust::{CRATES, source_files};
 
 /// The sources of the items that both crates export.
-const SHARED: [&str; 2] = ["crates/klamm-types/src", "crates/klamm-test-support/src"];
+const SHARED: [&str; 2] = ["crates/kafka/klamm-types/src", "crates/support/klamm-test-support/src"];
 
 /// Returns the first line of each hidden item, apart from the functions for generated code.
 fn hidden_items(source: &str) -> Vec<&str> {

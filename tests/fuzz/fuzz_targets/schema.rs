@@ -6,7 +6,7 @@
 
 #![no_main]
 
-#[path = "../../../crates/klamm-schema-registry/tests/it/formats/invariants.rs"]
+#[path = "../../../crates/kafka/klamm-schema-registry/tests/it/formats/invariants.rs"]
 mod invariants;
 
 use base64::Engine as _;

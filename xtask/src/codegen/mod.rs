@@ -50,7 +50,7 @@ struct SchemaArguments {
     /// The root of a Kafka 3.9 source tree, the last with the API versions that Kafka 4 removed.
     kafka_3_9: PathBuf,
     /// The output directory.
-    #[arg(long, default_value = "crates/klamm-wire/src")]
+    #[arg(long, default_value = "crates/kafka/klamm-wire/src")]
     out: PathBuf,
 }
 
@@ -286,7 +286,7 @@ mod tests {
         write_response_tables(&messages, directory.path()).unwrap();
         for table in [ADDRESS_TABLE, ERROR_CODES] {
             let new = fs::read_to_string(directory.path().join(table)).unwrap();
-            let committed = workspace::root().join("crates/klamm-wire/src").join(table);
+            let committed = workspace::root().join("crates/kafka/klamm-wire/src").join(table);
             if std::env::var_os("KLAMM_WRITE_TABLES").is_some() {
                 fs::write(&committed, &new).unwrap();
             }

@@ -47,7 +47,7 @@ mod tests {
     /// Creates a release of three crates, of which `klamm-a` is published, and stand-ins for the
     /// registry. Like crates.io after a burst, `cargo` accepts only one crate for each call.
     const RELEASE: &str = r#"
-        mkdir -p .github crates/klamm-report dist/crates published
+        mkdir -p .github crates/diagnosis/klamm-report dist/crates published
         cp "$1" .github/publish
         echo 'version = "1.0.0"' >Cargo.toml
         touch crates/engine.html.gz published/klamm-a

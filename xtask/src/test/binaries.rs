@@ -209,7 +209,7 @@ mod tests {
     #[test]
     fn package_name_is_in_the_fragment_or_the_directory() {
         assert_eq!(package_name("path+file:///a@b/tests#klamm-tests@0.1.0"), Some("klamm-tests"));
-        assert_eq!(package_name("path+file:///a@b/crates/klamm-log#0.1.0"), Some("klamm-log"));
+        assert_eq!(package_name("path+file:///a@b/crates/kafka/klamm-log#0.1.0"), Some("klamm-log"));
     }
 
     #[test]

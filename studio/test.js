@@ -2,8 +2,8 @@
 //
 //   node test.js [NAME...]
 //
-// A NAME selects the files whose name contains it. The tests import TypeScript, which Node.js 20
-// cannot load, so each file is first bundled into a temporary directory.
+// A NAME selects the files whose name contains it. The tests import modules with JSX, which
+// Node.js cannot load, so each file is first bundled into a temporary directory.
 
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";

@@ -61,7 +61,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: "20"
+          node-version: "26"
       - uses: Swatinem/rust-cache@v2
       - name: Download the pinned Debian packages of the klamm-kafka image
         env:
@@ -108,14 +108,14 @@ jobs:
           path: dist
       - uses: actions/setup-python@v7
         with:
-          python-version: "3.12"
+          python-version: "3.15"
       - uses: actions/setup-node@v7
         with:
-          node-version: "20"
+          node-version: "26"
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - uses: actions/setup-go@v7
         with:
           go-version: stable
@@ -138,6 +138,6 @@ jobs:
           persist-credentials: false
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
-          rust-version: "1.95.0"
+          rust-version: "1.100.1"
           arguments: --workspace --all-features
           command: check licenses bans sources

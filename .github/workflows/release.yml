@@ -45,8 +45,7 @@ jobs:
       - uses: actions/setup-node@v7
         if: matrix.registry == 'npm'
         with:
-          # Trusted publishing needs npm 11.5.1 and Node.js 22.14.
-          node-version: "24"
+          node-version: "26"
           registry-url: https://registry.npmjs.org
           package-manager-cache: false
       - run: pipx install twine

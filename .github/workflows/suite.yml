@@ -18,9 +18,9 @@ permissions:
 jobs:
   run:
     runs-on: ubuntu-24.04
-    # On Debian, as root, `cargo xtask` installs the toolchains that it needs.
+    # On Debian, as root, `cargo xtask` installs the other programs that it needs.
     container:
-      image: rust:1.95.0-trixie
+      image: rust:1.100.1-trixie
       options: --init --shm-size=1g
       env:
         LANG: C.UTF-8
@@ -35,10 +35,24 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           rustup component add clippy rustfmt
-      - name: Install a newer Go than Debian's
-        uses: actions/setup-go@v7
+      # Debian's packages of these languages are too old.
+      - uses: actions/setup-python@v7
         with:
-          go-version: "1.26"
+          python-version: "3.15"
+      - uses: actions/setup-node@v7
+        with:
+          node-version: "26"
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      - name: Install Maven
+        run: |
+          curl -LsSf https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3/apache-maven-3.10.3-bin.tar.gz | tar zxf - -C /opt
+          echo /opt/apache-maven-3.10.3/bin >> "$GITHUB_PATH"
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.27"
           cache: false
       - name: Install Docker Compose
         if: inputs.name == 'slow'

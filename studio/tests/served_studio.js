@@ -8,7 +8,7 @@ import { build } from "esbuild";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
-/** Loads modules of `src/`. They are TypeScript, which Node.js 20 cannot import. */
+/** Loads modules of `src/`. Their imports have no file extensions, so they need a bundler. */
 async function load(modules) {
   const contents = modules.map((module) => `export * from "./${module}";`).join("\n");
   const stdin = { contents, resolveDir: join(ROOT, "studio/src") };

@@ -1,6 +1,5 @@
 //! Checks that `kafka-dump-log` reads a klamm data directory without errors: batches, indexes and
 //! snapshots.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -1,5 +1,4 @@
 //! Cross-crate integration tests: one binary, with one module per subject.
-#![expect(clippy::unwrap_used, reason = "a test's helper fails its test by panicking")]
 
 mod acls;
 mod admin_tools;

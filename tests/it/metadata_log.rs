@@ -1,6 +1,5 @@
 //! Checks that `kafka-dump-log` decodes every record of the metadata log that klamm's controller
 //! writes.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use klamm_common::{CallId, Ctx, Effect, Incoming, NodeId, Origin, ReplyTo, Rng, Timestamp, Trace, WallTime};
 use klamm_controller::{Controller, ControllerSettings};

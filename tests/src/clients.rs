@@ -219,10 +219,7 @@ fn command(language: Language, program: &str, bootstrap: &str) -> Result<Command
         }
         Language::Node => {
             let home = cache.join("node");
-            let arch = if cfg!(target_arch = "aarch64") { "arm64" } else { "x64" };
-            // Prefer the pinned Node if this platform has one: older system versions lack zstd.
-            let pinned = home.join(format!("node_modules/node-linux-{arch}/bin/node"));
-            let mut node = Command::new(if pinned.exists() { pinned } else { "node".into() });
+            let mut node = Command::new("node");
             node.arg("--no-warnings").arg(home.join(program));
             node
         }

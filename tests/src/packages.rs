@@ -12,9 +12,6 @@ use crate::{clients, process, workspace};
 /// The timeout for an installation or a tool.
 const DEADLINE: Duration = Duration::from_secs(420);
 
-/// The directory of the virtual environment that has the oldest supported pytest and pluggy.
-pub const OLDEST_PYTEST: &str = "oldest";
-
 fn run(name: &str, command: Command) -> Result<()> {
     process::run(name, command, &workspace::cache().join("logs"), DEADLINE).map(drop)
 }
@@ -29,22 +26,14 @@ pub fn python() -> Result<PathBuf> {
     let _lock = workspace::lock("package-python")?;
     let (package, home) =
         (workspace::root().join("packages/python"), workspace::cache().join("package-python"));
-    let sources = ["tests/requirements.txt", "tests/requirements-oldest.txt", "pyproject.toml"]
-        .map(|name| package.join(name));
-    let pip_install = |requirements: &PathBuf| {
-        let mut pip = Command::new(home.join("bin/pip"));
-        pip.args(clients::PIP_INSTALL).arg("--requirement").arg(requirements);
-        pip
-    };
+    let sources = ["tests/requirements.txt", "pyproject.toml"].map(|name| package.join(name));
     clients::once(&home.with_extension("stamp"), &sources, || {
         let mut venv = Command::new("python3");
         venv.args(["-m", "venv", "--clear"]).arg(&home);
         run("package-python-venv", venv)?;
-        let (mut current, mut oldest) = (pip_install(&sources[0]), pip_install(&sources[1]));
-        current.arg("--editable").arg(&package);
-        run("package-python-pip", current)?;
-        oldest.arg("--target").arg(home.join(OLDEST_PYTEST));
-        run("package-python-pip-oldest", oldest)
+        let mut pip = Command::new(home.join("bin/pip"));
+        pip.args(clients::PIP_INSTALL).arg("--requirement").arg(&sources[0]).arg("--editable").arg(&package);
+        run("package-python-pip", pip)
     })?;
     Ok(home)
 }

@@ -24,20 +24,20 @@ struct Probe {
 const PYTHON: Probe = Probe {
     program: "python3",
     arguments: &["-c", "import ensurepip, sys; print(sys.version)"],
-    oldest: (3, 10),
+    oldest: (3, 15),
 };
 
 /// The programs for which being on `PATH` is not enough. For example, macOS has stubs of `java` and
 /// `javac`, and version managers leave shims for versions that are not installed.
 const PROBES: [Probe; 8] = [
     PYTHON,
-    Probe { program: "java", arguments: &["--version"], oldest: (17, 0) },
-    Probe { program: "javac", arguments: &["--version"], oldest: (17, 0) },
-    Probe { program: "mvn", arguments: &["--batch-mode", "--quiet", "--version"], oldest: (3, 6) },
-    Probe { program: "node", arguments: &["--version"], oldest: (20, 19) },
+    Probe { program: "java", arguments: &["--version"], oldest: (25, 0) },
+    Probe { program: "javac", arguments: &["--version"], oldest: (25, 0) },
+    Probe { program: "mvn", arguments: &["--batch-mode", "--quiet", "--version"], oldest: (3, 10) },
+    Probe { program: "node", arguments: &["--version"], oldest: (26, 0) },
     Probe { program: "npm", arguments: &["--version"], oldest: (9, 0) },
     // In a module, Go reports the newer toolchain that it switches to, if it may.
-    Probe { program: "go", arguments: &["-C", "tests/clients/go", "version"], oldest: (1, 26) },
+    Probe { program: "go", arguments: &["-C", "tests/clients/go", "version"], oldest: (1, 27) },
     Probe { program: "docker-compose", arguments: &["version", "--short"], oldest: (2, 0) },
 ];
 
@@ -142,9 +142,9 @@ mod tests {
     #[test]
     fn broken_or_old_program_counts_as_missing() {
         let run = |arguments| Probe { arguments, ..PYTHON }.run(Path::new("sh"));
-        run(&["-c", "echo 3.10.0"]).unwrap();
+        run(&["-c", "echo 3.15.0"]).unwrap();
         let old = run(&["-c", "echo 3.9.6"]).unwrap_err();
-        assert_eq!(old.to_string(), "`python3` has version 3.9; install 3.10 or later");
+        assert_eq!(old.to_string(), "`python3` has version 3.9; install 3.15 or later");
         let broken = run(&["-c", "echo No module named ensurepip >&2; exit 1"]).unwrap_err();
         assert_eq!(broken.to_string(), "`python3` does not work: No module named ensurepip");
     }

@@ -7,16 +7,17 @@ use klamm_tests::toolchain;
 
 use crate::cargo::call;
 
-/// A program that real-client tests need, and the Debian packages that bring it.
+/// A program that real-client tests need, and the Debian packages that bring it. Debian's
+/// versions of the languages are too old.
 const PROGRAMS: &[(&str, &[&str])] = &[
     ("kcat", &["kcat"]),
-    ("java", &["default-jdk-headless"]),
-    ("javac", &["default-jdk-headless"]),
-    ("mvn", &["maven"]),
-    ("python3", &["python3", "python3-venv"]),
-    ("node", &["nodejs"]),
-    ("npm", &["npm"]),
-    ("go", &["golang-go"]),
+    ("java", &[]),
+    ("javac", &[]),
+    ("mvn", &[]),
+    ("python3", &[]),
+    ("node", &[]),
+    ("npm", &[]),
+    ("go", &[]),
     ("chromium", &["chromium"]),
     ("prometheus", &["prometheus"]),
     ("promtool", &["prometheus"]),

@@ -13,9 +13,16 @@ pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
     if error.is::<ClosedStdout>() {
         return ExitCode::SUCCESS;
     }
-    let line = format!("{error:#}").split_whitespace().collect::<Vec<_>>().join(" ");
-    crate::output::warn(&line);
+    print(&error);
     if error.is::<UsageError>() { ExitCode::from(2) } else { ExitCode::FAILURE }
+}
+
+/// Prints an error as one line on stderr, unless it is [`ClosedStdout`].
+pub(crate) fn print(error: &anyhow::Error) {
+    if !error.is::<ClosedStdout>() {
+        let line = format!("{error:#}").split_whitespace().collect::<Vec<_>>().join(" ");
+        crate::output::warn(&line);
+    }
 }
 
 /// Calls `action` on every item, continuing after failures.
@@ -29,8 +36,10 @@ pub(crate) fn for_each_reporting<T>(
 ) -> anyhow::Result<()> {
     let mut result = Ok(());
     for item in items {
-        if let Err(error) = action(item) {
-            report(std::mem::replace(&mut result, Err(error)));
+        if let Err(error) = action(item)
+            && let Err(earlier) = std::mem::replace(&mut result, Err(error))
+        {
+            print(&earlier);
         }
     }
     result

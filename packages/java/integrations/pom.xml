@@ -30,11 +30,11 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <errorprone.version>2.42.0</errorprone.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <errorprone.version>2.54.0</errorprone.version>
   </properties>
 
   <dependencyManagement>
@@ -70,7 +70,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto</argLine>
@@ -130,7 +130,7 @@
         </property>
       </activation>
       <properties>
-        <spring-boot.version>3.5.9</spring-boot.version>
+        <spring-boot.version>3.5.16</spring-boot.version>
       </properties>
     </profile>
     <!-- Deploys the integrations in the verify phase, which leaves out klamm-junit5. -->
@@ -140,7 +140,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -168,7 +168,7 @@
           </plugin>
           <plugin>
             <artifactId>maven-deploy-plugin</artifactId>
-            <version>3.1.4</version>
+            <version>3.2.0</version>
             <executions>
               <execution>
                 <id>default-deploy</id>

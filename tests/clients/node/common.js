@@ -2,10 +2,8 @@
 // ../README.md), the checker, the group rebalance test and the deadline.
 
 import { readFileSync } from 'node:fs'
-import zlib from 'node:zlib'
 
-// Node 20 has no zstd.
-export const CODECS = ['none', 'gzip', 'snappy', 'lz4', ...(zlib.zstdCompressSync ? ['zstd'] : [])]
+export const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 export const PER_CODEC = Number(process.env.KLAMM_CLIENT_PER_CODEC ?? 20_000)
 export const PARTITIONS = 6
 export const REPLICAS = 3

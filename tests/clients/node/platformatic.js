@@ -3,15 +3,8 @@
 // Its stream still delivers records fetched before a rebalance. The group therefore changes size
 // only between two codecs, when all produced records have been consumed and committed.
 
+import { Admin, Consumer, Producer, ConfigResourceTypes, IncrementalAlterConfigOperationTypes, ListOffsetTimestamps } from '@platformatic/kafka'
 import { CODECS, PARTITIONS, PER_CODEC, REPLICAS, RESUMED, Checker, Records, check, main, number, settings, waitFor } from './common.js'
-
-// Polyfills for features that the client needs and Node 20 lacks.
-Promise.withResolvers ??= function () {
-  let resolve, reject
-  const promise = new this((a, b) => { resolve = a; reject = b })
-  return { promise, resolve, reject }
-}
-const { Admin, Consumer, Producer, ConfigResourceTypes, IncrementalAlterConfigOperationTypes, ListOffsetTimestamps } = await import('@platformatic/kafka')
 
 const HEADERS_BY_NAME = headers => new Map(headers.map(([name, value]) => [Buffer.from(name), value]))
 

@@ -1,5 +1,4 @@
 //! Integration tests of the broker: full clusters in simulated time, driven by requests.
-#![expect(clippy::unwrap_used, reason = "a panic in a helper fails its test")]
 
 mod acls;
 mod admin;

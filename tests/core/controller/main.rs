@@ -1,5 +1,5 @@
 //! Controller integration tests, driven by the requests that brokers and clients send.
-#![expect(unreachable_pub, clippy::unwrap_used, reason = "modules of one test binary")]
+#![expect(unreachable_pub, reason = "modules of one test binary")]
 
 mod activation;
 mod alter_partition;

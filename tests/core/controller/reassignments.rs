@@ -237,7 +237,7 @@ fn reassignments_in_progress_are_listed() {
                     };
                     let (replicas, adding, removing) =
                         (ids(&p.replicas), ids(&p.adding_replicas), ids(&p.removing_replicas));
-                    format!("{}-{} {replicas:?} +{adding:?} -{removing:?}", &*topic.name, p.partition_index)
+                    format!("{}-{} {replicas:?} +{adding:?} -{removing:?}", *topic.name, p.partition_index)
                 })
             })
             .collect();

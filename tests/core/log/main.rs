@@ -1,5 +1,4 @@
 //! Integration tests of the storage engine's public API.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod basics;
 mod compaction;

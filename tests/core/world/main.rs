@@ -1,5 +1,4 @@
 //! Integration tests of whole clusters in simulated time.
-#![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 mod client_table;
 mod coordinator_min_isr;

@@ -38,12 +38,7 @@ fn declarations_work_in_strict_typescript() {
 
 #[test]
 fn package_tests_pass() {
-    // Node.js 20 does not expand patterns.
-    let files = std::fs::read_dir(directory().join("tests")).unwrap();
-    let names = files.map(|entry| format!("tests/{}", entry.unwrap().file_name().display()));
-    let tests: Vec<String> = names.filter(|name| name.ends_with(".test.js")).collect();
-    assert!(!tests.is_empty());
-    passes("test", &Vec::from_iter(["--test"].into_iter().chain(tests.iter().map(String::as_str))));
+    passes("test", &["--test", "tests/*.test.js"]);
 }
 
 #[test]

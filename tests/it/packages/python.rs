@@ -29,20 +29,6 @@ fn package_tests_pass() {
 }
 
 #[test]
-fn plugin_works_with_oldest_pytest() {
-    if toolchain::skip("packages/python: oldest pytest", &["python3"]) {
-        return;
-    }
-    let arguments =
-        ["-m", "pytest", "-p", "no:cacheprovider", "tests/test_pytest_plugin.py", "-k", "failures"];
-    let mut pytest = command("python", &arguments);
-    pytest.env("PYTHONPATH", packages::python().unwrap().join(packages::OLDEST_PYTEST));
-    let logs = workspace::cache().join("logs");
-    let output = process::run("package-python-oldest", pytest, &logs, DEADLINE).unwrap();
-    assert!(output.contains("pluggy-1.0.0"), "{output}");
-}
-
-#[test]
 fn package_version_matches_binary() {
     let project = std::fs::read_to_string(directory().join("pyproject.toml")).unwrap();
     let version = format!("\nversion = \"{}\"\n", env!("CARGO_PKG_VERSION"));

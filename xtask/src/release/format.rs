@@ -54,8 +54,8 @@ fn check_bytes(platform: Platform, bytes: &[u8]) -> anyhow::Result<BTreeSet<Stri
         _ => anyhow::bail!("its format is {:?}", file.format()),
     };
     for import in file.imports()? {
-        let symbol = String::from_utf8_lossy(import.name());
-        ensure!(!import.library().is_empty(), "no library provides {symbol}");
+        let import = import?;
+        ensure!(!import.library().is_empty(), "no library provides {:?}", import.name());
         libraries.insert(String::from_utf8_lossy(import.library()).to_lowercase());
     }
     for library in &libraries {
@@ -75,7 +75,10 @@ fn check_static(elf: &ElfFile64<'_>) -> anyhow::Result<()> {
 /// Checks the load commands, and returns the libraries that they load.
 fn check_macho(file: &MachOFile64<'_>) -> anyhow::Result<BTreeSet<String>> {
     let endian = file.endian();
-    ensure!(file.macho_header().flags(endian) & MH_TWOLEVEL != 0, "its imports do not name their libraries");
+    ensure!(
+        file.macho_header().flags(endian).contains(MH_TWOLEVEL),
+        "its imports do not name their libraries"
+    );
     let (mut libraries, mut oldest, mut is_signed) = (BTreeSet::new(), 0, false);
     for command in file.macho_load_commands()? {
         let command = command?;
@@ -84,7 +87,7 @@ fn check_macho(file: &MachOFile64<'_>) -> anyhow::Result<BTreeSet<String>> {
                 let name = command.string(endian, library.dylib.name)?;
                 libraries.insert(String::from_utf8_lossy(name).to_lowercase());
             }
-            LoadCommandVariant::BuildVersion(version) => oldest = version.minos.get(endian),
+            LoadCommandVariant::BuildVersion(version, _) => oldest = version.minos.get(endian).0,
             LoadCommandVariant::LinkeditData(signature) if command.cmd() == LC_CODE_SIGNATURE => {
                 check_signature(file, signature)?;
                 is_signed = true;

@@ -7,7 +7,7 @@ use std::process::Command;
 use super::call;
 
 /// Zig compiles and links for all platforms, and includes their system libraries.
-const ZIG: &[&str] = &["cargo-zigbuild==0.24.1", "ziglang==0.17.1"];
+const ZIG: &[&str] = &["cargo-zigbuild==0.25.1", "ziglang==0.17.1"];
 
 /// Returns the interpreter of a virtual environment under `target` that has these packages.
 pub(super) fn python(root: &Path, name: &str, packages: &[&str]) -> anyhow::Result<PathBuf> {

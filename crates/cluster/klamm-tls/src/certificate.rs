@@ -74,7 +74,7 @@ fn text(value: &AttributeTypeAndValue) -> Option<String> {
             Some(String::from_utf8_lossy(bytes).into_owned())
         }
         Tag::BmpString => {
-            let units = bytes.chunks_exact(2).map(|pair| u16::from_be_bytes([pair[0], pair[1]]));
+            let units = bytes.as_chunks::<2>().0.iter().map(|pair| u16::from_be_bytes(*pair));
             Some(char::decode_utf16(units).map(|unit| unit.unwrap_or(char::REPLACEMENT_CHARACTER)).collect())
         }
         _ => None,

@@ -42,9 +42,9 @@ impl Log {
             records: 0,
             duplicate: false,
         };
-        let mut chunks: SmallVec<[Bytes; 2]> = SmallVec::new();
-        let mut appended: SmallVec<[AppendedBatch; 1]> = SmallVec::new();
-        let mut prepared: SmallVec<[ProducerUpdate; 1]> = SmallVec::new();
+        let mut chunks: SmallVec<Bytes, 2> = SmallVec::new();
+        let mut appended: SmallVec<AppendedBatch, 1> = SmallVec::new();
+        let mut prepared: SmallVec<ProducerUpdate, 1> = SmallVec::new();
         for inspected in batches {
             let batch = validate(&self.config, &self.dir, inspected, now_ms, origin)?;
             let header = BatchHeader { base_offset: info.last_offset + 1, ..batch.header };
@@ -99,7 +99,7 @@ impl Log {
         self.active_mut().append(disk, &chunks, appended.into_iter(), interval, now_ms)?;
         self.log_end_offset = info.last_offset + 1;
         self.gap_end = 0;
-        let completed: SmallVec<[CompletedTxn; 1]> =
+        let completed: SmallVec<CompletedTxn, 1> =
             prepared.into_iter().filter_map(|p| self.producers.commit(p)).collect();
         for txn in &completed {
             self.complete_txn(disk, txn)?;

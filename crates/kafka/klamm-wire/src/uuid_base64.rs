@@ -10,7 +10,7 @@ pub fn encode_uuid(id: Uuid) -> String {
     // 18 bytes encode to 24 digits. The last two contain only the padding added here.
     let (mut bytes, mut text) = ([0; 18], [0; 24]);
     bytes[..16].copy_from_slice(id.as_bytes());
-    for (digits, group) in text.chunks_exact_mut(4).zip(bytes.chunks_exact(3)) {
+    for (digits, group) in text.as_chunks_mut::<4>().0.iter_mut().zip(bytes.as_chunks::<3>().0) {
         let word = u32::from_be_bytes([0, group[0], group[1], group[2]]);
         for (n, digit) in digits.iter_mut().enumerate() {
             *digit = ALPHABET[(word >> (18 - 6 * n) & 63) as usize];

@@ -67,7 +67,7 @@ pub(crate) fn run(mut arguments: Arguments) -> ExitCode {
                 return ExitCode::from(NOT_EXPLORED);
             }
         }
-        errors::report(Err(error));
+        errors::print(&error);
         ExitCode::from(NOT_EXPLORED)
     })
 }

@@ -571,11 +571,10 @@ impl Arguments {
 
     /// Returns whether the control API is served.
     const fn has_http(&self) -> bool {
-        #[cfg(feature = "http")]
-        if self.http.is_some() {
-            return true;
+        cfg_select! {
+            feature = "http" => self.http.is_some(),
+            _ => false,
         }
-        false
     }
 }
 

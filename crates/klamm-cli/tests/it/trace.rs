@@ -72,7 +72,7 @@ fn trace_file_matches_the_replayed_recording() {
         format!("{line}\n")
     });
     std::fs::write(&old, bare.collect::<String>()).unwrap();
-    assert_eq!(klamm_ok(&["trace", &old, "--why", &id], ""), format!("{events}"));
+    assert_eq!(klamm_ok(&["trace", &old, "--why", &id], ""), events);
 }
 
 #[test]

@@ -79,8 +79,8 @@ impl Suggestion {
 
     /// Returns the line whose label has the options, so that they are not wrapped.
     pub(crate) fn line(&self, style: OptionStyle) -> Line {
-        let pairs = self.arguments.chunks_exact(2);
-        let options: Vec<_> = pairs.map(|pair| style.with_value(&pair[0], &pair[1])).collect();
+        let (pairs, _) = self.arguments.as_chunks();
+        let options: Vec<_> = pairs.iter().map(|[option, value]| style.with_value(option, value)).collect();
         let label = match style {
             OptionStyle::Flags => format!("Pass {} ", options.join(" ")),
             OptionStyle::Methods => format!("Call {} ", options.concat()),

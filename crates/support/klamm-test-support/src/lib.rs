@@ -36,7 +36,7 @@ pub use self::producer_record::{ProducerRecord, RecordMetadata};
 pub use self::reporter::Reporter;
 pub use self::runner::{TestOutcome, TestRunner, TestedCluster};
 #[cfg(feature = "tokio")]
-pub use self::service::{Expectation, Function, Service, ServiceOutcome};
+pub use self::service::{Expectation, Service, ServiceOutcome};
 pub use self::source::{panic_location, source_code};
 pub use self::test_error::{TestError, TestResult, fail_test};
 pub use self::test_guard::{TestGuard, TestLock};

@@ -1,6 +1,5 @@
 //! Runs the code under test on its own thread and runtime.
 
-use std::convert::Infallible;
 use std::fmt::Debug;
 use std::panic::Location;
 use std::pin::pin;
@@ -32,24 +31,8 @@ impl ServiceOutcome for () {
     }
 }
 
-impl ServiceOutcome for Infallible {
-    fn error(&self) -> Option<String> {
-        match *self {}
-    }
-}
-
-/// Names the type `!`, which stable Rust allows only as a return type.
-pub trait Function {
-    /// The return type.
-    type Output;
-}
-
-impl<T> Function for fn() -> T {
-    type Output = T;
-}
-
 /// The output of a service that loops forever.
-impl ServiceOutcome for <fn() -> ! as Function>::Output {
+impl ServiceOutcome for ! {
     fn error(&self) -> Option<String> {
         *self
     }

@@ -26,7 +26,7 @@ impl Command {
                 }
                 (_, Some(end)) => {
                     closer = closer.filter(|_| character != end);
-                    Some(character).filter(|_| character != end || matches!(end, '`' | ')'))
+                    (character != end || matches!(end, '`' | ')')).then_some(character)
                 }
                 (' ' | '\t' | '\r' | '\n', None) => {
                     command.words.extend(word.take());
@@ -34,7 +34,7 @@ impl Command {
                 }
                 ('"' | '\'' | '`', None) => {
                     closer = Some(character);
-                    Some(character).filter(|_| character == '`')
+                    (character == '`').then_some(character)
                 }
                 ('(', None) if word.as_ref().is_some_and(|word| word.ends_with('$')) => {
                     closer = Some(')');

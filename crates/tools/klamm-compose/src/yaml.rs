@@ -186,7 +186,7 @@ fn float(text: &str) -> Option<String> {
 /// Builds a mapping. Its own keys override merged ones, and an earlier merge overrides a later one.
 fn mapping(children: &[Yaml]) -> Result<Yaml, &'static str> {
     let mut entries = SortedMap::new();
-    for pair in children.chunks_exact(2) {
+    for pair in children.as_chunks::<2>().0 {
         match &pair[0] {
             Yaml::Scalar(key) if &**key == "<<" => {
                 for source in pair[1].items() {

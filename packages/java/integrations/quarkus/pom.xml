@@ -13,7 +13,7 @@
   <description>A Quarkus test resource that replaces the Kafka dev service with klamm.</description>
 
   <properties>
-    <quarkus.version>3.38.2</quarkus.version>
+    <quarkus.version>4.0.2.1</quarkus.version>
   </properties>
 
   <!-- `cargo xtask release` with its check option tests this module with docs/guides/quarkus.md. -->
@@ -45,7 +45,7 @@
     <dependency>
       <groupId>org.eclipse.microprofile.config</groupId>
       <artifactId>microprofile-config-api</artifactId>
-      <version>3.1</version>
+      <version>3.1.3</version>
       <scope>provided</scope>
     </dependency>
   </dependencies>

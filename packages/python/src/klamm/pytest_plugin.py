@@ -87,7 +87,6 @@ def klamm_session(klamm_session_options: dict[str, Any]) -> Iterator[Cluster]:
         cluster.abandon()
 
 
-# pytest loads this plugin in every run. `wrapper=True` would break all of them before pluggy 1.1.
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, None]:
     """Records which fixture started a cluster, to find the tests that use it."""

@@ -248,7 +248,7 @@ pub(super) fn state(c: &mut Cluster, broker: i32, id: &str) -> String {
     let mut line =
         format!("{} {}:{}", described.transaction_state, described.producer_id.0, described.producer_epoch);
     for topic in &described.topics {
-        line.push_str(&format!(" {}{:?}", &*topic.topic, topic.partitions));
+        line.push_str(&format!(" {}{:?}", *topic.topic, topic.partitions));
     }
     line
 }
@@ -287,7 +287,7 @@ pub(super) fn list(
     let mut listed: Vec<String> = response
         .transaction_states
         .iter()
-        .map(|t| format!("{} {} {}", &*t.transactional_id, t.producer_id.0, t.transaction_state))
+        .map(|t| format!("{} {} {}", *t.transactional_id, t.producer_id.0, t.transaction_state))
         .collect();
     listed.sort();
     Ok((listed, response.unknown_state_filters.iter().map(ToString::to_string).collect()))

@@ -1,5 +1,4 @@
 //! Tests of the runner: correct scenarios pass on Kafka, and incorrect ones fail.
-#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -1,5 +1,4 @@
 //! Simulator tests: runs are deterministic, and violations are detected.
-#![expect(clippy::unwrap_used, reason = "tests and their helpers may unwrap")]
 
 #[expect(clippy::disallowed_methods, reason = "the command reads and writes files")]
 mod command;

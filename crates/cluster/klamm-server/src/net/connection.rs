@@ -629,7 +629,7 @@ impl Connection {
     fn write(&mut self) -> io::Result<bool> {
         let mut wrote = self.stream.flush_buffered()?;
         while !self.unsent.is_empty() {
-            let slices: SmallVec<[_; MAX_SLICES]> =
+            let slices: SmallVec<_, MAX_SLICES> =
                 self.unsent.iter().take(MAX_SLICES).map(|bytes| IoSlice::new(bytes)).collect();
             let written = self.stream.try_write_vectored(&slices);
             drop(slices);

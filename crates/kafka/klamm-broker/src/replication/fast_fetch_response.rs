@@ -26,7 +26,7 @@ pub struct FastFetchResponse {
     /// The call that this responds to.
     pub call: CallId,
     pub(crate) session_id: i32,
-    pub(crate) partitions: SmallVec<[FastFetchPartition; 1]>,
+    pub(crate) partitions: SmallVec<FastFetchPartition, 1>,
 }
 
 /// One partition of a fast-path response.
@@ -119,7 +119,7 @@ fn read_partitions(
     disk: &dyn Disk,
     params: &FetchParams,
     indexes: &[u32],
-) -> Option<SmallVec<[FastFetchPartition; 1]>> {
+) -> Option<SmallVec<FastFetchPartition, 1>> {
     let mut remaining_bytes = usize::try_from(params.max_bytes).ok()?;
     let mut is_first = true;
     let mut fetched = SmallVec::new();

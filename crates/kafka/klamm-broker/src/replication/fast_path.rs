@@ -106,7 +106,7 @@ impl ReplicaManager {
         let epoch = session.epoch;
 
         // Process every partition before subscribing to any of them again.
-        let mut processed: SmallVec<[(u32, Slot, bool); 4]> = SmallVec::new();
+        let mut processed: SmallVec<(u32, Slot, bool), 4> = SmallVec::new();
         for index in session.take_dirty_indexes() {
             let Some(cached) = session.get(index) else { continue };
             let Some((slot, partition)) = cached.slot.and_then(|slot| Some((slot, replicas.get_mut(slot)?)))

@@ -205,7 +205,7 @@ impl FetchSession {
     }
 
     /// Like [`FetchSession::take_dirty`], but returns only the indexes.
-    pub(crate) fn take_dirty_indexes(&mut self) -> SmallVec<[u32; 4]> {
+    pub(crate) fn take_dirty_indexes(&mut self) -> SmallVec<u32, 4> {
         let mut taken = std::mem::take(&mut self.queue);
         taken.sort_unstable_by_key(|index| self.get(*index).map(|partition| partition.order));
         taken.retain(|index| {

@@ -39,7 +39,7 @@ pub struct FollowerFetchRequest {
     pub(crate) max_bytes: i32,
     pub(crate) session_id: i32,
     pub(crate) session_epoch: i32,
-    pub(crate) changed: SmallVec<[ChangedPartition; 2]>,
+    pub(crate) changed: SmallVec<ChangedPartition, 2>,
     /// Partitions to remove from the leader's session.
     pub(crate) forgotten: Vec<TopicIdPartition>,
 }

@@ -71,7 +71,7 @@ impl RecordFilter<'_> {
         let (mut count, mut tombstones) = (0, false);
         let mut unread = records.iter().peekable();
         while unread.peek().is_some() {
-            let mut read = SmallVec::<[_; LOOKUP_BATCH_SIZE]>::new();
+            let mut read = SmallVec::<_, LOOKUP_BATCH_SIZE>::new();
             for record in unread.by_ref().take(LOOKUP_BATCH_SIZE) {
                 let record = record.map_err(|error| error.to_string())?;
                 check_size(self.config, &header, record.size).map_err(|error| error.to_string())?;

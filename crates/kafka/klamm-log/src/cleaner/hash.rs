@@ -30,14 +30,13 @@ fn word(bytes: &[u8]) -> u64 {
 
 pub(super) fn hash128(key: &[u8]) -> [u64; 2] {
     let (mut h1, mut h2) = (0_u64, 0_u64);
-    let mut blocks = key.chunks_exact(16);
-    for block in &mut blocks {
+    let (blocks, tail) = key.as_chunks::<16>();
+    for block in blocks {
         h1 ^= mix_k1(word(&block[..8]));
         h1 = h1.rotate_left(27).wrapping_add(h2).wrapping_mul(5).wrapping_add(0x52dc_e729);
         h2 ^= mix_k2(word(&block[8..]));
         h2 = h2.rotate_left(31).wrapping_add(h1).wrapping_mul(5).wrapping_add(0x3849_5ab5);
     }
-    let tail = blocks.remainder();
     if tail.len() > 8 {
         h2 ^= mix_k2(word(&tail[8..]));
     }

@@ -240,7 +240,7 @@ impl Log {
         let records = batch
             .records(DECOMPRESSED_LIMIT)
             .map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
-        let mut keys = SmallVec::<[_; LOOKUP_BATCH_SIZE]>::new();
+        let mut keys = SmallVec::<_, LOOKUP_BATCH_SIZE>::new();
         for record in records.iter() {
             let record = record.map_err(|e| unreadable_batch_error(self, base, &e.to_string()))?;
             check_size(&self.config, &batch.header, record.size)

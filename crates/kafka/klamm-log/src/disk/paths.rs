@@ -41,11 +41,11 @@ impl<T> Default for Paths<T> {
 
 /// A file name. The names of a partition's files are short enough to be stored inline.
 #[derive(Debug, Clone)]
-struct Name(SmallVec<[u8; 32]>);
+struct Name(SmallVec<u8, 32>);
 
 impl Name {
     fn of(name: &str) -> Self {
-        Self(SmallVec::from_slice(name.as_bytes()))
+        Self(SmallVec::from(name.as_bytes()))
     }
 
     fn as_str(&self) -> &str {

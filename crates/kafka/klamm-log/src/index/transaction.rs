@@ -50,8 +50,8 @@ impl TransactionIndex {
         };
         let mut entry = [0; ENTRY_SIZE];
         let fields = [txn.producer_id, txn.first_offset, txn.last_offset, txn.last_stable_offset];
-        for (slot, field) in entry[2..].chunks_exact_mut(8).zip(fields) {
-            slot.copy_from_slice(&field.to_be_bytes());
+        for (slot, field) in entry[2..].as_chunks_mut::<8>().0.iter_mut().zip(fields) {
+            *slot = field.to_be_bytes();
         }
         disk.append_bytes(file, &entry)
     }
@@ -65,8 +65,8 @@ impl TransactionIndex {
             Some(file) => disk.contents(file)?,
             None => &[],
         };
-        Ok(bytes.chunks_exact(ENTRY_SIZE).map(|mut entry| {
-            entry.advance(2);
+        Ok(bytes.as_chunks::<ENTRY_SIZE>().0.iter().map(|entry| {
+            let mut entry = &entry[2..];
             AbortedTxn {
                 producer_id: entry.get_i64(),
                 first_offset: entry.get_i64(),

@@ -202,7 +202,7 @@ impl Shell<'_, '_> {
         let Parameter { prefix, name, all, operator, operand, .. } = parameter;
         let mut values = self.values(parameter).unwrap_or_else(|| vec![UNKNOWN.to_owned()]);
         if let Some(test @ ("-" | "=" | "+" | "?")) =
-            Some(operator.trim_start_matches(':')).filter(|_| prefix.is_empty())
+            prefix.is_empty().then_some(operator.trim_start_matches(':'))
         {
             let Some(is_empty) = is_empty(&values.join(" ")) else {
                 self.maybe(Doubt::Condition, |shell| {
@@ -366,7 +366,7 @@ impl Shell<'_, '_> {
                 let start = if name == all {
                     start.checked_sub(1)
                 } else {
-                    Some(start).filter(|_| self.value(name).shape == Shape::Indexed)
+                    (self.value(name).shape == Shape::Indexed).then_some(start)
                 }?;
                 values = values.into_iter().skip(start).take(length).collect();
             }

@@ -102,7 +102,7 @@ pub(crate) struct LeaderState {
     /// replication, or 0. Only klamm's own reads use it.
     pub(crate) acknowledged_end: i64,
     /// The followers.
-    pub(crate) remotes: SmallVec<[Replica; 4]>,
+    pub(crate) remotes: SmallVec<Replica, 4>,
     /// The state of any in-flight ISR change.
     pub(crate) isr_state: IsrState,
 }
@@ -147,10 +147,10 @@ pub(crate) struct Partition {
     /// The partition epoch, or -1 if not known yet.
     pub(crate) partition_epoch: i32,
     /// The replicas, in assignment order.
-    pub(crate) replicas: SmallVec<[NodeId; 4]>,
+    pub(crate) replicas: SmallVec<NodeId, 4>,
     /// The last ISR committed by the controller. Kafka clears it on followers; here it is kept for
     /// inspection.
-    pub(crate) isr: SmallVec<[NodeId; 4]>,
+    pub(crate) isr: SmallVec<NodeId, 4>,
     /// Whether the leader is recovering from an unclean election.
     pub(crate) leader_recovery_state: LeaderRecoveryState,
     /// The leader-only state, while this broker is the leader.
@@ -173,7 +173,7 @@ pub(crate) struct Partition {
     pub(crate) seen_last_stable_offset: i64,
     /// The fetch sessions to notify of the next change, with this partition's index in each. A
     /// notification ends the subscription, so an abandoned session has no further cost.
-    pub(crate) subscribers: SmallVec<[(i32, u32); 4]>,
+    pub(crate) subscribers: SmallVec<(i32, u32), 4>,
 }
 
 impl Partition {
@@ -260,8 +260,8 @@ impl Partition {
         if self.isr[..] != registration.isr {
             self.changes.add(Changes::ISR);
         }
-        self.replicas = SmallVec::from_slice(&registration.replicas);
-        self.isr = SmallVec::from_slice(&registration.isr);
+        self.replicas = SmallVec::from(registration.replicas.as_slice());
+        self.isr = SmallVec::from(registration.isr.as_slice());
         // Kafka immediately marks an uncleanly elected leader as recovered.
         self.leader_recovery_state = LeaderRecoveryState::Recovered;
         let log_end = self.log.log_end_offset();
@@ -311,8 +311,8 @@ impl Partition {
         self.leader = registration.leader;
         self.leader_epoch = registration.leader_epoch;
         self.partition_epoch = registration.partition_epoch;
-        self.replicas = SmallVec::from_slice(&registration.replicas);
-        self.isr = SmallVec::from_slice(&registration.isr);
+        self.replicas = SmallVec::from(registration.replicas.as_slice());
+        self.isr = SmallVec::from(registration.isr.as_slice());
         self.leader_recovery_state = registration.leader_recovery_state;
         if new_role || new_epoch {
             self.changes.add(Changes::ROLE);

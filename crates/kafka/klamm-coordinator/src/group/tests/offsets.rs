@@ -378,7 +378,7 @@ fn list_filters_by_state_and_type() {
     let list = |states: &[&str], types: &[&str]| -> Vec<String> {
         let texts = |values: &[&str]| -> Vec<StrBytes> { values.iter().map(|v| s(v)).collect() };
         let groups = h.coordinator.list(&texts(states), &texts(types)).unwrap_or_default();
-        groups.iter().map(|g| format!("{} {} {}", &*g.group_id, g.protocol_type, g.group_state)).collect()
+        groups.iter().map(|g| format!("{} {} {}", *g.group_id, g.protocol_type, g.group_state)).collect()
     };
     assert_eq!(list(&[], &[]), ["busy consumer Stable", "idle  Empty"]);
     assert_eq!(list(&["stable", "DEAD"], &[]), ["busy consumer Stable"]);

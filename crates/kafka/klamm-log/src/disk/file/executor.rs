@@ -61,7 +61,7 @@ pub(super) struct Append {
     pub(super) file: u64,
     pub(super) path: Arc<str>,
     pub(super) at: u64,
-    pub(super) chunks: SmallVec<[Bytes; 2]>,
+    pub(super) chunks: SmallVec<Bytes, 2>,
 }
 
 impl FileOp {
@@ -227,7 +227,7 @@ impl FileOpExecutor {
 
 fn write_slices(mut file: &File, chunks: &[Bytes]) -> io::Result<()> {
     for group in chunks.chunks(MAX_WRITE_SLICES) {
-        let mut slices: SmallVec<[_; 8]> = group.iter().map(|c| IoSlice::new(c)).collect();
+        let mut slices: SmallVec<_, 8> = group.iter().map(|c| IoSlice::new(c)).collect();
         let mut rest = &mut slices[..];
         IoSlice::advance_slices(&mut rest, 0);
         while !rest.is_empty() {

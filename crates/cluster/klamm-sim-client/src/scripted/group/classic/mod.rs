@@ -323,7 +323,7 @@ impl ClassicMember {
 
     pub(super) fn next_deadlines(&self) -> impl Iterator<Item = Timestamp> {
         let is_active = self.failure.is_none();
-        let rejoin = Some(self.rejoin_at).filter(|_| self.rejoin_needed && is_active);
+        let rejoin = (self.rejoin_needed && is_active).then_some(self.rejoin_at);
         let heartbeats = self.heartbeat_deadlines().filter(move |_| is_active);
         self.coordinator.next_deadline().into_iter().chain(rejoin).chain(heartbeats)
     }

@@ -53,7 +53,7 @@ class Container:
         self,
         environment: Mapping[str, str],
         command: Sequence[str] | None = None,
-        network: "Container | None" = None,
+        network: Container | None = None,
     ) -> None:
         config = json.loads((self.directory / "config.json").read_text())
         process = config["process"]

@@ -51,13 +51,11 @@ export interface StepDetails {
 
 /** A request to explain the state of a partition or group, in the control API's format. */
 export type ExplainQuery =
-  | { partition: string; about: "leader" | "isr" | "high-watermark" | "produce" }
-  | { group: string };
+  { partition: string; about: "leader" | "isr" | "high-watermark" | "produce" } | { group: string };
 
 /** A cause or a prediction. The engine has further kinds, which the web UI ignores. */
 export type Fact =
-  | { kind: "lagging"; replica: number; for_ms: number }
-  | { kind: "leaves-isr"; replica: number; in_ms: number };
+  { kind: "lagging"; replica: number; for_ms: number } | { kind: "leaves-isr"; replica: number; in_ms: number };
 
 /** The sentences of an explanation, conclusion first. */
 export type Explanation = { text: string; fact?: Fact }[];

@@ -14,7 +14,7 @@ export async function runWithExpectedErrors(
 ): Promise<{ text: string; reports: Reports }> {
   let reports = await play(text);
   // Each iteration adds an annotation, so the loop terminates.
-  for (let annotated = withExpectedErrors(text, reports.runs[index]); annotated && annotated !== text; ) {
+  for (let annotated = withExpectedErrors(text, reports.runs[index]); annotated && annotated !== text;) {
     text = annotated;
     reports = await play(text);
     annotated = withExpectedErrors(text, reports.runs[index]);

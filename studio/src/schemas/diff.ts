@@ -32,7 +32,7 @@ export function diffLines(before: string[], after: string[]): DiffLine[] {
   const common = commonLengths(old.slice(start, oldEnd), next.slice(start, nextEnd));
 
   const lines: DiffLine[] = after.slice(0, start).map((text) => ({ text, change: null }));
-  for (let [i, j] = [start, start]; i < oldEnd || j < nextEnd; ) {
+  for (let [i, j] = [start, start]; i < oldEnd || j < nextEnd;) {
     if (i < oldEnd && j < nextEnd && old[i] === next[j]) {
       lines.push({ text: after[j++] ?? "", change: null });
       i += 1;

@@ -20,19 +20,15 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
-from typing import Generic, TypeVar
 
 from klamm._line import Line, NodeOrNone, Nodes, Peer, Scalar, Time, as_nodes, as_time, many
 
-T = TypeVar("T")
-Chain = TypeVar("Chain")
-Handle = TypeVar("Handle")
 __tracebackhide__ = True
 "#;
 
 const STEPS: &str = r#"
 
-class Steps(ABC, Generic[T]):
+class Steps[T](ABC):
     """Every step, as a method."""
 
     @abstractmethod
@@ -47,7 +43,7 @@ class Steps(ABC, Generic[T]):
 
 const FAULT: &str = r#"
 
-class RequestWords(ABC, Generic[Chain, Handle]):
+class RequestWords[Chain, Handle](ABC):
     """The filters and actions of a request fault."""
 
     @abstractmethod

@@ -54,37 +54,9 @@ struct SchemaArguments {
     out: PathBuf,
 }
 
-/// The APIs for which `kafka-protocol` lacks a version that klamm supports. Their requests and
-/// responses are generated in full.
+/// The APIs that klamm also supports in versions that Kafka 4 removed, for its older profiles.
+/// `kafka-protocol` lacks these, so their requests and responses are generated in full.
 const GENERATED_APIS: &[&str] = &[
-    "AddRaftVoter",
-    "AlterReplicaLogDirs",
-    "ApiVersions",
-    "BrokerHeartbeat",
-    "CreateTopics",
-    "DeleteGroups",
-    "DeleteTopics",
-    "DescribeConfigs",
-    "DescribeLogDirs",
-    "DescribeShareGroupOffsets",
-    "ListOffsets",
-    "OffsetCommit",
-    "OffsetFetch",
-    "OffsetForLeaderEpoch",
-    "ReadShareGroupStateSummary",
-    "ShareAcknowledge",
-    "ShareFetch",
-    "StreamsGroupDescribe",
-    "StreamsGroupHeartbeat",
-    "StreamsGroupTopologyDescriptionUpdate",
-    "TxnOffsetCommit",
-    "UnregisterController",
-    "WriteShareGroupState",
-    "WriteTxnMarkers",
-];
-
-/// The subset that klamm also supports in Kafka 3.9's versions, for its older profiles.
-const LEGACY_APIS: &[&str] = &[
     "AlterReplicaLogDirs",
     "CreateTopics",
     "DeleteTopics",
@@ -223,7 +195,7 @@ impl SchemaArguments {
             return Ok(messages);
         }
         let mut old = read_messages(&self.kafka_3_9.join(directory))?;
-        old.retain(|message| is_of(LEGACY_APIS, &message.name));
+        old.retain(|message| is_of(GENERATED_APIS, &message.name));
         for old in old {
             let message = messages.iter_mut().find(|message| message.name == old.name);
             message.with_context(|| format!("Kafka has no {} any more", old.name))?.merge_older(old);

@@ -98,7 +98,9 @@ pub(crate) fn escape(name: &str) -> String {
 
 /// Reverses [`escape`].
 pub(crate) fn unescape(text: &str) -> Option<String> {
-    percent_decode_str(text).decode_utf8().ok().map(String::from)
+    let is_escape = |part: &str| part.get(..2).is_some_and(|hex| u8::from_str_radix(hex, 16).is_ok());
+    let name = percent_decode_str(text).decode_utf8().ok()?;
+    text.split('%').skip(1).all(is_escape).then(|| name.into_owned())
 }
 
 /// Returns whether `name` matches a pattern in which `*` stands for any characters.

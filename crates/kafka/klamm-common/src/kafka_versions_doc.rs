@@ -140,7 +140,7 @@ fn apis(page: &mut String) {
 /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo xtask test kafka_versions_page`.
 #[test]
 fn kafka_versions_page_is_up_to_date() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/kafka-versions.md");
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/kafka-versions.md");
     #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
     if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
         std::fs::write(file, page()).unwrap();

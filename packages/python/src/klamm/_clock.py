@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from klamm._api import Api
@@ -41,7 +41,7 @@ class Clock:
     @property
     def now(self) -> datetime:
         """The cluster's wall-clock time."""
-        return datetime.fromtimestamp(self._now()["time_ms"] / 1e3, timezone.utc)
+        return datetime.fromtimestamp(self._now()["time_ms"] / 1e3, UTC)
 
     @property
     def paused(self) -> bool:

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any
 
 from klamm import _binary, _findings, _report
 from klamm._api import Api, call_timeout
@@ -43,7 +43,6 @@ from klamm._state import Event, Group, Partition, Record, Snapshot, Topic, known
 from klamm._steps import StepRunner
 from klamm._waits import Waits
 
-T = TypeVar("T")
 # Hide this module's frames, so that failures point at the test.
 __tracebackhide__ = True
 #: The time between two checks in `wait_until`, in seconds.
@@ -581,7 +580,7 @@ class Cluster(Recipes, Waits):
         events = self._api.lines("trace", **filters, after=after, follow=follow or None)
         return (known(Event, event) for event in events)
 
-    def wait_until(self, condition: Callable[[], T | None], timeout: Time = "30s") -> T:
+    def wait_until[T](self, condition: Callable[[], T | None], timeout: Time = "30s") -> T:
         """Polls a condition in real time until it returns a truthy value, and returns that value.
 
         `AssertionError` and `RefusedError` are retried until the timeout. The condition must be
@@ -656,7 +655,7 @@ def _real_time() -> float:
     return time.clock_gettime(time.CLOCK_MONOTONIC)
 
 
-def _evaluate(condition: Callable[[], T]) -> T:
+def _evaluate[T](condition: Callable[[], T]) -> T:
     """Calls a condition, and rejects results that are truthy before they have been evaluated."""
     result = condition()
     if inspect.isawaitable(result):

@@ -172,7 +172,7 @@ class Explorer:
         node.workerinput["klamm_explored"] = self._result.get("tests", [])
 
     @pytest.hookimpl(hookwrapper=True)
-    def pytest_runtest_makereport(self) -> Generator[None, Result[pytest.TestReport], None]:
+    def pytest_runtest_makereport(self) -> Generator[None, Result[pytest.TestReport]]:
         outcome = yield
         if outcome.excinfo is not None:
             return

@@ -7,17 +7,13 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
-from typing import Generic, TypeVar
 
 from klamm._line import Line, NodeOrNone, Nodes, Peer, Scalar, Time, as_nodes, as_time, many
 
-T = TypeVar("T")
-Chain = TypeVar("Chain")
-Handle = TypeVar("Handle")
 __tracebackhide__ = True
 
 
-class Steps(ABC, Generic[T]):
+class Steps[T](ABC):
     """Every step, as a method."""
 
     @abstractmethod
@@ -3478,7 +3474,7 @@ class Placed:
         )
 
 
-class RequestWords(ABC, Generic[Chain, Handle]):
+class RequestWords[Chain, Handle](ABC):
     """The filters and actions of a request fault."""
 
     @abstractmethod

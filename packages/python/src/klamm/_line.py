@@ -6,19 +6,18 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any, Literal, TypeAlias, TypeVar
+from typing import Any, Literal
 
-Scalar: TypeAlias = bool | int | float | str
+type Scalar = bool | int | float | str
 #: A duration: a string with a unit such as `"10s"` or `"250ms"`, seconds, or a `timedelta`.
-Time: TypeAlias = str | int | float | timedelta
+type Time = str | int | float | timedelta
 #: Node ids: one, several, or `"none"`.
-Nodes: TypeAlias = int | str | Sequence[int]
-NodeOrNone: TypeAlias = int | Literal["none"]
+type Nodes = int | str | Sequence[int]
+type NodeOrNone = int | Literal["none"]
 #: A node ID, or a keyword such as `"clients"`.
-Peer: TypeAlias = int | str
+type Peer = int | str
 
 UNITS = {"ns": 1e-9, "us": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0, "d": 86400.0}
-T = TypeVar("T")
 
 
 @dataclass(frozen=True)
@@ -79,6 +78,6 @@ def as_nodes(value: Nodes | None) -> int | str | None:
     return ",".join(map(str, value)) or "none"
 
 
-def many(value: T | Sequence[T]) -> list[T]:
+def many[T](value: T | Sequence[T]) -> list[T]:
     """Converts a single value or a sequence to a list."""
     return list(value) if isinstance(value, (list, tuple)) else [value]  # type: ignore[list-item]

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import base64
 from dataclasses import dataclass, field, fields
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
-def known(kind: type[T], response: dict[str, Any], **changed: Any) -> T:
+def known[T](kind: type[T], response: dict[str, Any], **changed: Any) -> T:
     """Builds a dataclass from a response, ignoring unknown fields."""
     names = [part.name for part in fields(kind)]  # type: ignore[arg-type]
     return kind(**{name: response.get(name) for name in names} | changed)

@@ -88,7 +88,7 @@ def klamm_session(klamm_session_options: dict[str, Any]) -> Iterator[Cluster]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, None]:
+def pytest_fixture_setup(fixturedef: pytest.FixtureDef[object]) -> Generator[None, object]:
     """Records which fixture started a cluster, to find the tests that use it."""
     before, test = set(_report.active_clusters), RunningTest.current
     if fixturedef.scope != "function":
@@ -155,7 +155,7 @@ def _shared_clusters() -> list[Cluster]:
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
-) -> Generator[None, Result[pytest.TestReport], None]:
+) -> Generator[None, Result[pytest.TestReport]]:
     """Adds each cluster's state and log to a failed test's output, and writes its report."""
     outcome = yield
     if outcome.excinfo is not None:

@@ -153,7 +153,7 @@ mod tests {
     /// To regenerate the page: `KLAMM_WRITE_DOCS=1 cargo xtask test defaults_page`.
     #[test]
     fn defaults_page_is_up_to_date() {
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/reference/defaults.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/defaults.md");
         #[expect(clippy::disallowed_methods, reason = "the test checks a file in the repository")]
         if std::env::var("KLAMM_WRITE_DOCS").is_ok() {
             std::fs::write(page, reference()).unwrap();

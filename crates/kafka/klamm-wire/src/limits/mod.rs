@@ -1,10 +1,9 @@
 //! Validates the sizes in a request or response before it is decoded.
 //!
-//! `kafka-protocol` reserves memory for as many elements as a length on the wire claims. Three
-//! bytes can thus request hundreds of gigabytes, and a failed allocation aborts the process. The
-//! encoded message is therefore scanned first, according to its schema. Each count and length must
-//! fit in the remaining bytes, and null may only appear in nullable fields. The number of elements
-//! is limited, because they take far more memory decoded than encoded.
+//! Elements take far more memory decoded than encoded, and a failed allocation aborts the process.
+//! The encoded message is therefore scanned first, according to its schema. Each count and length
+//! must fit in the remaining bytes, null may only appear in nullable fields, and the number of
+//! elements is limited.
 //!
 //! The scan does not allocate. `cargo xtask codegen` generates the tables from Kafka's message
 //! schemas.

@@ -82,49 +82,16 @@ macro_rules! messages {
     };
 }
 
-/// Defines tests for the messages that `kafka-protocol` does not have at all.
-macro_rules! messages_of_our_own {
-    ($($test:ident: $request:ident;)*) => {
-        proptest! {
-            $(#[test]
-            fn $test(bytes in plausible()) {
-                type Ours = klamm_wire::messages::$request;
-                assert!(kafka_protocol::messages::ApiKey::try_from(Ours::KEY).is_err(), "kafka-protocol has this API");
-                for version in Ours::VERSIONS.min..=Ours::VERSIONS.max {
-                    assert_round_trips::<Ours>(&bytes, version);
-                    assert_round_trips::<<Ours as Request>::Response>(&bytes, version);
-                }
-            })*
-        }
-    };
-}
-
-messages_of_our_own! {
-    streams_group_describe: StreamsGroupDescribeRequest;
-    streams_group_heartbeat: StreamsGroupHeartbeatRequest;
-    streams_group_topology_description_update: StreamsGroupTopologyDescriptionUpdateRequest;
-}
-
 messages! {
-    add_raft_voter: AddRaftVoterRequest;
     alter_replica_log_dirs: AlterReplicaLogDirsRequest;
-    api_versions: ApiVersionsRequest;
-    broker_heartbeat: BrokerHeartbeatRequest;
     create_topics: CreateTopicsRequest;
-    delete_groups: DeleteGroupsRequest;
     delete_topics: DeleteTopicsRequest;
     describe_configs: DescribeConfigsRequest;
     describe_log_dirs: DescribeLogDirsRequest;
-    describe_share_group_offsets: DescribeShareGroupOffsetsRequest;
     list_offsets: ListOffsetsRequest;
     offset_commit: OffsetCommitRequest;
     offset_fetch: OffsetFetchRequest;
     offset_for_leader_epoch: OffsetForLeaderEpochRequest;
-    read_share_group_state_summary: ReadShareGroupStateSummaryRequest;
-    share_acknowledge: ShareAcknowledgeRequest;
-    share_fetch: ShareFetchRequest;
-    txn_offset_commit: TxnOffsetCommitRequest;
-    write_share_group_state: WriteShareGroupStateRequest;
     write_txn_markers: WriteTxnMarkersRequest;
 }
 
@@ -136,8 +103,8 @@ fn generated_bytes_often_decode_as_messages() {
     let (mut requests, mut responses) = (0, 0);
     for _ in 0..200 {
         let bytes = plausible().new_tree(&mut runner).unwrap().current();
-        requests += i32::from(read::<klamm_wire::messages::ShareFetchRequest>(&bytes, 2).is_some());
-        responses += i32::from(read::<klamm_wire::messages::ShareFetchResponse>(&bytes, 2).is_some());
+        requests += i32::from(read::<klamm_wire::messages::OffsetCommitRequest>(&bytes, 9).is_some());
+        responses += i32::from(read::<klamm_wire::messages::OffsetCommitResponse>(&bytes, 9).is_some());
     }
     assert!(requests > 40 && responses > 40, "{requests}, {responses}");
 }

@@ -95,7 +95,7 @@ fn tasks(ids: Vec<TaskIds>) -> Tasks {
 
 fn offsets(reported: Vec<TaskOffset>) -> Result<SortedMap<Task, i64>, ApiError> {
     let mut offsets = SortedMap::new();
-    for TaskOffset { subtopology_id, partition, offset } in reported {
+    for TaskOffset { subtopology_id, partition, offset, .. } in reported {
         if offsets.insert((to_owned_str(&subtopology_id), partition), offset).is_some() {
             let text = format!(
                 "Task offsets contain a duplicate entry for subtopology {subtopology_id} and partition {partition}."

@@ -92,6 +92,8 @@ pub fn mirror_maker() -> Result<Command> {
 fn command_on(classpath: &str) -> Command {
     let mut java = Command::new("java");
     java.args(["-Xshare:auto", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"]);
+    // Kafka's codecs are native libraries, and it unmaps its indexes with `sun.misc.Unsafe`.
+    java.args(["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"]);
     java.arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn");
     java.args(["-cp", classpath]);
     java

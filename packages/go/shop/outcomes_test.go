@@ -109,7 +109,7 @@ func TestChangedInputInvalidatesCachedResult(t *testing.T) {
 	for name, text := range inputs {
 		write(name, text)
 	}
-	write("example/go.mod", "module example\ngo 1.24\nrequire klamm v0.0.0\nreplace klamm => "+module+"\n")
+	write("example/go.mod", "module example\ngo 1.27.0\nrequire klamm v0.0.0\nreplace klamm => "+module+"\n")
 	write("example/inputs_test.go", cachedTests)
 	if isFirstCached, isSecondCached := isCached(), isCached(); isFirstCached || !isSecondCached {
 		t.Fatal("only the second run must be cached")

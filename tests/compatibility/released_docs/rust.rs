@@ -69,15 +69,15 @@ impl Source {
     fn check(&self) -> Result<Vec<Failure>> {
         let directory = tempfile::tempdir()?;
         fs::write(directory.path().join("lib.rs"), &self.text)?;
-        let executable = std::env::current_exe()?;
-        let libraries = executable.parent().context("the test binary has no directory")?;
+        let outputs = output_directories()?;
         let mut rustc = Command::new("rustc");
         // The repository's directory selects the toolchain.
         rustc.arg(directory.path().join("lib.rs")).arg("--out-dir").arg(directory.path());
         rustc.args(["--edition=2024", "--crate-type=lib", "--emit=metadata", "--cap-lints=allow"]);
-        rustc.arg("--error-format=short").arg(format!("-Ldependency={}", libraries.display()));
+        rustc.arg("--error-format=short");
+        rustc.args(outputs.iter().map(|output| format!("-Ldependency={}", output.display())));
         for name in ["klamm", "klamm_process", "tokio"] {
-            rustc.arg(format!("--extern={name}={}", newest_library(libraries, name)?.display()));
+            rustc.arg(format!("--extern={name}={}", newest_library(&outputs, name)?.display()));
         }
         let output = rustc.output().context("cannot run rustc")?;
         let stderr = String::from_utf8_lossy(&output.stderr);
@@ -94,14 +94,30 @@ impl Source {
     }
 }
 
+/// Returns every `build/PACKAGE/HASH/out` of Cargo's build directory. This test is in one of them.
+fn output_directories() -> Result<Vec<PathBuf>> {
+    let executable = std::env::current_exe()?;
+    let build = executable.ancestors().nth(4).context("the test binary is not in a build directory")?;
+    let mut outputs = Vec::new();
+    for package in fs::read_dir(build)? {
+        for unit in fs::read_dir(package?.path())? {
+            outputs.push(unit?.path().join("out"));
+        }
+    }
+    outputs.retain(|output| output.is_dir());
+    Ok(outputs)
+}
+
 /// Returns the latest build of a crate. Cargo has built it for this test, or found it up to date.
-fn newest_library(directory: &Path, name: &str) -> Result<PathBuf> {
+fn newest_library(outputs: &[PathBuf], name: &str) -> Result<PathBuf> {
     let mut builds = Vec::new();
-    for entry in fs::read_dir(directory)? {
-        let entry = entry?;
-        let file = entry.file_name().to_string_lossy().into_owned();
-        if file.starts_with(&format!("lib{name}-")) && file.ends_with(".rlib") {
-            builds.push((entry.metadata()?.modified()?, entry.path()));
+    for output in outputs {
+        for entry in fs::read_dir(output)? {
+            let entry = entry?;
+            let file = entry.file_name().to_string_lossy().into_owned();
+            if file.starts_with(&format!("lib{name}-")) && file.ends_with(".rlib") {
+                builds.push((entry.metadata()?.modified()?, entry.path()));
+            }
         }
     }
     let (_, path) = builds.into_iter().max().with_context(|| format!("the crate {name} is not built"))?;

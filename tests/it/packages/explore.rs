@@ -230,7 +230,7 @@ func TestOrder(t *testing.T) {
 }
 "#;
     if !toolchain::skip("explore: go test", &["go"]) {
-        let files = [("go.mod", "module shop\ngo 1.22\n"), ("shop_test.go", TESTS)];
+        let files = [("go.mod", "module shop\ngo 1.27\n"), ("shop_test.go", TESTS)];
         assert_finds(&files, &["go", "test", "./..."], "shop TestOrder/1", "shop_test.go:11: found aa");
     }
 }
@@ -252,7 +252,7 @@ func TestOrder(t *testing.T) {
     if !toolchain::skip("explore: go test", &["go"]) {
         let (correct, buggy) = (TEST.replace("ACKS", "all"), TEST.replace("ACKS", "1"));
         let files =
-            [("go.mod", "module shop\ngo 1.22\n"), ("a/a_test.go", &correct), ("b/b_test.go", &buggy)];
+            [("go.mod", "module shop\ngo 1.27\n"), ("a/a_test.go", &correct), ("b/b_test.go", &buggy)];
         assert_finds(&files, &["go", "test", "./a", "./b"], "shop/b TestOrder", "found aa");
     }
 }

@@ -35,7 +35,7 @@ outcome: dict[str, Any] = {}
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_cmdline_main(config: pytest.Config) -> Generator[None, None, None]:
+def pytest_cmdline_main(config: pytest.Config) -> Generator[None]:
     """Keeps pytest-xdist from starting workers for one test."""
     if requests is not None and hasattr(config.option, "numprocesses"):
         config.option.numprocesses = 0
@@ -106,7 +106,7 @@ def _launchers() -> Iterator[int]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None]:
     """Reports a test."""
     outcome.clear()
     started = time.time()
@@ -126,7 +126,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, None, None]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(call: pytest.CallInfo[None]) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(call: pytest.CallInfo[None]) -> Generator[None, Any]:
     """Notes the test's first failure."""
     report = (yield).get_result()
     if report.skipped:

@@ -16,14 +16,11 @@ abstract class Line {
   Line(String keyword, Object... args) {
     this.keyword = keyword;
     for (Object arg : args) {
-      if (arg instanceof Object[] several) {
-        this.args.addAll(Arrays.asList(several));
-      } else if (arg instanceof List<?> several) {
-        this.args.addAll(several);
-      } else if (arg instanceof int[] ids) {
-        Arrays.stream(ids).forEach(this.args::add);
-      } else {
-        this.args.add(arg);
+      switch (arg) {
+        case Object[] several -> this.args.addAll(Arrays.asList(several));
+        case List<?> several -> this.args.addAll(several);
+        case int[] ids -> Arrays.stream(ids).forEach(this.args::add);
+        case null, default -> this.args.add(arg);
       }
     }
   }

@@ -35,7 +35,7 @@ fn run_with_real_clients_replays_to_final_state_and_table_of_clients() {
         assert!(live.contains(&format!("{name}-")), "the topic of {name} must still exist:\n{live}");
     }
 
-    let table = cluster.engine().inspect(|world| world.client_table().clone());
+    let table = cluster.engine().inspect(|world| world.history().clone());
     for name in names {
         let (mut has_write, mut has_fetch, mut has_commit) = (false, false, false);
         cluster.engine().inspect(|world| {
@@ -54,7 +54,7 @@ fn run_with_real_clients_replays_to_final_state_and_table_of_clients() {
         assert!(has_write && has_fetch && has_commit, "{name}: {has_write} {has_fetch} {has_commit}");
     }
     let replayed = replay(RecordingReader::start(std::fs::File::open(&file).unwrap()).unwrap()).unwrap();
-    assert!(*replayed.client_table() == table, "the replay has another table of clients");
+    assert!(*replayed.history() == table, "the replay has another table of clients");
 
     let mut replay = Command::new(serve::binary().unwrap());
     replay.arg("replay").arg(&file);

@@ -6,11 +6,12 @@
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, Rng, TopicPartition};
+use klamm_history::wait::{LogEnds, RecordCounter, group_progress};
+use klamm_history::{MemberKey, Outcome, PartitionId, Reader, ReaderOf};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{FetchRequest, GroupId, HeartbeatRequest, TopicName};
 use klamm_wire::{ApiKey, ErrorCode, Request, StrBytes};
-use klamm_world::clients::{MemberKey, Outcome, PartitionId, Reader, ReaderOf};
 use klamm_world::fault::{
     ClusterFault, CutMode, Link, MessageFilter, NetworkFault, Peer, RequestAction, RequestMatch,
 };
@@ -18,7 +19,6 @@ use klamm_world::scripted::{
     Assignor, ClientOp, ClientSettings, ConsumerOp, GroupProtocol, GroupSettings, HistoryEvent, OffsetReset,
     OpId, ScriptedConsumerSpec, ScriptedProducerSpec, SeekTo, SendOp,
 };
-use klamm_world::wait::{LogEnds, RecordCounter, group_progress};
 use klamm_world::{
     ClientId, ClientRequest, ClientSpec, Command, Fault, Input, TransactionOutcome, TransactionalSpec,
 };
@@ -334,7 +334,7 @@ impl<'a> Run<'a> {
     fn check_fetches(&mut self) {
         let (world, seed) = (&self.harness.world, self.seed);
         for partition in partitions() {
-            let readers = world.readers_of(&partition);
+            let readers = world.history().readers_of(world, &partition);
             for reach in &readers.connections {
                 let client = owner(reach.fetch.connection);
                 let consumer = self.consumers.iter().find(|consumer| consumer.id == client);
@@ -381,21 +381,21 @@ impl<'a> Run<'a> {
             let topic_id = world.last_known_metadata().unwrap().topics.id(TOPIC).unwrap();
             let known = |connection| self.knowledge.get(&(owner(connection), partition.clone()));
             let (mut committers, mut writers) = (Vec::new(), Vec::new());
-            let mut commits = world.client_table().commits(PartitionId::new(topic_id, partition.partition));
+            let mut commits = world.history().commits(PartitionId::new(topic_id, partition.partition));
             commits.sort_by_key(|(_, commit)| std::cmp::Reverse(commit.sent));
             for (_, commit) in commits {
                 let (client, context) =
                     (owner(commit.connection), format!("KLAMM_TEST_SEEDS={seed}: {commit:?}"));
-                assert_eq!(commit.is_transactional, Some(client) == self.copier, "{context}");
+                assert_eq!(commit.producer_id.is_some(), Some(client) == self.copier, "{context}");
                 let is_latest = !committers.contains(&client);
-                if is_latest && commit.outcome == Outcome::Succeeded && !commit.is_transactional {
+                if is_latest && commit.outcome == Outcome::Succeeded && commit.producer_id.is_none() {
                     assert_eq!(known(commit.connection).unwrap().committed, Some(commit.offset), "{context}");
                 }
                 committers.push(client);
             }
-            let connections = world.client_table().connections();
+            let connections = world.history().connections();
             for client in SortedSet::from_iter(connections.map(|(_, connection)| &connection.identity)) {
-                let Some(write) = world.client_table().latest_write(client, &partition, topic_id) else {
+                let Some(write) = world.history().latest_write(client, &partition, topic_id) else {
                     continue;
                 };
                 writers.push(owner(write.connection));
@@ -441,7 +441,7 @@ impl<'a> Run<'a> {
             if status.generation <= 0 && !is_settled {
                 continue;
             }
-            let member = world.client_table().member(&key);
+            let member = world.history().member(&key);
             let context =
                 format!("KLAMM_TEST_SEEDS={seed}: at {}, {key:?} has {assigned:?}: {member:?}", world.now());
             let member = member.expect(&context);
@@ -457,8 +457,10 @@ impl<'a> Run<'a> {
     /// Checks the progress of each reader, once the running ones have read everything.
     fn check_progress(&mut self, partition: &TopicPartition) {
         let (world, seed) = (&self.harness.world, self.seed);
-        let (readers, end) =
-            (world.readers_of(partition), world.partition(TOPIC, partition.partition).unwrap().log_end());
+        let (readers, end) = (
+            world.history().readers_of(world, partition),
+            world.partition(TOPIC, partition.partition).unwrap().log_end(),
+        );
         let all = SortedSet::from_iter(self.consumers.iter().map(|consumer| &consumer.reader));
         let is_at_end =
             |consumer: &&Consumer| world.client_positions(consumer.id).get(partition) == Some(&end);
@@ -590,12 +592,12 @@ fn table_is_bounded_however_many_clients_come_and_go() {
         }
         harness.input(Input::Disconnect { connection });
         if number % 20 == 0 {
-            largest = largest.max(harness.world.client_table().entries());
+            largest = largest.max(harness.world.history().entries());
         }
         if number % 4_000 == 0 {
             sizes.push(std::mem::take(&mut largest));
         }
     }
     assert!(sizes.iter().all(|size| (1_000..3_000).contains(size)), "{sizes:?}");
-    assert!(harness.world.client_table().has_forgotten_reader());
+    assert!(harness.world.history().has_forgotten_reader());
 }

@@ -28,6 +28,7 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-controller",
     "klamm-coordinator",
     "klamm-broker",
+    "klamm-history",
     "klamm-world",
     "klamm-scenario",
     "klamm-diagnosis",

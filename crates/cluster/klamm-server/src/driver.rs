@@ -17,8 +17,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, Timestamp, TraceEvent};
+use klamm_history::Sequence;
 use klamm_sorted::SortedMap;
-use klamm_world::clients::Sequence;
 use klamm_world::fault::NodeFault;
 use klamm_world::recording::mask_plugin_secrets;
 use klamm_world::{Command, Fault, FaultError, FaultId, Input, Output, World};

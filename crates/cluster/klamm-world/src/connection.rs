@@ -10,10 +10,6 @@ use klamm_wire::{ApiKey, StrBytes};
 use crate::input::ClientRequest;
 use crate::requests::Timing;
 
-/// The maximum number of requests queued on one connection. The driver stops reading long before
-/// this limit. If it does not, the connection is closed.
-pub(crate) const MAX_QUEUED: usize = 4096;
-
 /// A client's connection to a broker.
 #[derive(Debug, Clone)]
 pub(crate) struct Connection {

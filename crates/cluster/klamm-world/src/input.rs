@@ -3,11 +3,11 @@
 use klamm_common::sasl_outcome::SaslOutcome;
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{Address, ClientAddress, ConnectionId, NodeId, Timestamp};
+pub use klamm_history::ClientRequest;
 use klamm_log::disk::FlushOutcome;
 use klamm_sim_client::scripted::ClientOp;
 use klamm_sim_client::{ClientId, ClientSpec};
-use klamm_wire::record::inspect::InspectedProduce;
-use klamm_wire::{ApiKey, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, Response, StrBytes};
 
 use crate::fault::release::FormerRelease;
 use crate::fault::{Fault, FaultError, FaultId, SchemaRegistryRequest};
@@ -123,25 +123,6 @@ pub enum SchemaRegistryInput {
     Change(StrBytes),
     /// A request has arrived, which may make a fault fire.
     Request(SchemaRegistryRequest),
-}
-
-/// A request from a client.
-#[derive(Debug, Clone, PartialEq)]
-pub struct ClientRequest {
-    /// The connection that the request arrived on.
-    pub connection: ConnectionId,
-    /// The header's correlation id, which is echoed in the response.
-    pub correlation_id: i32,
-    /// The request's API.
-    pub api_key: ApiKey,
-    /// The request's API version.
-    pub api_version: i16,
-    /// The header's `client.id`.
-    pub client_id: Option<StrBytes>,
-    /// The decoded request body.
-    pub request: Request,
-    /// For a Produce request, the result of inspecting its records outside the world.
-    pub inspected: Option<InspectedProduce>,
 }
 
 /// A command that controls the cluster.

@@ -8,7 +8,7 @@
 //! - `world/` is the event loop. `world/messages.rs` delivers messages between nodes.
 //! - The top-level modules are components that do not depend on `World`: the schedule and its
 //!   events, the network, a node with its clocks and inbox, and client connections.
-//! - `clients/` records what the clients have done, and `wait/` derives a group's progress from it.
+//! - `world/client_events.rs` emits what the clients do, which `klamm-history` records.
 //! - [`fault`] defines the faults. `world/fault/` applies them.
 //! - `recipe/` defines the stages of a rolling restart, a failover and the recreation of a topic.
 //! - `status.rs`, `quorum.rs` and `snapshot.rs` report the cluster's state.
@@ -17,14 +17,12 @@
 //! Simulated clients are in the crate `klamm-sim-client`, which does not depend on this one.
 
 mod capture;
-pub mod clients;
 mod clocks;
 mod connection;
 mod event;
 pub mod fault;
 mod inbox;
 mod input;
-mod lag;
 mod livelock;
 mod metrics;
 mod network;
@@ -44,7 +42,6 @@ mod snapshot;
 mod status;
 mod tap;
 mod topology;
-pub mod wait;
 mod world;
 
 #[cfg(test)]
@@ -84,7 +81,6 @@ pub use klamm_sim_client::{
     ProducerReport, ProducerSpec, SeenRecord, StandaloneClient, TransactionOutcome, TransactionalReport,
     TransactionalSpec, WatcherSpec,
 };
-pub use lag::{GroupLag, PartitionLag};
 pub use livelock::Livelock;
 pub use metrics::{
     ClientSeries, METRICS, Metric, MetricError, MetricFormat, MetricResult, MetricValue, Series,
@@ -98,7 +94,7 @@ pub use snapshot::{BrokerSnapshot, PartitionSnapshot, Snapshot, SnapshotChange, 
 pub use status::{
     ClusterStatus, GroupStatus, NodeRole, NodeState, NodeStatus, PartitionStatus, ReplicaStatus,
 };
-pub use tap::{ClientMessage, ClientTraffic, Tapped, Traffic};
+pub use tap::{Tapped, Traffic};
 pub use topology::{CombinedNodes, controller_ids};
 pub use world::{ForkError, World, cluster_id};
 pub use world::{IdleClose, Volume};

@@ -1,10 +1,7 @@
 //! The tap, which observes every request that reaches a node and every response that it sends.
 
 use klamm_common::{NodeId, ReplyTo, Timestamp};
-use klamm_sim_client::ClientEvent;
 use klamm_wire::{Request, Response};
-
-use crate::input::Input;
 
 /// A request or response observed at a node.
 #[derive(Debug, Clone, PartialEq)]
@@ -30,21 +27,4 @@ pub enum Traffic {
     NoResponse,
     /// The node closes the connection instead of responding.
     Closed,
-}
-
-/// A message of a simulated client.
-#[derive(Debug)]
-pub struct ClientTraffic {
-    /// The number of trace events before the message.
-    pub events_before: u64,
-    pub message: ClientMessage,
-}
-
-/// The content of a simulated client's message.
-#[derive(Debug)]
-pub enum ClientMessage {
-    /// The input that an external client would have caused.
-    Sent(Box<Input>),
-    /// A response, or the loss of a connection.
-    Received(Box<ClientEvent>),
 }

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use klamm_common::sasl_outcome::SaslOutcome;
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{Effect, NodeId, ReplyTo, Rng, SendError, Timestamp, Trace, TraceEvent};
+use klamm_history::{self as history, History, Host, Retention, Subscription};
 use klamm_log::checkpoint::encode_uuid;
 use klamm_log::disk::FlushJob;
 use klamm_log::{Disk, MemoryDisk};
-use klamm_sim_client::scripted::History;
+use klamm_sim_client::scripted;
 use klamm_sim_client::{Actions, Client, ClientEvent, ClientId};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 
 use crate::capture::MessageCapture;
-use crate::clients::{ClientTable, Host};
 use crate::clocks::Clocks;
 use crate::connection::Connections;
 use crate::event::Event;
@@ -24,11 +24,10 @@ use crate::input::{Command, Input, Output};
 use crate::livelock::{Livelock, StepBudget};
 use crate::network::Network;
 use crate::node::Slot;
-use crate::nodes::Nodes;
 use crate::observer::Observer;
 use crate::schedule::Schedule;
 use crate::settings::WorldSettings;
-use crate::tap::{ClientTraffic, Tapped};
+use crate::tap::Tapped;
 
 pub use self::fault::Volume;
 pub use self::idle_connections::IdleClose;
@@ -59,13 +58,13 @@ pub struct World {
     pub(crate) schedule: Schedule<Event>,
     /// The brokers' side of the clients' connections.
     pub(crate) connections: Connections,
-    pub(crate) client_table: ClientTable,
+    pub(crate) history: History,
     /// The simulated clients, ordered by id.
     pub(crate) clients: Vec<Client>,
     next_client: ClientId,
     /// The scripted clients in `clients` that have stopped, oldest first.
     stopped_clients: VecDeque<ClientId>,
-    pub(crate) client_history: History,
+    pub(crate) client_history: scripted::History,
     pub(crate) trace: Trace,
     pub(crate) faults: Faults,
     budget: StepBudget,
@@ -90,8 +89,7 @@ pub struct World {
     previous_metadata_end: i64,
     /// The tapped requests and responses, while a tap is attached.
     pub(crate) tap: Option<Vec<Tapped>>,
-    /// The traffic of the simulated clients, while it is being copied.
-    client_traffic: Option<Vec<ClientTraffic>>,
+    subscription: Option<Subscription>,
     /// Whether new clients keep what they send and receive, for the history check.
     pub(crate) keeps_observations: bool,
     /// The captured messages, while capture is enabled.
@@ -128,11 +126,11 @@ impl World {
             network: Network::new(settings.seed, settings.link),
             schedule: Schedule::default(),
             connections: Connections::default(),
-            client_table: ClientTable::default(),
+            history: History::new(Retention::Bounded),
             clients: Vec::new(),
             next_client: ClientId(0),
             stopped_clients: VecDeque::new(),
-            client_history: History::new(settings.client_history),
+            client_history: scripted::History::new(settings.client_history),
             trace: Trace::new(settings.trace_capacity),
             faults: Faults::new(settings.combined.clone()),
             budget: StepBudget::new(settings.step_budget),
@@ -147,7 +145,7 @@ impl World {
             failed_handshakes: Vec::new(),
             previous_metadata_end: 0,
             tap: None,
-            client_traffic: None,
+            subscription: None,
             keeps_observations: false,
             capture: None,
             observer: None,
@@ -243,7 +241,6 @@ impl World {
     /// Enables or disables buffering of trace events for [`World::take_buffered_events`].
     pub fn listen_to_trace(&mut self, on: bool) {
         self.trace.listen(on);
-        self.client_table.listen(on);
     }
 
     pub(crate) const fn trace_mut(&mut self) -> &mut Trace {
@@ -257,7 +254,6 @@ impl World {
 
     /// Drains the trace events buffered since the last call. See [`World::listen_to_trace`].
     pub fn take_buffered_events(&mut self) -> Vec<Arc<TraceEvent>> {
-        self.client_table.on_events_taken();
         self.trace.take_buffered_events()
     }
 
@@ -379,7 +375,7 @@ impl World {
         match input {
             Input::Tick | Input::Pass { .. } => {}
             Input::Connect { connection, broker, host, login: sasl_listener } => {
-                self.client_table.on_connect(Nodes(&self.slots), connection, broker, Host::of(&host));
+                self.emit(connection, history::ClientEvent::Connected { broker, host: Host::of(&host) });
                 self.open_connection(connection, broker, host, sasl_listener, out)
             }
             Input::Certificate { connection, listener, name } => {
@@ -539,6 +535,7 @@ pub fn cluster_id(seed: u64) -> StrBytes {
 
 mod capture;
 mod checker_view;
+mod client_events;
 mod combined;
 mod connection_limits;
 mod connections;

@@ -4,12 +4,12 @@ use std::io::Read;
 use std::time::Duration;
 
 use klamm_common::{EventId, NodeId, TopicPartition};
+pub use klamm_history::Moment;
 use klamm_sorted::DynSort as _;
 use klamm_wire::StrBytes;
 use klamm_world::recording::RecordingError;
 
 pub use crate::consumers::Interference;
-pub use crate::observer::Moment;
 use crate::observer::Observer;
 pub use crate::volume::{Consumption, PendingRecord, Production};
 use crate::{Analysis, Finding};

@@ -1,10 +1,8 @@
 //! The analysis of a replay that the caller runs.
 
-use std::sync::Arc;
-
-use klamm_common::{ConnectionId, EventId, TraceEvent};
-use klamm_wire::Response;
-use klamm_world::{Input, Output, World};
+use klamm_common::EventId;
+use klamm_history::Instant;
+use klamm_world::{Input, World};
 
 use crate::analysis::Analysis;
 use crate::observer::Observer;
@@ -35,26 +33,8 @@ impl Analyzer {
     }
 
     /// Observes the next instant of the replay. `world` is the state after it.
-    pub fn observe(
-        &mut self,
-        world: &World,
-        input: Option<Input>,
-        events: &[Arc<TraceEvent>],
-        outputs: &[Output],
-    ) {
-        self.observer.observe(world, input, events, outputs);
-    }
-
-    /// Observes a response to a simulated client, whose request was passed as an input.
-    pub fn observe_response(
-        &mut self,
-        world: &World,
-        connection: ConnectionId,
-        correlation_id: i32,
-        response: &Response,
-    ) {
-        self.observer.advance(world.now());
-        self.observer.on_response(world, connection, correlation_id, Some(response));
+    pub fn observe(&mut self, world: &World, input: Option<&Input>, instant: &Instant) {
+        self.observer.observe(world, input, instant);
     }
 
     /// Returns the analysis. `incomplete` is the reason that some instants were not observed.

@@ -11,8 +11,8 @@ use klamm_world::fault::LinkExt as _;
 use klamm_world::fault::{NetworkFault, NodeFault, Peer};
 use klamm_world::{Fault, FaultId, World};
 
-use crate::observer::Moment;
 use crate::text::printable;
+use klamm_history::{FaultRef, Moment};
 
 /// An injected fault that fired, or a crash, power loss or shutdown of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,6 +42,10 @@ struct NodeStop {
 }
 
 impl FiredFault {
+    fn new(id: Option<u32>, stop: Option<NodeStop>, description: &str) -> Self {
+        Self { id, description: printable(description), fired: 0, at_ms: 0, event: 0, stop }
+    }
+
     /// Returns `true` if both faults stopped a node of the same role in the same way. This is for
     /// comparing the findings of two runs, and is not serialized.
     pub fn is_same_stop(&self, other: &Self) -> bool {
@@ -71,15 +75,10 @@ impl fmt::Display for FiredFault {
     }
 }
 
-/// A reference to a fault in [`Faults`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct FaultRef(usize);
-
 /// All faults of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Faults {
-    all: Vec<FiredFault>,
-    injected: SortedMap<u32, FaultRef>,
+    all: SortedMap<FaultRef, FiredFault>,
     /// The time at which each fault last fired.
     last_fired: SortedMap<FaultRef, Timestamp>,
     /// The nearest fault in the causal chain of each event that has one.
@@ -122,7 +121,8 @@ impl Faults {
                     StopCause::PowerLoss => "lost power",
                     StopCause::Shutdown => "shut down",
                 };
-                let fault = self.add(None, Some(stop), &format!("{role} {node} {verb}"));
+                let fault = FaultRef::Stop(event.id);
+                self.all.insert(fault, FiredFault::new(None, Some(stop), &format!("{role} {node} {verb}")));
                 self.fire(fault, event)
             }
             _ => match self.fencing {
@@ -135,29 +135,16 @@ impl Faults {
     }
 
     fn injected(&mut self, world: &World, id: u32) -> FaultRef {
-        if let Some(known) = self.injected.get(&id) {
-            return *known;
-        }
-        let description = world.fault(FaultId(id)).map(|info| info.fault.to_string());
-        let added = self.add(Some(id), None, &description.unwrap_or_default());
-        self.injected.insert(id, added);
-        added
-    }
-
-    fn add(&mut self, id: Option<u32>, stop: Option<NodeStop>, description: &str) -> FaultRef {
-        self.all.push(FiredFault {
-            id,
-            description: printable(description),
-            fired: 0,
-            at_ms: 0,
-            event: 0,
-            stop,
+        let fault = FaultRef::Injected(id);
+        self.all.entry(fault).or_insert_with(|| {
+            let description = world.fault(FaultId(id)).map(|info| info.fault.to_string());
+            FiredFault::new(Some(id), None, &description.unwrap_or_default())
         });
-        FaultRef(self.all.len() - 1)
+        fault
     }
 
     fn fire(&mut self, fault: FaultRef, event: &TraceEvent) -> FaultRef {
-        let entry = &mut self.all[fault.0];
+        let Some(entry) = self.all.get_mut(&fault) else { return fault };
         if entry.fired == 0 {
             (entry.at_ms, entry.event) = (event.at.as_millis(), event.id.0);
         }
@@ -168,12 +155,12 @@ impl Faults {
 
     /// Returns a fault if it has fired.
     pub(crate) fn get(&self, fault: Option<FaultRef>) -> Option<FiredFault> {
-        Some(&self.all[fault?.0]).filter(|fault| fault.fired > 0).cloned()
+        self.all.get(&fault?).filter(|fault| fault.fired > 0).cloned()
     }
 
     /// Returns the latest fault that first fired between two moments, and when it last fired.
     pub(crate) fn latest_between(&self, from: Moment, to: Moment) -> Option<(FiredFault, Timestamp)> {
-        let fired = self.last_fired.iter().map(|(fault, last)| (&self.all[fault.0], *last));
+        let fired = self.last_fired.iter().map(|(fault, last)| (&self.all[fault], *last));
         let between = fired.filter(|(fault, _)| from.event < fault.event && fault.event <= to.event);
         // An injected fault describes the crashes that it causes.
         between
@@ -193,7 +180,7 @@ impl Faults {
 
     /// Returns the faults that have fired, in order.
     pub(crate) fn fired(&self) -> Vec<FiredFault> {
-        let mut fired: Vec<_> = self.all.iter().filter(|fault| fault.fired > 0).cloned().collect();
+        let mut fired: Vec<_> = self.all.values().filter(|fault| fault.fired > 0).cloned().collect();
         fired.dyn_sort_by_key(|fault| fault.event);
         fired
     }

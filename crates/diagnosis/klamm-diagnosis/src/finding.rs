@@ -11,9 +11,9 @@ use crate::cause::Cause;
 use crate::faults::FiredFault;
 use crate::fix::Fix;
 use crate::logs::{Entry, hash_of};
-use crate::observer::Moment;
 use crate::schemas::Schemas;
 use crate::text::printable;
+use klamm_history::Moment;
 
 /// The maximum number of offsets that a finding lists.
 const MAX_OFFSETS: usize = 100;

@@ -6,7 +6,7 @@
 //! are not analyzed, but the records that they write are.
 //!
 //! - `observer.rs` runs the replay, and passes what it observes to the modules below.
-//! - `connections.rs`, `faults.rs` and `logs.rs` model the cluster.
+//! - `faults.rs` and `logs.rs` model the cluster. A complete `klamm_history::History` has the clients.
 //! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
 //! - `diagnoses/` adds the possible causes of a failed test, and ranks them with the findings.
 //! - `cause/` has the causes of the findings, and their sentences.
@@ -17,7 +17,6 @@ pub mod activity;
 mod analysis;
 mod analyzer;
 mod cause;
-mod connections;
 mod consumers;
 mod diagnoses;
 pub mod explain;
@@ -37,6 +36,7 @@ mod volume;
 use std::io::Read;
 
 use klamm_common::EventId;
+use klamm_history::Clients;
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 
 use crate::observer::Observer;
@@ -72,7 +72,7 @@ pub fn analyze_since(recording: impl Read, since: EventId) -> Result<Analysis, R
 
 fn replay_with(recording: impl Read, observer: &mut Observer) -> Result<Analysis, RecordingError> {
     let mut replay = Replay::start(RecordingReader::start(recording)?);
-    replay.world_mut().listen_to_trace(true);
+    replay.world_mut().subscribe(Clients::External);
     let incomplete = loop {
         match observer.step(&mut replay) {
             Ok(_) if matches!(replay.fidelity(), Fidelity::Departed { .. }) => {

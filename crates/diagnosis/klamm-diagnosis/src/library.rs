@@ -2,8 +2,11 @@
 
 use klamm_wire::Request;
 
-use crate::connections::Sent;
 use crate::fix::Fix;
+use klamm_history::Sent;
+
+/// The `client.id` of klamm's own requests.
+pub(crate) const KLAMM_CLIENT: &str = "klamm";
 
 /// A Kafka client library.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

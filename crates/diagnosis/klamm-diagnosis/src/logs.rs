@@ -9,11 +9,11 @@ use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 use klamm_world::World;
 
-use crate::faults::FaultRef;
 use crate::fix::Fix;
-use crate::observer::Moment;
 use crate::schemas::{Encoded, Schemas, VALUE_ID_HEADER, has_schema_id};
 use crate::text::Excerpt;
+use klamm_history::FaultRef;
+use klamm_history::{ElectedLog, Fate, Moment};
 
 /// The topics that coordinators write.
 const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
@@ -128,14 +128,14 @@ pub(crate) struct Entry {
     pub(crate) readable: Option<Moment>,
     /// Whether the record's transaction was aborted.
     pub(crate) aborted: bool,
-    /// The election of a leader that does not have the record.
-    pub(crate) lost: Option<Election>,
+    /// A loss has the election of the leader that does not have the record.
+    pub(crate) fate: Fate<Election>,
 }
 
 impl Entry {
     /// Returns `true` if the record is neither lost nor aborted.
     pub(crate) const fn survives(&self) -> bool {
-        !self.aborted && self.lost.is_none()
+        !self.aborted && !self.fate.is_lost()
     }
 }
 
@@ -340,17 +340,11 @@ impl Logs {
         }
         (log.election, log.end) = (election, end);
         log.joined_isr_as_leader.clear();
-        let epochs =
-            world.stored_log_from(election.leader, &partition.topic, partition.partition, i64::MAX)?.epochs;
+        let elected = ElectedLog::read(world, election.leader, partition, end)?;
         let mut first_lost = None;
         for (&(offset, epoch), entry) in &log.entries {
-            let entry = &mut self.entries[entry.0];
-            let epoch_at_leader = epochs.iter().rfind(|of| of.start_offset <= offset).map(|of| of.epoch);
-            if offset < end && epoch_at_leader == Some(epoch) {
-                // An unclean election can restore records that an earlier leader did not have.
-                entry.lost = None;
-            } else if (offset >= end || epoch_at_leader.is_some()) && entry.lost.is_none() {
-                entry.lost = Some(election);
+            let fate = &mut self.entries[entry.0].fate;
+            if fate.update(elected.presence(offset, epoch), election) && fate.is_lost() {
                 first_lost.get_or_insert((id, offset));
             }
         }
@@ -411,8 +405,7 @@ impl Logs {
                 appended: at,
                 readable: None,
                 aborted: false,
-                // A deposed leader accepts records until it receives the new metadata.
-                lost: (broker != log.election.leader).then_some(log.election),
+                fate: Fate::of_append(broker != log.election.leader, log.election),
             });
             log.entries.insert((offset, leader_epoch), id);
             if producer_id >= 0 {

@@ -2,43 +2,29 @@
 
 use std::cmp::Reverse;
 use std::io::Read;
-use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_common::{
-    ConnectionId, EventId, Timestamp, TopicPartition, TraceEvent, TraceKind, TransactionEvent,
-};
-use klamm_sorted::DynSort as _;
-use klamm_wire::{ErrorCode, Response, StrBytes, Uuid};
+use klamm_common::{ConnectionId, EventId, TopicPartition, TraceEvent, TraceKind, TransactionEvent};
+use klamm_history::{ClientEvent, Event, FaultRef, History, Host, Instant, Moment, Retention};
+use klamm_sorted::{DynSort as _, SortedMap};
+use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use klamm_world::recording::{RecordingError, Replay};
-use klamm_world::{Command, Fault, FaultId, Input, Output, ResponseCorruption, World, WorldSettings};
+use klamm_world::{Command, Fault, FaultId, Input, World, WorldSettings};
 
 use crate::analysis::Analysis;
-use crate::connections::{ClosedBy, Connections, Sent};
 use crate::consumers::Consumers;
 use crate::diagnoses::{Case, Evidence};
-use crate::faults::{FaultRef, Faults, FiredFault};
+use crate::faults::{Faults, FiredFault};
 use crate::finding::Finding;
+use crate::library::Library;
 use crate::logs::{Election, Logs};
 use crate::producers::Producers;
 use crate::schemas::Schemas;
 use crate::transactions::Transactions;
 
-/// A point in a run.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(not(feature = "activity"), expect(unreachable_pub, reason = "that feature exports it"))]
-pub struct Moment {
-    /// The position among all observations. It is unique, unlike the time.
-    pub order: u64,
-    pub time: Timestamp,
-    /// The id of the latest trace event.
-    pub event: u64,
-}
-
 /// The model of the cluster that all analyses share.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Model {
-    pub(crate) now: Moment,
     /// The start of the test that is analyzed, if earlier ones have used the cluster.
     pub(crate) test_start: Moment,
     pub(crate) has_several_listeners: bool,
@@ -46,13 +32,44 @@ pub(crate) struct Model {
     pub(crate) wall_epoch_ms: i64,
     /// `group.initial.rebalance.delay.ms`.
     pub(crate) initial_rebalance_delay: Duration,
-    pub(crate) connections: Connections,
+    pub(crate) history: History,
+    libraries: SortedMap<StrBytes, Library>,
     pub(crate) faults: Faults,
     pub(crate) logs: Logs,
     pub(crate) schemas: Schemas,
 }
 
+impl Default for Model {
+    fn default() -> Self {
+        Self {
+            test_start: Moment::default(),
+            has_several_listeners: false,
+            wall_epoch_ms: 0,
+            initial_rebalance_delay: Duration::ZERO,
+            history: History::new(Retention::Complete),
+            libraries: SortedMap::new(),
+            faults: Faults::default(),
+            logs: Logs::default(),
+            schemas: Schemas::default(),
+        }
+    }
+}
+
 impl Model {
+    pub(crate) const fn now(&self) -> Moment {
+        self.history.now()
+    }
+
+    /// Returns a client's host, unless the connection is from klamm's own process.
+    pub(crate) fn external_host(&self, id: ConnectionId) -> Option<&Host> {
+        Some(&self.history.connection(id)?.identity.host).filter(|host| **host != Host::InProcess)
+    }
+
+    /// Returns the library of the clients with this `client.id`.
+    pub(crate) fn library(&self, client: &StrBytes) -> Library {
+        self.libraries.get(client).copied().unwrap_or_default()
+    }
+
     fn read_settings(&mut self, settings: &WorldSettings) {
         self.has_several_listeners = settings.listeners.values().any(|listener| listener.contains(','));
         self.wall_epoch_ms = settings.wall_epoch.millis();
@@ -101,43 +118,66 @@ impl Observer {
     pub(crate) fn step(&mut self, replay: &mut Replay<impl Read>) -> Result<bool, RecordingError> {
         let mut input = None;
         let has_more = replay.step_instant(|applied| input = Some(applied.clone()))?;
-        let events = replay.world_mut().take_buffered_events();
-        self.observe(replay.world(), input, &events, replay.outputs());
+        let instant = replay.world_mut().take_instant();
+        self.observe(replay.world(), input.as_ref(), &instant);
         Ok(has_more)
     }
 
     /// Observes one instant. `world` is the state after it.
-    pub(crate) fn observe(
-        &mut self,
-        world: &World,
-        input: Option<Input>,
-        events: &[Arc<TraceEvent>],
-        outputs: &[Output],
-    ) {
-        if self.earlier.is_none() && self.model.now.event >= self.since {
+    pub(crate) fn observe(&mut self, world: &World, input: Option<&Input>, instant: &Instant) {
+        if self.earlier.is_none() && self.model.now().event >= self.since {
             self.earlier = Some((self.findings(&self.case()), self.model.faults.fired()));
-            self.model.test_start = self.model.now;
+            self.model.test_start = self.model.now();
             self.model.read_settings(world.settings());
         }
         self.model.schemas.update(world);
         self.evidence.on_instant(&self.model, world);
         if let Some(input) = input {
-            self.advance(world.now());
-            self.on_input(world, input);
+            self.model.history.advance(world.now());
+            if matches!(input, Input::Command(Command::AddClient(_))) {
+                self.evidence.on_simulated_client();
+            }
         }
         let mut fired = None;
-        for event in events {
-            self.model.now.event = event.id.0;
-            self.advance(event.at);
-            let fault = self.model.faults.on_event(world, event);
-            if matches!(event.kind, TraceKind::FaultFired { .. } | TraceKind::NodeStopped { .. }) {
-                fired = fault;
+        for event in instant.events() {
+            match event {
+                Event::Trace(event) => {
+                    let fault = self.model.faults.on_event(world, event);
+                    if matches!(event.kind, TraceKind::FaultFired { .. } | TraceKind::NodeStopped { .. }) {
+                        fired = fault;
+                    }
+                    self.on_event(world, event, fault);
+                }
+                Event::Client(connection, event) => self.on_client_event(world, connection, event, fired),
             }
-            self.on_event(world, event, fault);
         }
-        for output in outputs {
-            self.advance(world.now());
-            self.on_output(world, output, fired);
+    }
+
+    /// Observes a client's event. `fired` is the last fault that fired at this instant.
+    fn on_client_event(
+        &mut self,
+        world: &World,
+        id: ConnectionId,
+        event: &ClientEvent<'_>,
+        fired: Option<FaultRef>,
+    ) {
+        let changes = self.model.history.follow_client(world, id, event, fired);
+        if let Some(sent) = &changes.sent {
+            let handshake_version = self.model.history.connection(id).and_then(|open| open.handshake_version);
+            if let Some(library) = Library::of(sent, handshake_version) {
+                self.model.libraries.insert(sent.client.clone(), library);
+            }
+            self.producers.on_request(world, sent);
+            self.consumers.on_request(&self.model, world, sent);
+            self.transactions.on_request(sent);
+            self.evidence.on_request(&self.model, world, sent);
+        }
+        let response = event.intact_response();
+        for (sent, _) in &changes.ended {
+            self.producers.on_outcome(&self.model, world, sent, response);
+            self.consumers.on_outcome(&self.model, world, sent, response);
+            self.transactions.on_outcome(&self.model, sent, response);
+            self.evidence.on_outcome(&self.model, world, sent, response);
         }
     }
 
@@ -145,68 +185,30 @@ impl Observer {
         &mut self.model.schemas
     }
 
-    pub(crate) const fn advance(&mut self, time: Timestamp) {
-        self.model.now.order += 1;
-        self.model.now.time = time;
-    }
-
-    fn on_input(&mut self, world: &World, input: Input) {
-        match input {
-            Input::Connect { connection, broker, host, .. } => {
-                self.model.connections.open(connection, broker, host.host);
-            }
-            Input::Command(Command::AddClient(_)) => self.evidence.on_simulated_client(),
-            Input::Disconnect { connection } => self.on_close(world, connection, ClosedBy::Client, None),
-            Input::Request(request) => {
-                let Some(broker) = self.model.connections.broker(request.connection) else { return };
-                let client = request.client_id.filter(|id| !id.is_empty());
-                let sent = Sent {
-                    connection: request.connection,
-                    broker,
-                    correlation_id: request.correlation_id,
-                    client: client.unwrap_or_else(|| StrBytes::from_static_str("(no client.id)")),
-                    request: request.request,
-                    version: request.api_version,
-                    at: self.model.now,
-                    fault: None,
-                };
-                self.producers.on_request(world, &sent);
-                self.consumers.on_request(&self.model, world, &sent);
-                self.transactions.on_request(&sent);
-                self.evidence.on_request(&self.model, world, &sent);
-                self.model.connections.push(sent);
-                // The request raced with a close by the broker, and is dropped.
-                if let Some(by) = self.model.connections.closed_by(request.connection) {
-                    self.on_close(world, request.connection, by, None);
-                }
-            }
-            _ => {}
-        }
-    }
-
     /// Observes a trace event. `fault` is the nearest fault in its causal chain.
     fn on_event(&mut self, world: &World, event: &TraceEvent, fault: Option<FaultRef>) {
+        let removed = self.model.history.follow_trace(event, fault);
         self.evidence.on_event(&self.model, event);
-        let model = &mut self.model;
+        let (now, model) = (self.model.now(), &mut self.model);
         match (&event.kind, event.node, fault) {
             (TraceKind::FaultFired { fault: id, .. }, _, Some(fault)) => {
                 if let Some(Fault::Redeliver { group, .. }) = world.fault(FaultId(*id)).map(|it| it.fault) {
                     self.consumers.on_rewind(model, &group, fault);
                 }
                 if let Some(fired) = world.fired_request(event.id)
-                    && let Some(sent) = model.connections.attribute(fired, fault)
+                    && let Some(correlation_id) = fired.correlation_id
+                    && let Some(sent) = model.history.follow_fault(fired.connection, correlation_id, fault)
                 {
                     self.producers.on_fault(sent);
                 }
             }
             (TraceKind::TopicDeleted { topic }, ..) => {
                 self.consumers.on_topic_change(model, topic);
-                model.logs.on_topic_deleted(topic, model.now);
+                model.logs.on_topic_deleted(topic, now);
             }
             (TraceKind::PartitionsAdded { topic, .. }, ..) => self.consumers.on_topic_change(model, topic),
             (TraceKind::BecameLeader { partition, epoch, start_offset }, Some(leader), _) => {
-                let election =
-                    Election::new(world, partition, &model.logs, (leader, *epoch), model.now, fault);
+                let election = Election::new(world, partition, &model.logs, (leader, *epoch), now, fault);
                 if let Some((log, offset)) = model.logs.on_leader(world, partition, election, *start_offset) {
                     self.consumers.on_truncation(log, offset, fault);
                 }
@@ -218,14 +220,14 @@ impl Observer {
                 model.logs.on_follower(partition, broker);
             }
             (TraceKind::HighWatermarkMoved { partition, from, to }, Some(broker), _) => {
-                model.logs.on_high_watermark((partition, broker), *from..*to, model.now);
+                model.logs.on_high_watermark((partition, broker), *from..*to, now);
             }
             (TraceKind::SegmentsDeleted { partition, log_start, cause, .. }, Some(broker), _) => {
-                model.logs.on_deletion((partition, broker), *log_start, *cause, model.now);
+                model.logs.on_deletion((partition, broker), *log_start, *cause, now);
             }
             (TraceKind::Appended { partition, from, to }, Some(broker), _) => {
                 let sent = || self.producers.pending((partition, broker), to - from);
-                let appended = model.logs.on_append(world, (partition, broker), *from..*to, model.now, sent);
+                let appended = model.logs.on_append(world, (partition, broker), *from..*to, now, sent);
                 self.producers.on_append(&model.logs, (partition, broker), &appended);
             }
             (
@@ -241,58 +243,9 @@ impl Observer {
                 self.consumers.on_marker(world, partition, *producer_id, *committed);
             }
             (TraceKind::Transaction(event), ..) => self.transactions.on_event(model, event, fault),
-            (TraceKind::Group(event), ..) => self.consumers.on_event(model, world, event, fault),
+            (TraceKind::Group(event), ..) => self.consumers.on_event(model, world, event, removed, fault),
             _ => {}
         }
-    }
-
-    /// Observes an output. `fired` is the last fault that fired at this instant.
-    fn on_output(&mut self, world: &World, output: &Output, fired: Option<FaultRef>) {
-        let (connection, correlation_id, response) = match output {
-            Output::Response { connection, correlation_id, response, .. } => {
-                (connection, correlation_id, Some(response))
-            }
-            // A client cannot be assumed to have understood a damaged response.
-            Output::NoResponse { connection, correlation_id }
-            | Output::Damaged { connection, correlation_id, .. } => (connection, correlation_id, None),
-            Output::Close { connection } => {
-                return self.on_close(world, *connection, ClosedBy::Broker, fired);
-            }
-            _ => return,
-        };
-        self.on_response(world, *connection, *correlation_id, response);
-        // The broker closes the connection after a truncated response, with no other output.
-        if let Output::Damaged { damage: ResponseCorruption::Truncate { .. }, .. } = output {
-            self.on_close(world, *connection, ClosedBy::Broker, fired);
-        }
-    }
-
-    pub(crate) fn on_response(
-        &mut self,
-        world: &World,
-        connection: ConnectionId,
-        correlation_id: i32,
-        response: Option<&Response>,
-    ) {
-        if let Some(sent) = self.model.connections.complete(connection, correlation_id) {
-            self.on_outcome(world, &sent, response);
-        }
-    }
-
-    fn on_close(&mut self, world: &World, connection: ConnectionId, by: ClosedBy, fired: Option<FaultRef>) {
-        for mut sent in self.model.connections.close(connection, by, self.model.now) {
-            sent.fault = sent.fault.or(fired);
-            self.on_outcome(world, &sent, None);
-        }
-    }
-
-    /// Observes the end of a request, with the response that the client received, if any.
-    fn on_outcome(&mut self, world: &World, sent: &Sent, response: Option<&Response>) {
-        self.model.connections.on_outcome(sent, self.model.now);
-        self.producers.on_outcome(&self.model, world, sent, response);
-        self.consumers.on_outcome(&self.model, world, sent, response);
-        self.transactions.on_outcome(&self.model, sent, response);
-        self.evidence.on_outcome(&self.model, world, sent, response);
     }
 
     fn case(&self) -> Case<'_> {

@@ -8,11 +8,12 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 
 use crate::cause::Cause;
-use crate::connections::{ClosedBy, Sent};
-use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
-use crate::observer::{Model, Moment, error_of};
+use crate::observer::{Model, error_of};
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::{ClosedBy, Sent};
 
 /// The state of one transactional id.
 #[derive(Debug, Default)]
@@ -56,9 +57,9 @@ impl Transactions {
         };
         let Some(state) = self.0.get_mut(transactional_id) else { return };
         if TransactionState::from_name(to) == Some(TransactionState::Ongoing) {
-            state.open_since.get_or_insert(model.now);
+            state.open_since.get_or_insert_with(|| model.now());
         } else if state.open_since.take().is_some() && *cause == TransactionCause::TimedOut {
-            state.timeouts.push((model.now, fault));
+            state.timeouts.push((model.now(), fault));
             state.has_timed_out = true;
         }
     }
@@ -75,7 +76,7 @@ impl Transactions {
                     || (state.has_timed_out && error == ErrorCode::InvalidTxnState) =>
             {
                 let client = sent.client.clone();
-                state.fenced.get_or_insert(Fenced { client, at: model.now, error, fault: sent.fault });
+                state.fenced.get_or_insert(Fenced { client, at: model.now(), error, fault: sent.fault });
             }
             _ => {}
         }
@@ -95,7 +96,7 @@ impl Transactional {
         let ((client, connection), (at, fault)) = (self.producer.as_ref()?, self.timeouts.first()?);
         let message =
             format!("the coordinator aborted an open transaction of {id}, which belonged to {client}");
-        let fix = match model.connections.closed_by_client(*connection) {
+        let fix = match model.history.closed_by_client(*connection) {
             _ if fault.is_some() || model.has_faults() => None,
             Some(closed) if closed < *at => Some(Fix::EndTransaction),
             _ => Some(Fix::TransactionTimeout),
@@ -107,7 +108,7 @@ impl Transactional {
 
     fn still_open(&self, model: &Model, id: &str) -> Option<Finding> {
         let ((client, connection), since) = (self.producer.as_ref()?, self.open_since?);
-        let (severity, cause, fix) = match model.connections.closed_by(*connection) {
+        let (severity, cause, fix) = match model.history.closed_by(*connection) {
             Some(ClosedBy::Client) => (
                 Severity::Warning,
                 Cause::TransactionAbandoned,

@@ -73,7 +73,7 @@ impl Consumption {
             uncommitted.first().or_else(|| read.delivered.keys().next_back()).map(|id| PendingRecord {
                 offset: model.logs[*id].offset,
                 excerpt: model.logs[*id].content.excerpt(&model.schemas, &partition.topic),
-                age: model.now.time.since(read.last_delivery.unwrap_or_default().time),
+                age: model.now().time.since(read.last_delivery.unwrap_or_default().time),
             });
         Self {
             group: read.group.cloned(),

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::history::{DecodedPayloads, History};
+use crate::history::{DecodedPayloads, RunHistory};
 use klamm_common::EventId;
 use klamm_common::secrets::Redactor;
 use serde::{Deserialize, Serialize};
@@ -234,7 +234,7 @@ impl<'a> TestReport<'a> {
         let mut schemas =
             schemas.map_err(|error| PageError::Recording(format!("invalid schemas: {error}")))?;
         let payloads = schemas.as_mut().map(|schemas| std::mem::take(&mut schemas.payloads));
-        let history = History::replay(self.recording, EventId(self.since), payloads.unwrap_or_default());
+        let history = RunHistory::replay(self.recording, EventId(self.since), payloads.unwrap_or_default());
         let history = history.map_err(|error| PageError::Recording(error.to_string()))?;
         let actions = self.actions.into_iter().flat_map(|log| &log.actions);
         let mut locate = Vec::from_iter(actions.flat_map(|action| [action.start, action.end]));

@@ -55,7 +55,7 @@ pub use introspection::status::PartitionView;
 pub use introspection::stored_log::{LogRecord, RecordHeader, StoredLog, StoredRecord};
 pub use klamm_coordinator::group::{
     AssignedPartitions, GroupDetails, GroupInspection, GroupLookup, GroupMemberInspection, GroupView,
-    assigned_partitions, owned_partitions,
+    assigned_partitions, owned_partitions, subscription_topics,
 };
 pub use klamm_coordinator::host::{GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC, is_internal};
 pub use klamm_coordinator::share_coordinator::progress::ShareProgress;

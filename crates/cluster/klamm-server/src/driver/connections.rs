@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use klamm_common::trace::cause::StopCause;
 use klamm_common::{ClientAddress, ConnectionId, NodeId};
+use klamm_history::ConsumerUse;
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 use klamm_wire::record::recompress::Codecs;
-use klamm_world::clients::ConsumerUse;
 use klamm_world::fault::LinkExt as _;
 use klamm_world::fault::{NetworkFault, OUTSIDE};
 use klamm_world::{ClientRequest, Fault, Input, Output};
@@ -83,7 +83,7 @@ impl State {
 
     /// Reports that a client has closed a connection that stays open for its pending requests.
     pub(crate) fn end_input(&mut self, connection: ConnectionId) {
-        self.ended_connections.insert(connection, self.world.client_table().now().sequence + 1);
+        self.ended_connections.insert(connection, self.world.history().now().sequence + 1);
     }
 
     /// Reports that the broker is about to close an idle or invalid connection, whose client may
@@ -167,7 +167,7 @@ impl State {
 
     /// Detaches the connections of the clients that use a group's coordinator from the world.
     pub(crate) fn detach_consumers(&mut self) {
-        let table = self.world.client_table();
+        let table = self.world.history();
         let mut consumers = SortedSet::new();
         for (id, connection) in table.connections() {
             if connection.consumer_use == Some(ConsumerUse::Coordinator) && self.connections.contains_key(&id)

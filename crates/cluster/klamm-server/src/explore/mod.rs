@@ -19,9 +19,9 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use klamm_common::{ConnectionId, NodeId, Timestamp};
 use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
 use klamm_explore_plan::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
+use klamm_history::session_timeout;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Request;
-use klamm_world::clients::session_timeout;
 use klamm_world::{ClientRequest, Command, FaultError};
 
 pub(crate) use self::enlarge::Enlargement;

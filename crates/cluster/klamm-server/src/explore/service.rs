@@ -34,7 +34,7 @@ impl Service {
     /// Returns a fault for each of its members of a classic or consumer group.
     fn expire_members(&self, world: &World) -> Vec<Fault> {
         let mut faults = Vec::new();
-        for (key, member) in world.client_table().members() {
+        for (key, member) in world.history().members() {
             let is_supported = matches!(member.protocol, Some(GroupType::Classic | GroupType::Consumer));
             if is_supported && self.connections.contains(&member.last_connection) {
                 faults.push(

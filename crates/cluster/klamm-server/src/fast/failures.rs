@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
+use klamm_history::{Connection, SentRequest, is_coordinator_error};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Response};
-use klamm_world::clients::{Connection, SentRequest, is_coordinator_error};
 
 /// The shortest request timeout that is expected. With KIP-848, librdkafka uses the heartbeat
 /// interval, which is 100 ms in fast mode.

@@ -8,10 +8,10 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, Timestamp};
+use klamm_history::{Close, ClosedBy, Connection, History, MemberKey, Moment};
 use klamm_sorted::SortedMap;
 use klamm_wire::{Response, StrBytes};
 use klamm_world::World;
-use klamm_world::clients::{ClientTable, Close, ClosedBy, Connection, MemberKey, Moment};
 
 use super::failures::{has_coordinator_error, may_have_timed_out, was_late};
 
@@ -35,7 +35,7 @@ const MAX_DISCONNECTED: usize = 1_000;
 /// Returns whether a member is still in its group. A static member does not count, because it must
 /// keep its partitions across a restart.
 fn can_expire(world: &World, key: &MemberKey) -> bool {
-    let is_static = world.client_table().member(key).is_some_and(|member| member.is_static);
+    let is_static = world.history().member(key).is_some_and(|member| member.is_static);
     !is_static && world.has_dynamic_member(&key.group, &key.id)
 }
 
@@ -50,14 +50,14 @@ pub(super) struct Disconnected {
 }
 
 impl Disconnected {
-    fn has_reconnected(&self, table: &ClientTable) -> bool {
+    fn has_reconnected(&self, table: &History) -> bool {
         table.member(&self.member).is_some_and(|member| member.last_request > self.at)
     }
 
     /// Returns whether the client has closed only a connection that it used for its coordinator. A
     /// process that exits closes all of its connections together. Other clients may share its
     /// identity.
-    fn is_still_running(&self, table: &ClientTable) -> bool {
+    fn is_still_running(&self, table: &History) -> bool {
         let Some(closed) = table.connection(self.connection).filter(|closed| !closed.has_fetched) else {
             return false;
         };
@@ -82,7 +82,7 @@ impl Disconnected {
     }
 
     /// Returns whether the member's client has exited.
-    pub(super) fn has_exited(&self, table: &ClientTable) -> bool {
+    pub(super) fn has_exited(&self, table: &History) -> bool {
         !self.has_reconnected(table) && !self.is_still_running(table)
     }
 }
@@ -120,7 +120,7 @@ impl Members {
         correlation_id: i32,
         response: &Response,
     ) {
-        let Some(connection) = world.client_table().connection(id).filter(|open| open.has_member) else {
+        let Some(connection) = world.history().connection(id).filter(|open| open.has_member) else {
             return;
         };
         if was_late(connection, correlation_id) || has_coordinator_error(response) {
@@ -140,7 +140,7 @@ impl Members {
     }
 
     pub(super) fn on_close_by_client(&mut self, world: &World, id: ConnectionId) {
-        let table = world.client_table();
+        let table = world.history();
         let Some(connection) = table.connection(id) else { return };
         let members = self.tracked(id, connection);
         if members.is_empty() || has_reason_to_close(world, connection, &members) {
@@ -166,7 +166,7 @@ impl Members {
     }
 
     /// Returns whether a member is tracked on an open connection.
-    fn is_connected(&self, table: &ClientTable, key: &MemberKey) -> bool {
+    fn is_connected(&self, table: &History, key: &MemberKey) -> bool {
         let mut open = table.member(key).into_iter().flat_map(|member| &member.connections);
         open.any(|id| {
             table.connection(*id).is_some_and(|connection| self.tracked(*id, connection).contains(&key))
@@ -175,7 +175,7 @@ impl Members {
 
     /// Stops tracking the members of a connection, which are expected to reconnect.
     fn forget_members(&mut self, world: &World, id: ConnectionId) {
-        let table = world.client_table();
+        let table = world.history();
         let members = table.connection(id).map(|connection| self.tracked(id, connection)).unwrap_or_default();
         if members.is_empty() {
             return;
@@ -191,7 +191,7 @@ impl Members {
     /// Returns whether a member that is not tracked yet finds another one in its group that has
     /// disconnected.
     pub(super) fn joins_disconnected(&mut self, world: &World, joining: &MemberKey) -> bool {
-        let table = world.client_table();
+        let table = world.history();
         let is_other = |other: &Disconnected| is_in_group(other, &joining.group) && other.member != *joining;
         if !self.disconnected.iter().any(is_other) || self.is_connected(table, joining) {
             return false;
@@ -222,7 +222,7 @@ fn has_reason_to_close(world: &World, connection: &Connection, members: &[&Membe
     let is_fenced = world.last_known_metadata().is_some_and(|image| !image.cluster.is_unfenced(broker));
     let last_request = connection.members.values().map(|request| request.sequence).max().unwrap_or(0);
     let has_lookup = |key: &&MemberKey| {
-        world.client_table().member(key).is_some_and(|member| member.last_coordinator_lookup > last_request)
+        world.history().member(key).is_some_and(|member| member.last_coordinator_lookup > last_request)
     };
     let has_moved = |key: &&MemberKey| world.group_coordinator(&key.group) != Ok(broker);
     let knows_of_move = members.iter().any(has_lookup) && members.iter().any(has_moved);

@@ -11,8 +11,8 @@ mod mode;
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, Timestamp};
+use klamm_history::MemberKey;
 use klamm_wire::Response;
-use klamm_world::clients::MemberKey;
 use klamm_world::{ClientRequest, Input, World};
 
 use self::fetches::Fetches;
@@ -110,7 +110,7 @@ impl Waits {
     pub(crate) fn pop_due(&mut self, world: &World, now: Timestamp) -> Option<Input> {
         while self.next_deadline()? <= now {
             let disconnected = self.members.pop_disconnected()?;
-            if disconnected.has_exited(world.client_table()) {
+            if disconnected.has_exited(world.history()) {
                 let MemberKey { group, id } = disconnected.member;
                 return Some(Input::MemberDisconnected { group, member: id });
             }

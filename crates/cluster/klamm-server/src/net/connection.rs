@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes, BytesMut};
 use klamm_common::{ClientAddress, ConnectionId, NodeId};
+use klamm_history::ConsumerUse;
 use klamm_wire::api::encode_response;
 use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{ApiKey, FrameError, KafkaVersion, StrBytes, frame};
-use klamm_world::clients::ConsumerUse;
 use klamm_world::recording::HandshakeFailure;
 use klamm_world::{ClientRequest, SaslState};
 use smallvec::SmallVec;

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use klamm_history::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 use klamm_wire::StrBytes;
-use klamm_world::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 
 use super::{DescribeWait, Expected, WaitError, run};
 use crate::driver::{Driver, State};
@@ -25,7 +25,7 @@ pub(crate) async fn until_caught_up(
         Expected { text: format!("group {group} to catch up"), group: Some(group.clone()), describe };
     let mut counter = RecordCounter::default();
     let mut check = |state: &State, ends: &LogEnds, acknowledged: &mut AcknowledgedRecords| {
-        let topics = Vec::from_iter(state.world.client_table().assigned_topics(&group).cloned());
+        let topics = Vec::from_iter(state.world.history().assigned_topics(&group).cloned());
         check_caught_up(&state.world, &topics, &group, ends, acknowledged, &mut counter)
     };
     let (unlimited, mut earlier) = (LogEnds::default(), AcknowledgedRecords::default());

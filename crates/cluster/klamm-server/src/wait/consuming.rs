@@ -1,10 +1,10 @@
 //! The condition that a group will receive the next record of every partition of a topic.
 
 use klamm_common::state::GroupState;
+use klamm_history::wait::{Blocker, LeaderLog, NotYet, consumer_group, partitions_of};
+use klamm_history::{Attribution, MemberKey, PartitionFacts};
 use klamm_sorted::SortedMap;
 use klamm_wire::StrBytes;
-use klamm_world::clients::{Attribution, MemberKey, PartitionFacts};
-use klamm_world::wait::{Blocker, LeaderLog, NotYet, consumer_group, partitions_of};
 use klamm_world::{ClientId, World};
 
 use crate::driver::State;
@@ -57,7 +57,7 @@ pub(super) fn check(state: &State, id: &StrBytes, topic: &str) -> Result<(), Not
             Some(client) => scripted_attribution(world, client, &facts),
             None => {
                 let key = MemberKey { group: id.clone(), id: member.clone() };
-                world.client_table().attribute(&key, &facts, &state.ended_connections)
+                world.history().attribute(&key, &facts, &state.ended_connections)
             }
         };
         if attribution != Attribution::Consuming {

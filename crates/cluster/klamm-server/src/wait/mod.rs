@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use klamm_common::TopicPartition;
 use klamm_common::trace::phrases;
+use klamm_history::wait::{AcknowledgedRecords, Blocker, NotYet, RecordCounter, check_records};
 use klamm_wire::StrBytes;
-use klamm_world::wait::{AcknowledgedRecords, Blocker, NotYet, RecordCounter, check_records};
 use klamm_world::{LogRecord, World};
 use tokio::time::{sleep, timeout};
 

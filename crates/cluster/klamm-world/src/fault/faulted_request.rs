@@ -10,6 +10,8 @@ use super::RequestAction;
 pub struct FaultedRequest {
     pub api: ApiKey,
     pub connection: ConnectionId,
+    /// It is unknown if the broker had already closed the connection.
+    pub correlation_id: Option<i32>,
     pub action: RequestAction,
     /// Whether the broker handled the request before the fault replaced its response with an error.
     pub was_handled: bool,

@@ -1,7 +1,8 @@
 //! Counts requests as they arrive, so that the number of matches of any filter is known without a
 //! replay.
 
-use klamm_common::{ConnectionId, EventId, IN_PROCESS_HOST, NodeId};
+use klamm_common::{EventId, NodeId};
+use klamm_history::Host;
 use klamm_sorted::SortedMap;
 use klamm_wire::request_groups::any_group_matches;
 use klamm_wire::request_transactions::any_transactional_id_matches;
@@ -109,8 +110,6 @@ struct TestCounts {
 /// clients, groups and partitions, but not on the number of requests.
 #[derive(Debug)]
 pub struct RequestCounts {
-    /// The broker of each open connection, except for klamm's own.
-    connections: SortedMap<ConnectionId, NodeId>,
     sessions: FetchSessions,
     /// The request that the world is handling.
     arriving: Option<ClientRequest>,
@@ -122,7 +121,6 @@ pub struct RequestCounts {
 impl Default for RequestCounts {
     fn default() -> Self {
         Self {
-            connections: SortedMap::new(),
             sessions: FetchSessions::default(),
             arriving: None,
             is_test_ending: false,
@@ -136,12 +134,6 @@ impl RequestCounts {
     /// Observes an input before the world handles it.
     pub fn input(&mut self, input: &Input) {
         match input {
-            Input::Connect { connection, broker, host, .. } if *host.host != *IN_PROCESS_HOST => {
-                self.connections.insert(*connection, *broker);
-            }
-            Input::Disconnect { connection } => {
-                self.connections.remove(connection);
-            }
             Input::Request(sent) => self.arriving = Some(sent.clone()),
             Input::TestEnded => self.is_test_ending = true,
             _ => {}
@@ -152,8 +144,10 @@ impl RequestCounts {
     /// a list resolves its topic ids in this state too.
     pub fn handled(&mut self, world: &World, outputs: &[Output]) {
         if let Some(sent) = self.arriving.take()
-            && let Some(&broker) = self.connections.get(&sent.connection)
+            && let Some(connection) = world.history().connection(sent.connection)
+            && connection.identity.host != Host::InProcess
         {
+            let broker = connection.broker;
             let resources = Resources::of(world, broker, &sent, &mut self.sessions);
             self.current_test.by_key.entry(RequestKey::new(broker, &sent)).or_default().add(&resources);
         }

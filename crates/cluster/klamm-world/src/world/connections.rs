@@ -9,15 +9,17 @@
 //! 4. `finish_request`: the broker has responded, and the connection's next request may start.
 //! 5. `send_to_client`: the response goes to the driver, or over the network to a simulated client.
 //!
-//! The table of clients records the request where its client sends it, and the response where it
+//! The history records the request where its client sends it, and the response where it
 //! reaches the client.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use klamm_broker::SaslState;
 use klamm_common::{
     ClientAddress, ConnectionId, Incoming, NodeId, Origin, Principal, ReplyTo, TraceKind, WaitReason,
 };
+use klamm_history::{self as history, ClosedBy, MAX_QUEUED};
 use klamm_metadata::Admission;
 use klamm_metadata::quotas::CONNECTION_CREATION_RATE;
 use klamm_sim_client::{self as client, ClientEvent};
@@ -25,14 +27,11 @@ use klamm_wire::record::recompress::Codecs;
 use klamm_wire::{Request, Response, StrBytes};
 
 use super::World;
-use crate::clients::ClosedBy;
-use crate::connection::MAX_QUEUED;
 use crate::event::Event;
 use crate::fault::MessageFilter;
 use crate::input::{ClientRequest, Output, ResponseCorruption};
 use crate::network::OUTSIDE;
 use crate::node::Node;
-use crate::nodes::Nodes;
 use crate::requests::ActiveRequest;
 
 impl World {
@@ -58,7 +57,8 @@ impl World {
         self.connections.open(id, broker, source, listener, self.now);
         if must_wait {
             self.connections.set_waiting(id, true);
-            self.client_table.on_wait(self.now, id, WaitReason::ConnectionLimit, Duration::ZERO);
+            let reason = WaitReason::ConnectionLimit;
+            self.emit(id, history::ClientEvent::Waiting { reason, delay: Duration::ZERO });
         }
         let now = self.slots[slot].clocks.monotonic(self.now);
         let Some(node) = &mut self.slots[slot].node else { return };
@@ -153,7 +153,7 @@ impl World {
 
     /// Handles an external client's disconnect, which reaches the broker over the network.
     pub(super) fn on_external_disconnect(&mut self, id: ConnectionId, out: &mut Vec<Output>) {
-        self.client_table.on_close(self.now, id, ClosedBy::Client);
+        self.emit(id, history::ClientEvent::Closed(ClosedBy::Client));
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(id).map(|connection| connection.broker)
         {
@@ -203,7 +203,7 @@ impl World {
 
     /// Handles a request from an external client.
     pub(super) fn on_external_request(&mut self, request: ClientRequest, out: &mut Vec<Output>) {
-        self.client_table.on_request(Nodes(&self.slots), self.now, &request);
+        self.emit(request.connection, history::ClientEvent::Request(Cow::Borrowed(&request)));
         if self.faults.network.is_armed()
             && let Some(broker) = self.connections.get(request.connection).map(|connection| connection.broker)
         {
@@ -363,7 +363,7 @@ impl World {
         output: Output,
         out: &mut Vec<Output>,
     ) {
-        self.client_table.on_output(Nodes(&self.slots), self.now, &output);
+        self.emit_output(&output);
         self.observe_output(broker, &output, None);
         out.push(output);
     }

@@ -49,7 +49,7 @@ impl World {
             network,
             schedule,
             connections,
-            client_table,
+            history,
             clients,
             next_client,
             stopped_clients,
@@ -68,7 +68,7 @@ impl World {
             failed_handshakes,
             previous_metadata_end,
             tap: _,
-            client_traffic: _,
+            subscription: _,
             keeps_observations,
             capture: _,
             observer: _,
@@ -78,8 +78,6 @@ impl World {
         } = self;
         let mut trace = trace.clone();
         trace.listen(false);
-        let mut client_table = client_table.clone();
-        client_table.listen(false);
         Ok(Self {
             settings: settings.clone(),
             cluster_id: cluster_id.clone(),
@@ -88,7 +86,7 @@ impl World {
             network: network.clone(),
             schedule: schedule.clone(),
             connections: connections.clone(),
-            client_table,
+            history: history.clone(),
             clients: clients.clone(),
             next_client: *next_client,
             stopped_clients: stopped_clients.clone(),
@@ -107,7 +105,7 @@ impl World {
             failed_handshakes: failed_handshakes.clone(),
             previous_metadata_end: *previous_metadata_end,
             tap: None,
-            client_traffic: None,
+            subscription: None,
             keeps_observations: *keeps_observations,
             capture: None,
             observer: None,

@@ -4,25 +4,19 @@ use std::ops::Range;
 use std::time::Duration;
 
 use klamm_broker::{Broker, GroupLookup};
-use klamm_common::state::TransactionState;
 use klamm_common::{NodeId, TopicPartition, WallTime};
 use klamm_controller::Controller;
+use klamm_history::Nodes as _;
 use klamm_log::{LogConfig, OffsetLookup, SegmentInfo};
 use klamm_wire::StrBytes;
 
 use super::World;
-use crate::clients::ClientTable;
 use crate::node::Node;
-use crate::nodes::Nodes;
+use crate::nodes::Slots;
 
 impl World {
-    pub(crate) fn all_nodes(&self) -> Nodes<'_> {
-        Nodes(&self.slots)
-    }
-
-    /// Returns what the clients have done.
-    pub const fn client_table(&self) -> &ClientTable {
-        &self.client_table
+    pub(crate) fn all_nodes(&self) -> Slots<'_> {
+        Slots(&self.slots)
     }
 
     /// Iterates over the running brokers.
@@ -98,27 +92,6 @@ impl World {
     /// [`World::group`], this does not visit the other groups.
     pub fn look_up_group(&self, group: &StrBytes) -> GroupLookup {
         self.all_nodes().look_up_group(group)
-    }
-
-    /// Returns the number of [`World::committed_records`] from offset `first` on, without decoding
-    /// them.
-    pub fn count_committed_records(
-        &self,
-        node: NodeId,
-        partition: &TopicPartition,
-        first: i64,
-    ) -> Option<usize> {
-        self.broker(node)?.count_committed_records(&partition.topic, partition.partition, first)
-    }
-
-    /// Returns the id of a transaction that has committed, but whose marker has not been replicated
-    /// in `partition` yet.
-    pub fn committing_transaction(&self, partition: &TopicPartition) -> Option<StrBytes> {
-        let mut transactions = self.running_brokers().flat_map(|(_, broker)| broker.transactions());
-        let (id, _) = transactions.find(|(_, view)| {
-            view.state == TransactionState::PrepareCommit && view.partitions.contains(partition)
-        })?;
-        Some(id)
     }
 
     /// Returns a node's wall clock time.

@@ -73,7 +73,7 @@ impl World {
     pub(super) fn observe_client_event(&mut self, event: &ClientEvent, stopped: Option<CutMode>) {
         if self.observer.is_some()
             && let ClientEvent::Response { connection, correlation_id, response } = event
-            && let Some(open) = self.client_table.connection(*connection)
+            && let Some(open) = self.history.connection(*connection)
         {
             let request = open.pending().find(|request| request.correlation_id == *correlation_id);
             let Some(api) = request.map(|request| request.api) else { return };

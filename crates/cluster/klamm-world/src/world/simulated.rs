@@ -1,9 +1,12 @@
 //! Simulated clients in a world: their steps, the operations of scripted clients, and their
 //! reports.
 
+use std::borrow::Cow;
+
 use std::collections::BTreeMap;
 
 use klamm_common::{ClientTraceEvent, ConnectionId, NodeId, TopicPartition, WallTime};
+use klamm_history::{self as history, ClosedBy, Host};
 use klamm_sim_client::scripted::{ClientOp, History, HistoryEvent, MemberStatus, OpId, OpRecord};
 use klamm_sim_client::{
     Client, ClientEvent, ClientId, ClientSpec, ConsumerReport, OutgoingRequest, ProducerReport,
@@ -13,11 +16,9 @@ use klamm_sim_client::{
 use klamm_wire::StrBytes;
 
 use super::World;
-use crate::clients::{ClosedBy, Host};
 use crate::event::Event;
 use crate::fault::MessageFilter;
-use crate::input::{ClientRequest, Input};
-use crate::nodes::Nodes;
+use crate::input::ClientRequest;
 
 /// The number of stopped scripted clients whose state and results a world keeps. A long-lived
 /// cluster gets a new one for every consumer of a step.
@@ -61,15 +62,17 @@ impl World {
     /// Runs one step of a client, then sends its requests and closes the connections that it
     /// released.
     pub(super) fn client_step(&mut self, index: usize, event: ClientEvent) {
-        self.tap_received(&event);
         self.observe_client_event(&event, None);
         match &event {
             ClientEvent::Response { connection, correlation_id, response } => {
-                let nodes = Nodes(&self.slots);
-                self.client_table.on_response(nodes, self.now, *connection, *correlation_id, Some(response));
+                let (correlation_id, response) = (*correlation_id, Cow::Borrowed(response));
+                self.emit(
+                    *connection,
+                    history::ClientEvent::Response { correlation_id, response, is_damaged: false },
+                );
             }
             ClientEvent::Disconnected(connection) => {
-                self.client_table.on_close(self.now, *connection, ClosedBy::Broker)
+                self.emit(*connection, history::ClientEvent::Closed(ClosedBy::Broker));
             }
             ClientEvent::Time | ClientEvent::Op(..) => {}
         }
@@ -100,16 +103,9 @@ impl World {
                 inspected: None,
             });
             if opens {
-                self.client_table.on_connect(Nodes(&self.slots), connection, broker, Host::Simulated);
-                self.tap_sent(|| Input::Connect {
-                    connection,
-                    broker,
-                    host: "127.0.0.1".into(),
-                    login: None,
-                });
+                self.emit(connection, history::ClientEvent::Connected { broker, host: Host::Simulated });
             }
-            self.client_table.on_request(Nodes(&self.slots), self.now, &request);
-            self.tap_sent(|| Input::Request((*request).clone()));
+            self.emit(connection, history::ClientEvent::Request(Cow::Borrowed(&request)));
             self.transmit(
                 from,
                 broker,
@@ -124,8 +120,7 @@ impl World {
     }
 
     fn close_from_client(&mut self, client: ClientId, connection: ConnectionId) {
-        self.client_table.on_close(self.now, connection, ClosedBy::Client);
-        self.tap_sent(|| Input::Disconnect { connection });
+        self.emit(connection, history::ClientEvent::Closed(ClosedBy::Client));
         let broker = self.connections.get(connection).map(|open| open.broker);
         if let (Some(broker), Some(from)) = (broker, self.client_node(client)) {
             self.transmit(from, broker, MessageFilter::Requests, Event::ClosedByClient(connection));

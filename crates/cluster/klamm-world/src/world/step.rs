@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use klamm_common::{CallId, Ctx, Effect, EventId, NodeId, ReplyTo, Timestamp, TraceKind, WaitReason};
+use klamm_history::ClientEvent;
 use klamm_log::disk::FlushOutcome;
 use klamm_metadata::quotas::REQUEST_PERCENTAGE;
 use klamm_wire::api::api_of;
@@ -133,12 +134,15 @@ impl World {
                 }
                 Effect::Throttle { to, by, quota } => {
                     if let ReplyTo::Client { connection, .. } = to {
-                        self.client_table.on_wait(self.now, connection, WaitReason::Quota(quota), by);
+                        self.emit(
+                            connection,
+                            ClientEvent::Waiting { reason: WaitReason::Quota(quota), delay: by },
+                        );
                     }
                     self.mute(to, by);
                 }
                 Effect::Wait { connection, reason } => {
-                    self.client_table.on_wait(self.now, connection, reason, Duration::ZERO);
+                    self.emit(connection, ClientEvent::Waiting { reason, delay: Duration::ZERO });
                 }
                 Effect::NoReply { to } => {
                     if self.faults.intercepts_responses() && self.closes_without_response(to) {

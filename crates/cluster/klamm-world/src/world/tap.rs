@@ -1,12 +1,10 @@
 //! The world's API for tapping the requests and responses of nodes.
 
 use klamm_common::{Effect, NodeId, ReplyTo};
-use klamm_sim_client::ClientEvent;
 use klamm_wire::{FetchResponse, Response};
 
 use super::World;
-use crate::input::Input;
-use crate::tap::{ClientMessage, ClientTraffic, Tapped, Traffic};
+use crate::tap::{Tapped, Traffic};
 
 impl World {
     /// Starts recording every request that reaches a node and every response that it sends.
@@ -27,28 +25,6 @@ impl World {
     /// did.
     pub const fn stepped(&self) -> Option<NodeId> {
         self.stepped
-    }
-
-    /// Returns the messages of the simulated clients since the last call. The first call starts
-    /// copying them.
-    pub fn take_client_traffic(&mut self) -> Vec<ClientTraffic> {
-        self.client_traffic.replace(Vec::new()).unwrap_or_default()
-    }
-
-    pub(super) fn tap_sent(&mut self, input: impl FnOnce() -> Input) {
-        if let Some(traffic) = &mut self.client_traffic {
-            let message = ClientMessage::Sent(Box::new(input()));
-            traffic.push(ClientTraffic { events_before: self.trace.recorded(), message });
-        }
-    }
-
-    pub(super) fn tap_received(&mut self, event: &ClientEvent) {
-        if let Some(traffic) = &mut self.client_traffic
-            && matches!(event, ClientEvent::Response { .. } | ClientEvent::Disconnected(_))
-        {
-            let message = ClientMessage::Received(Box::new(event.clone()));
-            traffic.push(ClientTraffic { events_before: self.trace.recorded(), message });
-        }
     }
 
     pub(crate) fn tap_message(&mut self, node: NodeId, peer: ReplyTo, traffic: impl FnOnce() -> Traffic) {

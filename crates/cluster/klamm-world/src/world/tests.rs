@@ -6,10 +6,10 @@ use klamm_common::{ConnectionId, NodeId, Timestamp};
 use klamm_wire::ApiKey;
 
 use super::*;
-use crate::connection::MAX_QUEUED;
 use crate::input::ClientRequest;
 use crate::probe::{Behavior, probe_request};
 use crate::settings::{BrokerSpec, LinkSettings};
+use klamm_history::MAX_QUEUED;
 
 const CLIENT: ConnectionId = ConnectionId(1);
 

@@ -3,16 +3,17 @@
 use klamm_common::TopicPartition;
 use klamm_wire::StrBytes;
 
-use super::commits::Commit;
 use super::handover::Handover;
 use super::progress::{GapCause, Move};
 use super::{Consumers, Owner};
 use crate::activity::{Action, Ending, Operation};
 use crate::cause::Departure;
-use crate::connections::Sent;
 use crate::finding::Finding;
 use crate::logs::LogId;
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
+use klamm_history::Commit;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// The operations of one group in one partition.
 #[derive(Debug, Default)]
@@ -71,7 +72,7 @@ impl Journal {
 
     pub(super) fn on_commit(&mut self, model: &Model, commit: &Commit, by_consumer: bool, is_accepted: bool) {
         self.operations.push(Operation {
-            at: commit.at,
+            at: commit.sent,
             client: commit.client.clone(),
             action: Action::Commit {
                 offset: commit.offset,

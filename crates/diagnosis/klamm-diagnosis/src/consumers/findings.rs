@@ -1,20 +1,22 @@
 //! Findings about the progress of consumers.
 
+use klamm_history::is_membership_error;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
-use klamm_world::clients::is_membership_error;
 
-use super::commits::Commit;
+use super::commits::failure;
 use super::members::Removal;
 use super::progress::{Gap, GapCause, Progress, Redelivery, RedeliveryCause};
 use super::{Consumers, Owner, failing_record};
 use crate::cause::{Cause, Departure};
-use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::logs::{Entry, EntryId, LogId};
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
 use crate::text::{count, offsets};
+use klamm_history::Commit;
+use klamm_history::FaultRef;
+use klamm_history::Moment;
 
 /// The number of times that a record must be fetched again for its consumer to count as stuck.
 const STUCK_REPETITIONS: usize = 4;
@@ -117,7 +119,7 @@ impl<'a> Subject<'a> {
         // A rejection has no effect if the coordinator has accepted the offset in another request.
         let accepted = self.committed().max(before_rewind).max(in_transaction).unwrap_or(0);
         for commit in &self.progress.rejected {
-            let Some(error) = commit.error else { continue };
+            let Some(error) = commit.outcome.error() else { continue };
             let is_covered = accepted >= commit.offset;
             // Clients find the coordinator by trial and error.
             if !(is_covered && error.is_retriable() && commit.fault.is_none()) {
@@ -125,14 +127,14 @@ impl<'a> Subject<'a> {
             }
         }
         let finding = |((client, error, is_covered), same): ((&StrBytes, ErrorCode, bool), Vec<&Commit>)| {
-            let Commit { offset, at, fault, by_member, .. } = same[0];
+            let Commit { offset, sent: at, fault, .. } = same[0];
             let keep_polling =
                 (self.progress.resumed < *at && self.has_stopped(group)).then_some(Fix::KeepPolling);
             let (cause, fix) = match error {
-                ErrorCode::RebalanceInProgress if *by_member => {
+                ErrorCode::RebalanceInProgress if same[0].is_by_member() => {
                     (Cause::CommitDuringRebalance { is_covered }, keep_polling)
                 }
-                _ if is_membership_error(error) && *by_member => {
+                _ if is_membership_error(error) && same[0].is_by_member() => {
                     (Cause::CommitAfterMembershipChange { is_covered }, keep_polling)
                 }
                 ErrorCode::UnknownMemberId if fault.is_none() => {
@@ -147,7 +149,8 @@ impl<'a> Subject<'a> {
                 }
             };
             let fix = fix.filter(|_| !is_covered);
-            let severity = severity_if(!is_covered && (*by_member || fault.is_some()), Severity::Warning);
+            let severity =
+                severity_if(!is_covered && (same[0].is_by_member() || fault.is_some()), Severity::Warning);
             let explanation = Explanation { client, severity, cause, fault: *fault, fix };
             let partition = &self.model.logs[self.log].partition;
             let message = format!(
@@ -200,9 +203,9 @@ impl<'a> Subject<'a> {
             redelivery.handover.map_or(Departure::Unknown, |handover| handover.departure(self.model));
         match &redelivery.cause {
             RedeliveryCause::CommitFailed(commit) => {
-                let is_too_late = commit.error.is_some_and(is_membership_error)
+                let is_too_late = commit.outcome.error().is_some_and(is_membership_error)
                     && redelivery.handover.is_some_and(|handover| handover.at < commit.ended);
-                commit.failure(is_too_late.then_some(departure))
+                failure(commit, is_too_late.then_some(departure))
             }
             RedeliveryCause::TransactionNotCommitted(commit) => {
                 Cause::TransactionNotCommitted { offset: commit.offset }
@@ -236,7 +239,7 @@ impl<'a> Subject<'a> {
         }
         // Otherwise, the application chose the offset.
         let is_latest = self.consumers.is_latest_offset(&gap.client, self.log, gap.offsets.end);
-        is_latest.then(|| self.model.connections.library(&gap.client).start_at_earliest())
+        is_latest.then(|| self.model.library(&gap.client).start_at_earliest())
     }
 
     fn skipped(&self, group: &StrBytes) -> Vec<Finding> {
@@ -317,7 +320,7 @@ impl<'a> Subject<'a> {
 
     /// Returns `true` if all consumers of the group have left or disconnected.
     fn has_stopped(&self, group: &StrBytes) -> bool {
-        match self.consumers.members.group(group) {
+        match self.consumers.members.group(self.model, group) {
             Some(members) => members.has_stopped(self.model),
             None => self.consumers.readers.stopped(self.model, self.owner, self.log).is_some(),
         }
@@ -325,13 +328,13 @@ impl<'a> Subject<'a> {
 
     fn lag_left(&self, group: &StrBytes) -> Option<Finding> {
         let (client, stopped) = self.progress.last_fetch.as_ref()?;
-        let members = self.consumers.members.group(group);
-        let failed = self.progress.unconfirmed.as_ref().filter(|commit| commit.error.is_some());
+        let members = self.consumers.members.group(self.model, group);
+        let failed = self.progress.unconfirmed.as_ref().filter(|commit| commit.outcome.error().is_some());
         let logs = &self.model.logs;
         // A group that commits other partitions has forgotten this one.
         let commits = || {
             self.consumers.progress.iter().any(|((owner, _), it)| {
-                owner == self.owner && it.committed.as_ref().is_some_and(|commit| commit.by_member)
+                owner == self.owner && it.committed.as_ref().is_some_and(|commit| commit.is_by_member())
             })
         };
         let transaction = self.progress.uncommitted_transaction.as_ref();
@@ -340,29 +343,29 @@ impl<'a> Subject<'a> {
         let first = self.progress.delivered.keys().next().filter(|_| is_committing);
         let start = self.committed().or_else(|| Some(logs[*first?].offset))?;
         // A fetch can still get a response after its consumer has left.
-        let emptied = members.and_then(|members| members.emptied).unwrap_or(self.model.now);
+        let emptied = members.and_then(|members| members.history.emptied).unwrap_or_else(|| self.model.now());
         let records = logs.sorted(logs.surviving(self.log, start..i64::MAX).filter(|id| {
             logs[*id].appended <= emptied
                 && (logs[*id].appended < *stopped || self.progress.delivered.contains_key(id))
         }));
         let rewind = self.progress.rewind.as_ref();
         let was_reset = rewind.is_some_and(|rewind| !rewind.by_application)
-            && self.progress.committed.as_ref().is_some_and(|commit| !commit.by_member);
+            && self.progress.committed.as_ref().is_some_and(|commit| !commit.is_by_member());
         if !self.has_stopped(group) || records.is_empty() || (was_reset && failed.is_none()) {
             return None;
         }
         let (severity, cause, fault, fix) = match (failed, self.progress.eviction(members)) {
             (Some(commit), _) => {
                 let is_last = records.last().is_some_and(|record| record.offset < commit.offset);
-                let fix = match commit.error {
+                let fix = match commit.outcome.error() {
                     // A consumer that started on the partition again did continue to poll.
-                    _ if self.progress.resumed > commit.at => None,
+                    _ if self.progress.resumed > commit.sent => None,
                     Some(error) if is_membership_error(error) => Some(Fix::KeepPolling),
                     Some(error) if !error.is_retriable() && commit.fault.is_none() => None,
                     _ if is_last => Some(Fix::RetryCommit),
                     _ => Some(Fix::KeepPolling),
                 };
-                (Severity::Warning, commit.failure(None), commit.fault, fix)
+                (Severity::Warning, failure(commit, None), commit.fault, fix)
             }
             (None, None) if let Some(commit) = transaction => {
                 (Severity::Note, Cause::TransactionNotCommitted { offset: commit.offset }, None, None)
@@ -407,14 +410,14 @@ impl<'a> Subject<'a> {
         // A consumer that never commits, and that shuts down normally, may have used seek on
         // purpose.
         let is_conclusive = self.owner.group().is_some_and(|group| {
-            let was_evicted = self.consumers.members.group(group).is_some_and(|members| {
+            let was_evicted = self.consumers.members.group(self.model, group).is_some_and(|members| {
                 members.removals.iter().any(|removal| removal.departure.is_eviction())
             });
             self.committed().is_some() || was_evicted || !self.has_stopped(group)
         });
         let codec = self.progress.doubtful_codec();
         let (_, fix) = failing_record(codec);
-        let members = self.owner.group().and_then(|group| self.consumers.members.group(group));
+        let members = self.owner.group().and_then(|group| self.consumers.members.group(self.model, group));
         let has_lost_partition = !self.progress.rejected.is_empty()
             || members.is_some_and(|members| members.removals.iter().any(Removal::is_eviction_while_running));
         let explanation = Explanation {

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use klamm_common::ConnectionId;
 
-use super::members::Group;
+use super::members::JoinedGroup;
 use super::progress::Progress;
 use crate::cause::Departure;
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
+use klamm_history::Moment;
 
 /// The maximum difference between the expiry of a poll interval and the resulting leave. librdkafka
 /// checks its timer twice a second, and kafka-python at each heartbeat.
@@ -53,9 +54,9 @@ pub(super) struct Handover {
 
 impl Handover {
     /// Creates the handover from the partition's latest consumer to one that starts now.
-    pub(super) fn new(model: &Model, progress: &Progress, group: Option<&Group>) -> Self {
+    pub(super) fn new(model: &Model, progress: &Progress, group: Option<JoinedGroup<'_>>) -> Self {
         let unknown = Self {
-            at: model.now,
+            at: model.now(),
             disconnected: None,
             may_be_injected: false,
             departure: Departure::Unknown,
@@ -66,7 +67,9 @@ impl Handover {
         let Some(group) = group else { return Self { departure: Departure::Restarted, ..unknown } };
         let removals = group.removals_since(progress.resumed);
         if let Some(removal) = removals.iter().find(|removal| progress.is_of_consumer(removal)) {
-            let rejoined = removal.leave.and_then(|leave| group.join_on(leave.connection));
+            let rejoined = removal.leave.and_then(|leave| {
+                group.history.current().find(|member| member.connection == leave.connection)?.admitted
+            });
             let has_rejoined_at_once =
                 rejoined.is_some_and(|at| at.time.since(removal.at.time) <= CLOSE_TIME);
             let is_timeout = |leave: SilentLeave| {
@@ -88,11 +91,11 @@ impl Handover {
                 ..unknown
             };
         }
-        let Some(at) = group.first_rebalance_since(progress.resumed) else { return unknown };
-        let has_new_member = group.last_arrival > progress.resumed;
+        let Some(at) = group.history.first_rebalance_since(progress.resumed) else { return unknown };
+        let has_new_member = group.history.last_arrival > Some(progress.resumed);
         Self {
             at,
-            may_be_injected: group.rebalance_fault.is_some()
+            may_be_injected: group.history.rebalance_fault.is_some()
                 || (removals.is_empty() && model.faults.has_fired_since(progress.resumed)),
             departure: if has_new_member { Departure::OtherMemberJoined } else { Departure::Rebalance },
             ..unknown
@@ -102,7 +105,7 @@ impl Handover {
     /// Returns the departure. It depends on what the consumer did after it had left.
     pub(super) fn departure(&self, model: &Model) -> Departure {
         let Some(leave) = self.leave else { return self.departure };
-        let closed = model.connections.closed_by_client(leave.connection);
+        let closed = model.history.closed_by_client(leave.connection);
         let was_closed =
             !self.has_rejoined && closed.is_some_and(|closed| closed.time.since(self.at.time) <= CLOSE_TIME);
         let is_too_early = leave.is_poll_interval && leave.is_before_timeout();

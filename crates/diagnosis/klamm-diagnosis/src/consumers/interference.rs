@@ -7,21 +7,22 @@
 use std::time::Duration;
 
 use klamm_common::{GroupEvent, TopicPartition};
+use klamm_history::{Host, MemberKey, is_coordinator_error, is_membership_error};
 use klamm_sorted::SortedSet;
 use klamm_wire::request_groups::any_group_matches;
 use klamm_wire::{ErrorCode, Request, StrBytes};
-use klamm_world::clients::{Host, MemberKey, is_coordinator_error, is_membership_error};
 use klamm_world::{GroupLookup, World, coordinator_partition};
 
-use super::commits::Commit;
 use super::members::Removal;
 use super::progress::Progress;
 use super::{Consumers, Owner};
 use crate::cause::Departure;
-use crate::connections::{ClosedBy, Sent};
-use crate::faults::FaultRef;
 use crate::logs::LogId;
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
+use klamm_history::Commit;
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::{ClosedBy, Sent};
 
 /// The time after which a healthy coordinator has responded to a commit.
 const RESPONSE_TIME: Duration = Duration::from_secs(1);
@@ -93,42 +94,52 @@ impl Consumers {
         progress: &Progress,
         commit: &Commit,
     ) -> Option<Interference> {
-        let is_by_cluster = match commit.error {
-            _ if commit.is_faulted => true,
+        let is_by_cluster = match commit.outcome.error() {
+            _ if commit.own_fault.is_some() => true,
             None => {
-                let has_ended = commit.ended > commit.at;
-                let waited = if has_ended { commit.ended } else { model.now }.time.since(commit.at.time);
-                let is_closed = model.connections.closed_by(commit.connection) == Some(ClosedBy::Broker);
+                let has_ended = commit.ended > commit.sent;
+                let waited = if has_ended { commit.ended } else { model.now() }.time.since(commit.sent.time);
+                let is_closed = model.history.closed_by(commit.connection) == Some(ClosedBy::Broker);
                 is_closed || waited >= RESPONSE_TIME
             }
             Some(error) if is_coordinator_error(error) => true,
             // The partition exists, so the coordinator's metadata was stale.
             Some(ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId) => true,
             // Joining and fetching need the same permissions as committing, so an ACL has changed.
-            Some(ErrorCode::GroupAuthorizationFailed) => commit.by_member || !progress.commits.is_empty(),
+            Some(ErrorCode::GroupAuthorizationFailed) => {
+                commit.is_by_member() || !progress.commits.is_empty()
+            }
             Some(ErrorCode::TopicAuthorizationFailed) => progress.deliveries.is_some(),
             Some(ErrorCode::FencedInstanceId | ErrorCode::GroupIdNotFound) => {
-                return self.cause_of_lost_membership(group, commit);
+                return self.cause_of_lost_membership(model, group, commit);
             }
-            Some(error) if is_membership_error(error) => return self.cause_of_lost_membership(group, commit),
+            Some(error) if is_membership_error(error) => {
+                return self.cause_of_lost_membership(model, group, commit);
+            }
             Some(_) => false,
         };
         is_by_cluster.then_some(Interference::Cluster)
     }
 
-    fn cause_of_lost_membership(&self, group: &StrBytes, commit: &Commit) -> Option<Interference> {
+    fn cause_of_lost_membership(
+        &self,
+        model: &Model,
+        group: &StrBytes,
+        commit: &Commit,
+    ) -> Option<Interference> {
         let changes = self.changes.get(group).map_or(&[][..], |changes| &changes.of_members);
-        let mut removals = self.members.group(group)?.removals.iter();
+        let mut removals = self.members.group(model, group)?.removals.iter();
         let is_of_sender = |removal: &&Removal| removal.member == commit.member && removal.at < commit.ended;
-        let Some(removal) = removals.rfind(is_of_sender).filter(|removal| removal.at.time >= commit.assigned)
+        let Some(removal) =
+            removals.rfind(is_of_sender).filter(|removal| Some(removal.at.time) >= commit.assigned)
         else {
-            return latest(changes, |at| at.time >= commit.assigned && at < commit.ended);
+            return latest(changes, |at| Some(at.time) >= commit.assigned && at < commit.ended);
         };
         match removal.departure {
             _ if removal.is_by_cluster() => Some(Interference::Cluster),
             // Only another client's request removes a member in these ways.
             Departure::Replaced | Departure::Unknown => {
-                latest(changes, |at| at.time >= commit.assigned && at.time <= removal.at.time)
+                latest(changes, |at| Some(at.time) >= commit.assigned && at.time <= removal.at.time)
             }
             _ => None,
         }
@@ -165,7 +176,7 @@ impl Consumers {
                 return self.on_new_coordinator(model, world, partition);
             }
             GroupEvent::GroupState { group, .. } | GroupEvent::GroupEpochBumped { group, .. }
-                if fault.is_some_and(|fault| model.faults.has_fired_at(fault, model.now.time)) =>
+                if fault.is_some_and(|fault| model.faults.has_fired_at(fault, model.now().time)) =>
             {
                 return self.on_cluster_change_of_members(model, group);
             }
@@ -174,15 +185,15 @@ impl Consumers {
             | GroupEvent::MemberReplaced { group, to: member, .. } => (group, member),
             _ => return,
         };
-        let removal = self.members.group(group).and_then(|group| group.removals.last());
+        let removal = self.members.group(model, group).and_then(|group| group.removals.last());
         let origin = if is_simulated(world, group, member) {
             Interference::SimulatedMember
-        } else if removal.is_some_and(|removal| removal.at == model.now && removal.is_by_cluster()) {
+        } else if removal.is_some_and(|removal| removal.at == model.now() && removal.is_by_cluster()) {
             Interference::Cluster
         } else {
             return;
         };
-        self.changes.entry(group.clone()).or_default().of_members.push(Change { at: model.now, origin });
+        self.changes.entry(group.clone()).or_default().of_members.push(Change { at: model.now(), origin });
     }
 
     /// Observes that a coordinator has loaded its groups. It may lack their latest records.
@@ -213,19 +224,19 @@ impl Consumers {
     }
 
     fn on_cluster_change_of_members(&mut self, model: &Model, group: &StrBytes) {
-        let change = Change { at: model.now, origin: Interference::Cluster };
+        let change = Change { at: model.now(), origin: Interference::Cluster };
         self.changes.entry(group.clone()).or_default().of_members.push(change);
     }
 
     pub(super) fn on_cluster_change_of_offsets(&mut self, model: &Model, group: &StrBytes) {
-        let change = Change { at: model.now, origin: Interference::Cluster };
+        let change = Change { at: model.now(), origin: Interference::Cluster };
         self.changes.entry(group.clone()).or_default().of_offsets.push(change);
     }
 }
 
 /// Returns whether a member runs inside the world.
 fn is_simulated(world: &World, group: &StrBytes, member: &StrBytes) -> bool {
-    let table = world.client_table();
+    let table = world.history();
     if let Some(member) = table.member(&MemberKey { group: group.clone(), id: member.clone() }) {
         return member.identity.host == Host::Simulated;
     }

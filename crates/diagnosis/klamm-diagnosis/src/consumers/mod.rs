@@ -28,11 +28,12 @@ pub(crate) use self::progress::{AcceptedCommit, Received};
 use self::progress::{GapCause, Progress};
 use self::readers::Readers;
 use crate::cause::{Cause, codec_clause};
-use crate::connections::Sent;
-use crate::faults::FaultRef;
 use crate::fix::Fix;
 use crate::logs::{EntryId, LogId};
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::{RemovedMember, Sent};
 
 /// The unit that progress is tracked for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -138,7 +139,7 @@ impl Consumers {
                 commits: &progress.commits,
                 first_delivery: progress.deliveries.map(|(first, _)| first),
                 last_delivery: progress.deliveries.map(|(_, last)| last),
-                committed: committed.map(|commit| (commit.offset, commit.at)),
+                committed: committed.map(|commit| (commit.offset, commit.sent)),
                 rewind: progress
                     .rewind
                     .as_ref()
@@ -158,10 +159,11 @@ impl Consumers {
         self.on_admin_request(sent);
         match &sent.request {
             Request::Fetch(_) => self.on_fetch_request(model, world, sent),
-            Request::OffsetCommit(_) | Request::TxnOffsetCommit(_) => {
-                self.on_commit_request(model, world, sent)
+            Request::OffsetCommit(_) | Request::TxnOffsetCommit(_) => self.on_commit_request(model, sent),
+            Request::ApiVersions(request) if !request.client_software_name.is_empty() => {
+                self.members.named_clients.insert(sent.client.clone());
             }
-            _ => self.members.on_request(sent),
+            _ => {}
         }
     }
 
@@ -179,12 +181,11 @@ impl Consumers {
         };
         match (&sent.request, other) {
             (Request::OffsetCommit(_) | Request::TxnOffsetCommit(_), _) => {
-                self.on_commit_outcome(model, world, sent, other);
+                self.on_commit_outcome(model, world, sent);
             }
             (Request::ListOffsets(request), Some(ResponseKind::ListOffsets(response))) => {
                 self.readers.on_list_offsets(model, sent, (request, response));
             }
-            (_, Some(response)) => self.members.on_response(model, sent, response),
             _ => {}
         }
     }
@@ -194,9 +195,12 @@ impl Consumers {
         model: &Model,
         world: &World,
         event: &GroupEvent,
+        removed: Option<RemovedMember>,
         fault: Option<FaultRef>,
     ) {
-        self.members.on_event(model, event, fault);
+        if let Some(removed) = removed {
+            self.members.on_removal(model, removed, fault);
+        }
         self.on_group_change(model, world, event, fault);
     }
 

@@ -7,14 +7,16 @@ use klamm_wire::{Compression, StrBytes};
 
 #[cfg(feature = "activity")]
 use super::activity::Journal;
-use super::commits::{Commit, Rewind};
+use super::commits::{Rewind, failure};
 use super::handover::Handover;
-use super::members::{Group, Removal};
+use super::members::{JoinedGroup, Removal};
 use crate::cause::Cause;
-use crate::connections::Sent;
-use crate::faults::FaultRef;
 use crate::logs::EntryId;
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
+use klamm_history::Commit;
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// The way in which a consumer arrived at a fetch offset.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -193,7 +195,7 @@ impl Progress {
     /// Returns `false` for an admin client's commit, which does not show that records were
     /// processed.
     pub(super) fn is_by_consumer(&self, commit: &Commit) -> bool {
-        commit.by_member || self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client)
+        commit.is_by_member() || self.last_fetch.as_ref().is_some_and(|(client, _)| *client == commit.client)
     }
 
     pub(super) fn on_commit_sent(&mut self, commit: Commit) {
@@ -208,7 +210,7 @@ impl Progress {
 
     /// Observes that the coordinator has accepted a commit, which may not have taken effect yet.
     pub(super) fn on_commit_accepted(&mut self, commit: &Commit) {
-        self.unconfirmed.take_if(|unconfirmed| unconfirmed.at <= commit.at);
+        self.unconfirmed.take_if(|unconfirmed| unconfirmed.sent <= commit.sent);
         if commit.producer_id.is_some() {
             self.uncommitted_transaction = Some(commit.clone());
         }
@@ -216,14 +218,16 @@ impl Progress {
 
     /// Observes that a commit takes effect.
     pub(super) fn on_committed(&mut self, commit: Commit) {
-        self.uncommitted_transaction.take_if(|uncommitted| uncommitted.at <= commit.at);
+        self.uncommitted_transaction.take_if(|uncommitted| uncommitted.sent <= commit.sent);
         // A transaction does not overwrite a later commit
         // (`OffsetMetadataManager.replayEndTransactionMarker`).
-        if commit.producer_id.is_some() && self.committed.as_ref().is_some_and(|later| later.at > commit.at) {
+        if commit.producer_id.is_some()
+            && self.committed.as_ref().is_some_and(|later| later.sent > commit.sent)
+        {
             return;
         }
         if self.is_by_consumer(&commit) {
-            self.commits.push(AcceptedCommit { offset: commit.offset, at: commit.at });
+            self.commits.push(AcceptedCommit { offset: commit.offset, at: commit.sent });
         }
         let is_lost = std::mem::take(&mut self.is_commit_lost);
         let previous = self.committed_offset().filter(|_| !is_lost);
@@ -242,7 +246,7 @@ impl Progress {
     pub(super) fn ineffective_commit(&self) -> Option<(Cause, Option<FaultRef>)> {
         let is_ahead = |commit: &&Commit| Some(commit.offset) > self.committed_offset();
         if let Some(commit) = self.unconfirmed.as_ref().filter(is_ahead) {
-            return Some((commit.failure(None), commit.fault));
+            return Some((failure(commit, None), commit.fault));
         }
         let commit = self.uncommitted_transaction.as_ref().filter(is_ahead)?;
         Some((Cause::TransactionNotCommitted { offset: commit.offset }, None))
@@ -250,11 +254,12 @@ impl Progress {
 
     /// Observes a commit that was rejected, or that got no response if it has no error.
     pub(super) fn on_commit_failed(&mut self, commit: Commit) {
-        if let Some(unconfirmed) = self.unconfirmed.as_mut().filter(|unconfirmed| unconfirmed.at == commit.at)
+        if let Some(unconfirmed) =
+            self.unconfirmed.as_mut().filter(|unconfirmed| unconfirmed.sent == commit.sent)
         {
-            *unconfirmed = Commit { assigned: unconfirmed.assigned, ..commit.clone() };
+            unconfirmed.clone_from(&commit);
         }
-        if commit.error.is_some() {
+        if commit.outcome.error().is_some() {
             self.rejected.push(commit);
         }
     }
@@ -272,7 +277,7 @@ impl Progress {
         sent: &Sent,
         (offset, is_in_log): (i64, bool),
         kind: Move,
-        group: Option<&Group>,
+        group: Option<JoinedGroup<'_>>,
     ) {
         let is_handover = matches!(kind, Move::Resume { .. }) && self.started.is_some();
         let handover = is_handover.then(|| Handover::new(model, self, group));
@@ -337,7 +342,7 @@ impl Progress {
                 GapCause::NoCommit { had_committed: self.committed.is_some() }
             }
             (None, Move::Resume { has_commit: true }) => {
-                let by_member = self.committed.as_ref().is_some_and(|commit| commit.by_member);
+                let by_member = self.committed.as_ref().is_some_and(|commit| commit.is_by_member());
                 GapCause::Commit { by_consumer: by_member && self.frontier.is_some() }
             }
             (None, Move::Reset { injected }) => injected.map_or(GapCause::Deleted, GapCause::Injected),
@@ -345,7 +350,7 @@ impl Progress {
         }
     }
 
-    fn redelivery_cause(&self, offset: i64, group: Option<&Group>) -> RedeliveryCause {
+    fn redelivery_cause(&self, offset: i64, group: Option<JoinedGroup<'_>>) -> RedeliveryCause {
         let if_ahead = |commit: &Option<Commit>| commit.clone().filter(|commit| commit.offset > offset);
         if let Some(commit) = if_ahead(&self.unconfirmed) {
             RedeliveryCause::CommitFailed(commit)
@@ -358,12 +363,12 @@ impl Progress {
         } else if let Some(eviction) = self.eviction(group) {
             RedeliveryCause::Evicted(eviction.client.clone(), eviction.fault)
         } else {
-            RedeliveryCause::Uncommitted(group.and_then(|group| group.rebalance_fault))
+            RedeliveryCause::Uncommitted(group.and_then(|group| group.history.rebalance_fault))
         }
     }
 
     /// Returns the unexpected eviction of the partition's latest consumer, if there was one.
-    pub(super) fn eviction<'a>(&self, group: Option<&'a Group>) -> Option<&'a Removal> {
+    pub(super) fn eviction<'a>(&self, group: Option<JoinedGroup<'a>>) -> Option<&'a Removal> {
         let mut recent = group?.removals_since(self.resumed).iter();
         recent.rfind(|removal| removal.is_unexpected_eviction() && self.is_of_consumer(removal))
     }
@@ -381,21 +386,22 @@ impl Progress {
             gap.log_start.get_or_insert(delivery.log_start);
         }
         let Some(first) = delivery.entries.first() else { return };
-        self.deliveries = Some((self.deliveries.map_or(model.now, |(first, _)| first), model.now));
+        self.deliveries =
+            Some((self.deliveries.map_or_else(|| model.now(), |(first, _)| first), model.now()));
         self.frontier = self.frontier.max(Some(delivery.next));
         self.codec = delivery.codec;
         #[cfg(feature = "activity")]
-        self.journal.on_delivery(model.now, delivery.next);
+        self.journal.on_delivery(model.now(), delivery.next);
         if std::mem::take(&mut self.may_repeat) && self.delivered.contains_key(first) {
-            let repetition = Repetition { client: delivery.client.clone(), since: model.now, count: 0 };
+            let repetition = Repetition { client: delivery.client.clone(), since: model.now(), count: 0 };
             self.repetitions.entry(*first).or_insert(repetition).count += 1;
         }
         let mut redelivery = self.redeliveries.last_mut().filter(|_| self.is_redelivering);
         for id in delivery.entries {
             let was_discarded = self.discarded.remove(&id);
             let is_new = !self.delivered.contains_key(&id);
-            self.delivered.entry(id).or_insert(Received { first: model.now, last: model.now }).last =
-                model.now;
+            self.delivered.entry(id).or_insert(Received { first: model.now(), last: model.now() }).last =
+                model.now();
             if is_new {
                 self.discarded.extend(delivery.is_stale.then_some(id));
             } else if let Some(redelivery) = &mut redelivery
@@ -404,7 +410,7 @@ impl Progress {
                 redelivery.entries.push(id);
             }
             if delivery.is_uncommitted && model.logs[id].producer_id >= 0 {
-                self.read_uncommitted.entry(id).or_insert(model.now);
+                self.read_uncommitted.entry(id).or_insert(model.now());
             }
         }
     }

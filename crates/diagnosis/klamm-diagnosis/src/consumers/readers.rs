@@ -2,19 +2,20 @@
 //! to, and which request it follows from.
 
 use klamm_common::{ConnectionId, TopicPartition};
+use klamm_history::{self as history, FetchOrigin, FetchStart};
 use klamm_sim_client::rules::offsets::LATEST;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{ListOffsetsRequest, ListOffsetsResponse};
 use klamm_wire::{BatchIter, Compression, ErrorCode, FetchResponse, Request, StrBytes};
 use klamm_world::World;
-use klamm_world::clients::{self, FetchOrigin, FetchStart};
 
 use super::progress::{Delivery, Move};
 use super::{Consumers, Owner};
-use crate::connections::Sent;
-use crate::faults::FaultRef;
 use crate::logs::LogId;
-use crate::observer::{Model, Moment, partition_of};
+use crate::observer::{Model, partition_of};
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// A consumer's position in one partition.
 #[derive(Debug)]
@@ -72,13 +73,13 @@ impl Readers {
     /// partition, unless one is still open.
     pub(super) fn stopped(&self, model: &Model, owner: &Owner, log: LogId) -> Option<Moment> {
         self.connections(owner, log)
-            .try_fold(Moment::default(), |last, id| Some(last.max(model.connections.closed_by_client(id)?)))
+            .try_fold(Moment::default(), |last, id| Some(last.max(model.history.closed_by_client(id)?)))
     }
 }
 
 impl Consumers {
     pub(super) fn on_fetch_request(&mut self, model: &Model, world: &World, sent: &Sent) {
-        for start in world.client_table().fetch_starts(sent.connection, sent.correlation_id) {
+        for start in &sent.fetch_starts {
             if let Some(log) = start.partition.name(world).and_then(|partition| model.logs.find(&partition)) {
                 self.on_fetch(model, sent, log, start);
             }
@@ -88,7 +89,7 @@ impl Consumers {
     fn on_fetch(&mut self, model: &Model, sent: &Sent, log: LogId, start: &FetchStart) {
         let owner = start.group.clone().map_or_else(|| Owner::Client(sent.client.clone()), Owner::Group);
         let readers = self.readers.readers.entry(log).or_default();
-        let group = owner.group().and_then(|group| self.members.group(group));
+        let group = owner.group().and_then(|group| self.members.group(model, group));
         let progress = self.progress.entry((owner.clone(), log)).or_default();
         let position = |offset: i64| (offset, offset <= model.logs[log].end);
         let kind = match &start.origin {
@@ -101,12 +102,12 @@ impl Consumers {
                     .map(|_| Move::Reset { injected: None })
             }
             FetchOrigin::Fetch { connection, step } => Some(match (step, readers.remove(connection)) {
-                (clients::Move::Continue, _) => Move::Continue,
-                (clients::Move::Retry, _) => Move::Retry,
-                (clients::Move::Jump, Some(Reader { is_below_start: true, injected, .. })) => {
+                (history::Move::Continue, _) => Move::Continue,
+                (history::Move::Retry, _) => Move::Retry,
+                (history::Move::Jump, Some(Reader { is_below_start: true, injected, .. })) => {
                     Move::Reset { injected }
                 }
-                (clients::Move::Jump, _) => Move::Seek,
+                (history::Move::Jump, _) => Move::Seek,
             }),
             FetchOrigin::Unknown { group } => {
                 progress.assigned_group.clone_from(group);
@@ -157,15 +158,15 @@ impl Consumers {
                         .or_else(|| batch.header.compression().filter(|codec| *codec != Compression::None));
                     entries.extend(model.logs.in_epoch(log, offsets, batch.header.partition_leader_epoch));
                 }
-                let group = reader.owner.group().and_then(|group| self.members.group(group));
+                let group = reader.owner.group().and_then(|group| self.members.group(model, group));
                 // A fetch can still get a response after its consumer has left.
-                if group.is_some_and(|group| group.emptied > Some(sent.at)) {
+                if group.is_some_and(|group| group.history.emptied > Some(sent.at)) {
                     continue;
                 }
                 let delivery = Delivery {
                     log_start: data.log_start_offset,
                     codec,
-                    is_stale: group.is_some_and(|group| group.rebalanced > sent.at),
+                    is_stale: group.is_some_and(|group| group.history.rebalanced > sent.at),
                     client: &sent.client,
                     entries,
                     next: reader.next,

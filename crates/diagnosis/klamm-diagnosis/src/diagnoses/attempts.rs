@@ -4,19 +4,20 @@
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, TopicPartition};
+use klamm_history::{MemberKey, PartitionId, Sequence};
 use klamm_sorted::SortedMap;
 use klamm_wire::api::api_of;
 use klamm_wire::messages::{OffsetFetchResponse, ResponseKind};
 use klamm_wire::{ErrorCode, FetchResponse, Request, Response, StrBytes};
 use klamm_world::World;
-use klamm_world::clients::{MemberKey, PartitionId, Sequence};
 
 use super::between;
 use super::reads::FETCH_TIME;
-use crate::connections::Sent;
-use crate::faults::FaultRef;
 use crate::logs::LogId;
-use crate::observer::{Model, Moment, error_of, partition_of};
+use crate::observer::{Model, error_of, partition_of};
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// `FindCoordinatorRequest.CoordinatorType.GROUP`.
 const GROUP_KEY_TYPE: i8 = 0;
@@ -230,10 +231,10 @@ impl Attempts {
         }
     }
 
-    /// Observes a fetch. The table of clients knows the partitions that an incremental one omits.
+    /// Observes a fetch. The history knows the partitions that an incremental one omits.
     fn on_fetch(&mut self, model: &Model, world: &World, sent: &Sent) {
-        let (table, known) = (world.client_table(), self.fetches.entry(sent.connection).or_default());
-        for start in table.fetch_starts(sent.connection, sent.correlation_id) {
+        let (history, known) = (&model.history, self.fetches.entry(sent.connection).or_default());
+        for start in &sent.fetch_starts {
             if let Some(log) = start.partition.name(world).and_then(|partition| model.logs.find(&partition)) {
                 known.entry(log).or_insert_with(|| Fetches {
                     partition: start.partition,
@@ -243,7 +244,7 @@ impl Attempts {
             }
         }
         for fetches in known.values_mut() {
-            let mut all = table.activities(fetches.partition).flat_map(|(_, activity)| &activity.fetches);
+            let mut all = history.activities(fetches.partition).flat_map(|(_, activity)| &activity.fetches);
             if let Some(own) =
                 all.find(|fetch| fetch.connection == sent.connection && fetch.last > fetches.last)
             {
@@ -271,7 +272,7 @@ impl Attempts {
         if let Some((step, groups)) = group_step(&sent.request) {
             for group in groups {
                 if let Some(attempt) = self.groups.get_mut(&(sent.client.clone(), group.clone(), step)) {
-                    attempt.on_outcome(sent, model.now, group_outcome(response, group));
+                    attempt.on_outcome(sent, model.now(), group_outcome(response, group));
                 }
             }
         }
@@ -279,7 +280,7 @@ impl Attempts {
             let Some(log) = model.logs.find(&partition) else { continue };
             let Some(attempt) = self.positions.get_mut(&(sent.client.clone(), log)) else { continue };
             let code = response.and_then(|response| position_code(response, &partition));
-            attempt.on_outcome(sent, model.now, code.map_or(Outcome::NoResponse, Outcome::of));
+            attempt.on_outcome(sent, model.now(), code.map_or(Outcome::NoResponse, Outcome::of));
         }
     }
 
@@ -287,7 +288,7 @@ impl Attempts {
         let Some(known) = self.fetches.get_mut(&sent.connection) else { return };
         let general = response.map_or(Outcome::NoResponse, general_outcome);
         for fetches in known.values_mut() {
-            fetches.attempt.on_outcome(sent, model.now, general);
+            fetches.attempt.on_outcome(sent, model.now(), general);
         }
         for topic in response.into_iter().flat_map(|response| &response.topics) {
             for data in &topic.partitions {
@@ -302,7 +303,7 @@ impl Attempts {
                 };
                 let partition = partition_of(world, &topic.topic, topic.topic_id, data.partition);
                 if let Some(fetches) = model.logs.find(&partition).and_then(|log| known.get_mut(&log)) {
-                    fetches.attempt.on_outcome(sent, model.now, outcome);
+                    fetches.attempt.on_outcome(sent, model.now(), outcome);
                 }
             }
         }

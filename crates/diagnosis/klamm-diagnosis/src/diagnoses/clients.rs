@@ -9,12 +9,14 @@ use klamm_world::World;
 use klamm_world::recording::HandshakeFailure;
 
 use super::{Case, Diagnosis, Rank, note};
-use crate::connections::{KLAMM_CLIENT, Sent};
 use crate::finding::FindingKind;
 use crate::fix::Fix;
+use crate::library::KLAMM_CLIENT;
 use crate::library::has_version_setting;
-use crate::observer::{Model, Moment, error_of};
+use crate::observer::{Model, error_of};
 use crate::text::count;
+use klamm_history::Moment;
+use klamm_history::{Host, Sent};
 
 /// The names of the loopback interface that every client on the same host can reach.
 const LOOPBACK: [&str; 3] = ["localhost", "127.0.0.1", "::1"];
@@ -73,18 +75,20 @@ impl Clients {
             (self.by_id, self.logins, self.handshakes) = Default::default();
         }
         for reason in world.failed_handshakes().iter().skip(self.known_handshakes) {
-            self.handshakes.entry(reason.clone()).or_insert(Failures { first: model.now, count: 0 }).count +=
-                1;
+            self.handshakes
+                .entry(reason.clone())
+                .or_insert(Failures { first: model.now(), count: 0 })
+                .count += 1;
             self.known_handshakes += 1;
         }
     }
 
     pub(super) fn on_request(&mut self, model: &Model, sent: &Sent) {
         self.latest = Some((sent.client.clone(), sent.connection));
-        let Some(host) = model.connections.external_host(sent.connection) else { return };
+        let Some(host) = model.external_host(sent.connection) else { return };
         let new = || Client { first_request: sent.at, ..Client::default() };
         let client = self.by_id.entry(sent.client.clone()).or_insert_with(new);
-        client.is_remote = !LOOPBACK.contains(&&**host);
+        client.is_remote = matches!(host, Host::Other(_));
         match &sent.request {
             Request::Metadata(request) => {
                 let names = request.topics.iter().flatten().filter_map(|topic| topic.name.as_ref());
@@ -133,7 +137,7 @@ impl Clients {
             }
             TraceKind::LoginRefused { cause, .. } => {
                 let failures = self.logins.entry((client.clone(), cause.clone()));
-                failures.or_insert(Failures { first: model.now, count: 0 }).count += 1;
+                failures.or_insert(Failures { first: model.now(), count: 0 }).count += 1;
             }
             _ => {}
         }
@@ -194,7 +198,7 @@ impl Case<'_> {
             };
             let finding = note(
                 FindingKind::NoClient,
-                self.model.now,
+                self.model.now(),
                 &format!("no client has sent a request {period}"),
                 "possibly the application has other bootstrap servers, or has not started",
                 Some(Fix::BootstrapServers),

@@ -47,7 +47,7 @@ impl<'a> Case<'a> {
             |commit| self.last_received_before(read, commit) == Some(read.committed_offset());
         let kind = if read.commits.last().is_some_and(is_one_too_low) {
             FindingKind::CommitTooLow
-        } else if self.end_of(read) == self.model.now {
+        } else if self.end_of(read) == self.model.now() {
             FindingKind::NotCommitted
         } else {
             FindingKind::LagLeft
@@ -127,9 +127,15 @@ impl<'a> Case<'a> {
     /// Finds a consumer that committed its position and left, although records were available.
     pub(super) fn closed_early(&self, read: &Read<'_>) -> Option<Diagnosis> {
         let (logs, commit) = (&self.model.logs, read.commits.last()?);
-        let members = self.evidence.groups.0.get(read.group?)?;
-        let left = members.last()?.left.filter(|left| between(commit.at, *left) <= CLOSE_TIME)?;
-        if read.ineffective_commit.is_some() || members.iter().any(|member| member.end(self.model) > left) {
+        let group = read.group?;
+        let left = self
+            .members_of(group)
+            .next_back()?
+            .left
+            .filter(|left| between(commit.at, *left) <= CLOSE_TIME)?;
+        if read.ineffective_commit.is_some()
+            || self.members_of(group).any(|member| member.end(&self.model.history) > left)
+        {
             return None;
         }
         let is_available = |id: &EntryId| logs[*id].readable.is_some_and(|readable| readable < commit.at);
@@ -152,7 +158,7 @@ impl<'a> Case<'a> {
         let (received, end) = (read.last_delivery.filter(|_| read.group.is_some())?, self.end_of(read));
         let (wait, records) = (between(received, end), self.uncommitted(read));
         // A consumer that has stopped has the finding `lag-left` instead.
-        if wait < COMMIT_TIME || end != self.model.now || records.is_empty() {
+        if wait < COMMIT_TIME || end != self.model.now() || records.is_empty() {
             return None;
         }
         let statement = Statement {

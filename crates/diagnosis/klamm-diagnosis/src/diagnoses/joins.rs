@@ -6,14 +6,14 @@ use klamm_common::TopicPartition;
 use klamm_common::trace::phrases::{List, seconds};
 use klamm_wire::StrBytes;
 
-use super::groups::{FailedJoins, Member};
 use super::{Case, Diagnosis, Rank, Reader, between, note};
 use crate::consumers::Read;
-use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
 use crate::logs::LogId;
 use crate::text::count;
+use klamm_history::FaultRef;
+use klamm_history::{FailedJoins, Membership};
 
 /// The time within which a running consumer fetches its new partitions, or closes its connections.
 const REACTION_TIME: Duration = Duration::from_secs(1);
@@ -52,21 +52,22 @@ fn rejected_join(group: &StrBytes, failed: &FailedJoins) -> Reason {
     Reason { fault, ..Reason::new(FindingKind::JoinPending, clause, cause, None) }
 }
 
-fn topics_of(member: &Member) -> String {
+fn topics_of(member: &Membership) -> String {
     List(&Vec::from_iter(&member.topics)).to_string()
 }
 
 impl Case<'_> {
     pub(super) fn join_diagnoses(&self, findings: &[Finding]) -> Vec<Diagnosis> {
         let mut diagnoses = Vec::new();
-        for (group, members) in &self.evidence.groups.0 {
-            let current =
-                Vec::from_iter(members.iter().filter(|member| self.is_in_test(member.end(self.model))));
+        for (group, _) in self.model.history.groups() {
+            let current = Vec::from_iter(
+                self.members_of(group).filter(|member| self.is_in_test(member.end(&self.model.history))),
+            );
             let is_evicted = findings.iter().any(|finding| {
                 finding.kind == FindingKind::MemberEvicted && finding.group.as_deref() == Some(group)
             });
             let found = [
-                current.iter().rev().find_map(|member| self.without_records(group, member, members)),
+                current.iter().rev().find_map(|member| self.without_records(group, member)),
                 current.iter().filter(|_| !is_evicted).find_map(|member| self.poll_timeout(group, member)),
                 self.shared(group, &current),
             ];
@@ -77,13 +78,14 @@ impl Case<'_> {
     }
 
     /// Explains why a member never fetched a partition whose records its group has not received.
-    fn without_records(&self, group: &StrBytes, member: &Member, members: &[Member]) -> Option<Diagnosis> {
-        let (model, client, end) = (self.model, &member.client, member.end(self.model));
+    fn without_records(&self, group: &StrBytes, member: &Membership) -> Option<Diagnosis> {
+        let (model, client, end) = (self.model, &member.client, member.end(&self.model.history));
         let missed = self.evidence.clients.by_id.get(client).into_iter().flat_map(|it| &it.missed);
         // A later rebalance can take a partition away.
         let since = member.assignment_at(end).map_or(member.joined, |(at, _)| *at);
         let is_fetched = |log: LogId| {
-            let is_unassigned = !members.iter().any(|other| other.has_at(&model.logs[log].partition, end));
+            let is_unassigned =
+                !self.members_of(group).any(|other| other.has_at(&model.logs[log].partition, end));
             let since = if is_unassigned { since } else { member.joined };
             self.reads_of(Reader::Group(group), log).any(|read| read.last_fetch > since)
         };
@@ -93,9 +95,9 @@ impl Case<'_> {
             .map(|log| (log, self.unreceived(Reader::Group(group), log, end)))
             .find(|(_, records)| !records.is_empty())?;
         let partition = &model.logs[log].partition;
-        let reason = match self.unfinished_join(group, member, members) {
+        let reason = match self.unfinished_join(group, member) {
             Some(reason) => reason,
-            None => self.unassigned(group, member, members, partition)?,
+            None => self.unassigned(group, member, partition)?,
         };
         let Reason { kind, clause, cause, fault, fix } = reason;
         let message =
@@ -108,24 +110,24 @@ impl Case<'_> {
     }
 
     /// Explains why a member got its assignment too late to use it, or never.
-    fn unfinished_join(&self, group: &StrBytes, member: &Member, members: &[Member]) -> Option<Reason> {
-        let (model, end) = (self.model, member.end(self.model));
+    fn unfinished_join(&self, group: &StrBytes, member: &Membership) -> Option<Reason> {
+        let (model, end) = (self.model, member.end(&self.model.history));
         let assigned = member.assignments.first().map(|(at, _)| *at);
         if let Some(failed) = member.failed_joins.as_ref().filter(|_| assigned.is_none()) {
             return Some(rejected_join(group, failed));
         }
         // The members that were in the group when this one joined, and until shortly before it
         // stopped.
-        let is_present = |other: &&Member| {
+        let is_present = |other: &&Membership| {
             let mut exits = [other.left, other.removed].into_iter().flatten();
             other.joined < member.joined
                 && exits.all(|at| at > member.joined && between(at, end) < REACTION_TIME)
         };
-        let others: Vec<_> = members.iter().filter(is_present).collect();
+        let others: Vec<_> = self.members_of(group).filter(is_present).collect();
         // The members of one process disconnect at about the same time when it exits.
-        let has_vanished = |other: &&&Member| {
+        let has_vanished = |other: &&&Membership| {
             let is_early = |at| at < member.joined || between(at, end) >= REACTION_TIME;
-            other.left.is_none() && other.disconnected(model).is_some_and(is_early)
+            other.left.is_none() && other.disconnected(&model.history).is_some_and(is_early)
         };
         if let Some(unclosed) = others.iter().find(has_vanished) {
             let other = &unclosed.client;
@@ -183,23 +185,23 @@ impl Case<'_> {
     fn unassigned(
         &self,
         group: &StrBytes,
-        member: &Member,
-        members: &[Member],
+        member: &Membership,
         partition: &TopicPartition,
     ) -> Option<Reason> {
         let model = self.model;
-        let is_current =
-            |other: &&Member| other.end(model) > member.joined && other.joined < member.end(model);
-        let current: Vec<_> = members.iter().filter(is_current).collect();
+        let is_current = |other: &&Membership| {
+            other.end(&model.history) > member.joined && other.joined < member.end(&model.history)
+        };
+        let current: Vec<_> = self.members_of(group).filter(is_current).collect();
         let log = model.logs.find_latest(partition)?;
         // When a process closes its consumers, the last one can briefly get a new assignment.
-        let mut closing = member.end(model);
+        let mut closing = member.end(&model.history);
         for other in &current {
-            if between(other.end(model), member.end(model)) < REACTION_TIME {
-                closing = closing.min(other.end(model));
+            if between(other.end(&model.history), member.end(&model.history)) < REACTION_TIME {
+                closing = closing.min(other.end(&model.history));
             }
         }
-        let is_assigned_at_end = |other: &&Member| other.has_at(partition, closing);
+        let is_assigned_at_end = |other: &&Membership| other.has_at(partition, closing);
         if member.assignments.is_empty() || current.iter().any(is_assigned_at_end) {
             return None;
         }
@@ -238,24 +240,24 @@ impl Case<'_> {
 
     /// A consumer that exceeds its poll interval leaves, and only Java's sends the reason. Unlike
     /// one that is closed, it stays connected.
-    fn poll_timeout(&self, group: &StrBytes, member: &Member) -> Option<Diagnosis> {
-        let left = member.left.filter(|_| !member.has_leave_reason)?;
-        let Member { client, poll_interval, .. } = member;
+    fn poll_timeout(&self, group: &StrBytes, member: &Membership) -> Option<Diagnosis> {
+        let left =
+            member.left.filter(|_| member.leave_reason.is_none() && member.settings.has_rebalance_timeout)?;
+        let (client, poll_interval) = (&member.client, member.settings.rebalance_timeout);
         let has_waited = self.reads.iter().any(|read| {
             read.group == Some(group)
-                && read
-                    .first_delivery
-                    .is_some_and(|at| between(at.max(member.joined), left) >= *poll_interval)
+                && read.first_delivery.is_some_and(|at| between(at.max(member.joined), left) >= poll_interval)
         });
         let is_running =
-            between(left, member.disconnected(self.model).unwrap_or(self.model.now)) >= REACTION_TIME;
+            between(left, member.disconnected(&self.model.history).unwrap_or_else(|| self.model.now()))
+                >= REACTION_TIME;
         (has_waited && is_running).then(|| {
             let finding = note(
                 FindingKind::PollIntervalExceeded,
                 left,
                 &format!(
                     "{client} possibly exceeded max.poll.interval.ms, which is {}",
-                    seconds(*poll_interval)
+                    seconds(poll_interval)
                 ),
                 &format!("it left group {group} at least that long after it had received records, and stayed connected"),
                 Some(Fix::PollInterval),
@@ -265,14 +267,14 @@ impl Case<'_> {
     }
 
     /// Finds two members that divided a topic with records between them.
-    fn shared(&self, group: &StrBytes, members: &[&Member]) -> Option<Diagnosis> {
-        let diagnose = |(first, second): (&Member, &Member)| {
-            let end = first.end(self.model).min(second.end(self.model));
+    fn shared(&self, group: &StrBytes, members: &[&Membership]) -> Option<Diagnosis> {
+        let diagnose = |(first, second): (&Membership, &Membership)| {
+            let end = first.end(&self.model.history).min(second.end(&self.model.history));
             let is_written = |topic: &&StrBytes| {
                 self.model.logs.of_topic(topic).any(|log| self.written(log).next().is_some())
             };
             let topic = first.topics.intersection(&second.topics).find(is_written)?;
-            let share = |member: &Member| {
+            let share = |member: &Membership| {
                 let (at, partitions) = member.assignment_at(end)?;
                 let names = Vec::from_iter(
                     partitions.iter().filter(|partition| partition.topic == *topic).map(ToString::to_string),

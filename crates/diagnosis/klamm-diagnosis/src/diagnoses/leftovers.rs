@@ -48,7 +48,7 @@ impl<'a> Case<'a> {
     /// Finds a consumer that resumed after records, at an offset that an earlier one committed.
     pub(super) fn leftover_offset(&self, read: &Read<'_>) -> Option<Diagnosis> {
         let logs = &self.model.logs;
-        let newcomer = self.evidence.groups.0.get(read.group?)?.last()?;
+        let newcomer = self.members_of(read.group?).next_back()?;
         let commit = read.commits.iter().rfind(|commit| commit.at < newcomer.joined)?;
         let is_received =
             |other: &Read<'_>| other.group == read.group && other.last_delivery > Some(newcomer.joined);

@@ -7,7 +7,6 @@ mod attempts;
 mod clients;
 mod commits;
 mod facts;
-mod groups;
 mod joins;
 mod leftovers;
 mod obstacles;
@@ -28,20 +27,20 @@ use klamm_world::World;
 
 use self::attempts::Attempts;
 use self::clients::Clients;
-use self::groups::Groups;
 use self::partitions::MissingPartitions;
 use self::reads::Fetches;
 use self::rejections::Rejections;
 use self::shares::Shares;
 use self::static_members::StaticMembers;
 use self::stops::Senders;
-use crate::connections::Sent;
 use crate::consumers::{Consumers, Read};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::logs::{Entry, LogId};
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
 use crate::producers::Producers;
+use klamm_history::Moment;
+use klamm_history::{Group, Membership, Sent};
 
 /// How well something explains a failure, from the best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -130,7 +129,6 @@ pub(crate) struct Evidence {
     attempts: Attempts,
     clients: Clients,
     rejections: Rejections,
-    groups: Groups,
     fetches: Fetches,
     missing_partitions: MissingPartitions,
     senders: Senders,
@@ -150,11 +148,10 @@ impl Evidence {
     pub(crate) fn on_request(&mut self, model: &Model, world: &World, sent: &Sent) {
         self.attempts.on_request(model, world, sent);
         self.clients.on_request(model, sent);
-        self.groups.on_request(sent);
         self.static_members.on_request(sent);
         self.fetches.on_request(sent);
         self.missing_partitions.on_request(model, world, sent);
-        self.senders.observe(sent, model.now);
+        self.senders.observe(sent, model.now());
     }
 
     /// Observes the end of a request, with the response that the client received, if any.
@@ -165,22 +162,18 @@ impl Evidence {
         sent: &Sent,
         response: Option<&Response>,
     ) {
-        self.senders.observe(sent, model.now);
+        self.senders.observe(sent, model.now());
         self.attempts.on_outcome(model, world, sent, response);
         self.static_members.on_outcome(model, sent, response);
-        let Some(response) = response else { return self.groups.on_no_response(sent) };
+        let Some(response) = response else { return };
         self.clients.on_response(sent, response);
         self.rejections.on_response(model, world, sent, response);
-        self.groups.on_response(model, world, sent, response);
         self.fetches.on_response(model, world, sent, response);
     }
 
     pub(crate) fn on_event(&mut self, model: &Model, event: &TraceEvent) {
         match &event.kind {
-            TraceKind::Group(event) => {
-                self.groups.on_event(model, event);
-                self.static_members.on_event(model, event);
-            }
+            TraceKind::Group(event) => self.static_members.on_event(model, event),
             TraceKind::Share(event) => self.shares.on_event(model, event),
             kind => {
                 self.clients.on_event(model, kind);
@@ -248,6 +241,22 @@ impl<'a> Case<'a> {
 
     pub(crate) fn reads(&self) -> &[Read<'a>] {
         &self.reads
+    }
+
+    /// Iterates over the consumers that a group has had, in the order in which they joined.
+    fn members_of(&self, group: &StrBytes) -> impl DoubleEndedIterator<Item = &'a Membership> + use<'a> {
+        self.model.history.group(group).into_iter().flat_map(Group::consumers)
+    }
+
+    /// Iterates over the consumers of all groups.
+    fn members(&self) -> impl Iterator<Item = (&'a StrBytes, &'a Membership)> + use<'a> {
+        let groups = self.model.history.groups();
+        groups.flat_map(|(id, group)| group.consumers().map(move |member| (id, member)))
+    }
+
+    /// Returns the consumer of a group that has last joined with a `client.id`.
+    fn latest_member(&self, group: &StrBytes, client: &StrBytes) -> Option<&'a Membership> {
+        self.members_of(group).rfind(|member| member.client == *client)
     }
 
     /// Returns `true` if any consumer has received a record in this test.

@@ -6,14 +6,15 @@
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::attempts::{Attempt, GroupStep, Outcome};
-use super::groups::Member;
 use super::reads::FETCH_TIME;
 use super::{Case, Reader, between};
 use crate::cause::Cause;
-use crate::faults::FaultRef;
 use crate::finding::Finding;
 use crate::logs::LogId;
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
+use klamm_history::FaultRef;
+use klamm_history::Membership;
+use klamm_history::Moment;
 
 /// The number of successful lookups from which a consumer cannot reach its coordinator.
 const REPEATED_LOOKUPS: usize = 3;
@@ -72,11 +73,11 @@ impl Period {
 
 impl Case<'_> {
     fn period(&self, client: &StrBytes, group: Option<&StrBytes>, due: Moment) -> Period {
-        let member = group.and_then(|group| self.evidence.groups.latest(group, client));
+        let member = group.and_then(|group| self.latest_member(group, client));
         Period {
             due,
-            end: member.map_or(self.model.now, |member| member.end(self.model)),
-            now: self.model.now,
+            end: member.map_or_else(|| self.model.now(), |member| member.end(&self.model.history)),
+            now: self.model.now(),
         }
     }
 
@@ -108,7 +109,7 @@ impl Case<'_> {
     ) -> Option<Obstacle> {
         let period = self.period(client, Some(group), due);
         let attempt = |step| self.evidence.attempts.of_group(client, group, step);
-        let member = self.evidence.groups.latest(group, client);
+        let member = self.latest_member(group, client);
         let awaits_previous_member = member.is_some_and(|member| {
             let has_persisted = period.end == period.now || between(due, period.end) >= FETCH_TIME;
             has_persisted && self.awaits_previous_member(group, member)
@@ -136,11 +137,11 @@ impl Case<'_> {
 
     /// Returns `true` if a member has got no partitions while the coordinator still had the member
     /// id that its client had used before.
-    pub(super) fn awaits_previous_member(&self, group: &StrBytes, member: &Member) -> bool {
-        let end = member.end(self.model);
-        let is_previous = |other: &Member| {
+    pub(super) fn awaits_previous_member(&self, group: &StrBytes, member: &Membership) -> bool {
+        let end = member.end(&self.model.history);
+        let is_previous = |other: &Membership| {
             let is_abandoned = other.connection == member.connection
-                || self.model.connections.closed_by(other.connection).is_some();
+                || self.model.history.closed_by(other.connection).is_some();
             let is_in_group = other.left.is_none() && other.removed.is_none_or(|removed| removed > end);
             other.client == member.client
                 && other.joined < member.joined
@@ -149,6 +150,6 @@ impl Case<'_> {
                 && is_in_group
         };
         member.assignments.iter().all(|(_, partitions)| partitions.is_empty())
-            && self.evidence.groups.0.get(group).is_some_and(|members| members.iter().any(is_previous))
+            && self.members_of(group).any(is_previous)
     }
 }

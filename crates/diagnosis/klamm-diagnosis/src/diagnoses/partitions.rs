@@ -8,13 +8,14 @@ use klamm_wire::{Request, StrBytes};
 use klamm_world::World;
 
 use super::{Case, Diagnosis, Rank, Reader, note};
-use crate::connections::Sent;
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
 use crate::logs::{EntryId, LogId};
-use crate::observer::{Model, Moment, partition_of};
+use crate::observer::{Model, partition_of};
 use crate::producers::Attempt;
 use crate::text::count;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// The number of Metadata requests for an existing topic from which a client waits for something.
 const REPEATED_LOOKUPS: usize = 4;

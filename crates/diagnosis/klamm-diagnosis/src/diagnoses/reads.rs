@@ -9,14 +9,15 @@ use klamm_world::World;
 
 use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
 use crate::cause::Cause;
-use crate::connections::Sent;
 use crate::consumers::{Read, failing_record};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::fix::Fix;
 use crate::library::Library;
 use crate::logs::{Entry, LogId};
-use crate::observer::{Model, Moment, partition_of};
+use crate::observer::{Model, partition_of};
 use crate::text::{count, offsets};
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// The isolation level `read_committed`.
 const READ_COMMITTED: i8 = 1;
@@ -94,9 +95,9 @@ impl Fetches {
                     Some(blocked) if blocked.last_stable_offset == last_stable_offset => {}
                     _ if last_stable_offset < data.high_watermark => {
                         self.blocked
-                            .insert(key, Blocked { last_stable_offset, since: model.now, released: None });
+                            .insert(key, Blocked { last_stable_offset, since: model.now(), released: None });
                     }
-                    Some(blocked) => drop(blocked.released.get_or_insert(model.now)),
+                    Some(blocked) => drop(blocked.released.get_or_insert_with(|| model.now())),
                     None => {}
                 }
             }
@@ -127,8 +128,8 @@ impl<'a> Case<'a> {
     /// Returns the notes about assigned partitions that are not fetched, for no known reason.
     pub(crate) fn unfetched_partitions(&self) -> Vec<Finding> {
         let (model, mut findings) = (self.model, SortedMap::new());
-        for (group, member) in self.evidence.groups.members() {
-            let end = member.end(model);
+        for (group, member) in self.members() {
+            let end = member.end(&model.history);
             let Some((assigned, partitions)) = member.assignment_at(end) else { continue };
             for (log, partition) in partitions
                 .iter()
@@ -173,9 +174,13 @@ impl<'a> Case<'a> {
 
     /// Returns the time at which a partition's consumer stopped, or the current time.
     pub(super) fn end_of(&self, read: &Read<'_>) -> Moment {
-        let members = read.group.and_then(|group| self.evidence.groups.0.get(group)).into_iter().flatten();
+        let members = read.group.into_iter().flat_map(|group| self.members_of(group));
         let owners = members.filter(|member| member.was_assigned(&self.model.logs[read.log].partition));
-        owners.map(|member| member.end(self.model)).max().or(read.disconnected).unwrap_or(self.model.now)
+        owners
+            .map(|member| member.end(&self.model.history))
+            .max()
+            .or(read.disconnected)
+            .unwrap_or_else(|| self.model.now())
     }
 
     /// Formats records as `2 records of orders-0 at offsets 1 and 2`.
@@ -285,7 +290,7 @@ impl<'a> Case<'a> {
             cause: format!(
                 "it used no committed offset, and the log ended at offset {offset} when it reset its position or sought to the end"
             ),
-            fix: Some(self.model.connections.library(read.client).start_at_earliest()),
+            fix: Some(self.model.library(read.client).start_at_earliest()),
         };
         Some((Rank::Likely, self.about(read, &records, statement)))
     }
@@ -320,7 +325,7 @@ impl<'a> Case<'a> {
         }
         // The Python clients fetch only when the application wants more records, and it may have
         // all.
-        let may_be_done = self.model.connections.library(read.client) == Library::Python
+        let may_be_done = self.model.library(read.client) == Library::Python
             && read.doubtful_codec.is_none()
             && self.unreceived(Reader::of(read), read.log, self.end_of(read)).is_empty();
         Some((if may_be_done { Rank::Weak } else { Rank::Likely }, finding))

@@ -12,12 +12,13 @@ use klamm_wire::{ErrorCode, Request, Response, StrBytes, Uuid};
 use klamm_world::World;
 
 use super::{Case, Diagnosis, Rank, between, note};
-use crate::connections::Sent;
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
-use crate::observer::{Model, Moment, error_of, partition_of};
+use crate::observer::{Model, error_of, partition_of};
 use crate::producers::Attempt;
 use crate::text::count;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// The number of rejections from which a retriable error is more than a step of a normal startup.
 const PERSISTENT: usize = 3;
@@ -212,7 +213,7 @@ const fn is_routine(error: ErrorCode) -> bool {
 impl Rejections {
     pub(super) fn on_response(&mut self, model: &Model, world: &World, sent: &Sent, response: &Response) {
         // The fault itself is listed, and klamm's own API returns its errors to the test.
-        if sent.fault.is_some() || model.connections.external_host(sent.connection).is_none() {
+        if sent.fault.is_some() || model.external_host(sent.connection).is_none() {
             return;
         }
         for (resource, code, message) in results(world, &sent.request, response) {
@@ -224,7 +225,7 @@ impl Rejections {
                 self.streaks.remove(&key);
                 continue;
             };
-            let (connection, now) = (sent.connection, model.now);
+            let (connection, now) = (sent.connection, model.now());
             let new = Streak { error, message, connection, first: now, last: now, count: 0 };
             let streak = self.streaks.entry(key.clone()).or_insert_with(|| new.clone());
             let (first, count) =

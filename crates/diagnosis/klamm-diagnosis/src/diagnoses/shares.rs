@@ -11,8 +11,9 @@ use super::{Case, Diagnosis, Rank, note};
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
 use crate::logs::{EntryId, LogId};
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
 use crate::text::count;
+use klamm_history::Moment;
 
 /// The state of a record that a share group has acquired at least once.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,7 +54,7 @@ impl Shares {
             ShareEvent::SharePartitionLoaded { group, start_offset, .. } => {
                 let is_readable = |id: EntryId| model.logs[id].readable.is_some();
                 self.0.entry((group.clone(), log)).or_insert_with(|| SharePartition {
-                    started: model.now,
+                    started: model.now(),
                     start_offset: *start_offset,
                     started_at_end: !model.logs.surviving(log, *start_offset..i64::MAX).any(is_readable),
                     records: SortedMap::new(),
@@ -79,7 +80,7 @@ impl Shares {
             let record = SharedRecord {
                 state,
                 deliveries,
-                changed: model.now,
+                changed: model.now(),
                 was_released_by_consumer: (state == State::Released
                     && cause == Some(ShareRecordCause::Acknowledged))
                     || previous.is_some_and(|record| record.was_released_by_consumer),

@@ -8,11 +8,12 @@ use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 
 use super::{Case, Diagnosis, Rank, between, note};
-use crate::connections::Sent;
-use crate::faults::FaultRef;
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
-use crate::observer::{Model, Moment, error_of};
+use crate::observer::{Model, error_of};
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// A JoinGroup request that has a `group.instance.id`, but no member id.
 #[derive(Debug)]
@@ -118,7 +119,7 @@ impl StaticMembers {
         let is_injected = sent.fault.is_some() && replacement.is_none();
         if error_of(result.error_code) == Some(ErrorCode::FencedInstanceId) && !is_injected {
             self.fencings.retain(|_, fencing| fencing.at >= model.test_start);
-            let fencing = Fencing { api: api_of(&sent.request).name, at: model.now, replacement };
+            let fencing = Fencing { api: api_of(&sent.request).name, at: model.now(), replacement };
             self.fencings.entry((result.group.clone(), sent.client.clone())).or_insert(fencing);
         }
     }
@@ -126,7 +127,8 @@ impl StaticMembers {
     pub(super) fn on_event(&mut self, model: &Model, event: &GroupEvent) {
         match event {
             GroupEvent::MemberJoined { group, .. } => {
-                let is_current = |join: &&mut Join| join.group == *group && join.sent.time == model.now.time;
+                let is_current =
+                    |join: &&mut Join| join.group == *group && join.sent.time == model.now().time;
                 if let Some(join) = self.joins.last_mut().filter(is_current) {
                     join.is_handled = true;
                 }
@@ -136,7 +138,7 @@ impl StaticMembers {
                     |join: &Join| !join.is_handled && join.group == *group && join.instance == *instance;
                 if let Some(index) = self.joins.iter().rposition(is_candidate) {
                     self.joins[index].is_handled = true;
-                    self.replacements.insert(from.clone(), Replacement { join: index, at: model.now });
+                    self.replacements.insert(from.clone(), Replacement { join: index, at: model.now() });
                 }
             }
             _ => {}

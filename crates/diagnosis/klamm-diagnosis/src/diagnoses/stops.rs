@@ -10,15 +10,15 @@ use klamm_wire::{Request, StrBytes};
 
 use super::reads::{FETCH_TIME, Statement};
 use super::{Case, Diagnosis, Rank, Reader, between, note};
-use crate::connections::Sent;
 use crate::consumers::Read;
 use crate::faults::FiredFault;
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
 use crate::library::Library;
-use crate::observer::Moment;
 use crate::producers::Attempt;
 use crate::transactions::transactional_id;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// The time before a fault, and after its last firing, in which a client's last request is linked
 /// with it.
@@ -89,24 +89,24 @@ impl Case<'_> {
     /// Finds a consumer whose last Fetch request was around a fault, and that has records left.
     pub(super) fn consumer_stopped(&self, read: &Read<'_>) -> Option<Diagnosis> {
         let (model, end) = (self.model, self.end_of(read));
-        let stop = read.connections.iter().map(|id| model.connections.last_fetching(*id, model.now)).max()?;
+        let stop = read.connections.iter().map(|id| model.history.last_fetching(*id)).max()?;
         let fault = self.fault_around(stop, read.started, end)?;
-        let mut records = self.unreceived(Reader::of(read), read.log, model.now);
+        let mut records = self.unreceived(Reader::of(read), read.log, model.now());
         records.retain(|record| {
-            record.readable.is_some_and(|at| between(at.max(stop), model.now) >= FETCH_TIME)
+            record.readable.is_some_and(|at| between(at.max(stop), model.now()) >= FETCH_TIME)
         });
         // A write after the last fetch shows that the partition has had a leader since.
         let has_recovered = records.last()?.appended > stop;
         let due = records.first()?.readable?.max(stop);
-        let member = read.group.and_then(|group| self.evidence.groups.latest(group, read.client));
+        let member = read.group.and_then(|group| self.latest_member(group, read.client));
         // A consumer that is closed long after the records were due had stopped for another reason.
         let has_left =
             member.and_then(|member| member.left).is_some_and(|left| between(due, left) < FETCH_TIME);
         let is_member = member.is_some_and(|member| {
-            member.end(model) == model.now && model.connections.closed_by(member.connection).is_none()
+            member.end(&model.history) == model.now() && model.history.closed_by(member.connection).is_none()
         });
         let has_closed =
-            !is_member && read.disconnected.is_some_and(|at| between(at, model.now) >= FETCH_TIME);
+            !is_member && read.disconnected.is_some_and(|at| between(at, model.now()) >= FETCH_TIME);
         let (rank, cause) = match (has_left, has_closed) {
             (_, true) => (Rank::Possible, "it disconnected, possibly because of an error"),
             (true, false) => (Rank::Likely, "it left its group, possibly because of an error"),
@@ -126,7 +126,10 @@ impl Case<'_> {
                 fault.occasion(),
                 self.describe(read.log, &records)
             ),
-            cause: format!("it has sent no Fetch request for {}; {cause}", seconds(between(stop, model.now))),
+            cause: format!(
+                "it has sent no Fetch request for {}; {cause}",
+                seconds(between(stop, model.now()))
+            ),
             fix: has_recovered.then_some(Fix::KeepPolling),
         };
         let finding = self.about(read, &records, statement);
@@ -146,9 +149,9 @@ impl Case<'_> {
     fn producer_stopped(&self, client: &StrBytes, last: &LastRequest) -> Option<Diagnosis> {
         let model = self.model;
         let started = self.evidence.clients.by_id.get(client)?.first_request;
-        let end = model.connections.closed_by_client(last.connection).unwrap_or(model.now);
+        let end = model.history.closed_by_client(last.connection).unwrap_or_else(|| model.now());
         let silence = between(last.ended, end);
-        if silence < FETCH_TIME || model.connections.is_waiting(last.connection) {
+        if silence < FETCH_TIME || model.history.has_request_in_flight(last.connection) {
             return None;
         }
         let attempts = self.producers.attempts().iter();
@@ -157,7 +160,7 @@ impl Case<'_> {
         let failed = attempts.last().filter(|attempt| !attempt.has_succeeded() && !last.is_in_transaction);
         let (rank, fault, cause) = if last.is_in_transaction {
             let (fault, _) = model.faults.latest_between(started, end)?;
-            let is_known_hang = last.owes_offsets && model.connections.library(client) == Library::Librdkafka;
+            let is_known_hang = last.owes_offsets && model.library(client) == Library::Librdkafka;
             let cause = if is_known_hang {
                 "its transaction is open, and it never sent the offsets; librdkafka can block in \
                  send_offsets_to_transaction when the group coordinator moves (its issues 5511 and 5456), \

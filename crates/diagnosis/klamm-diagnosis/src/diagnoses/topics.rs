@@ -11,8 +11,8 @@ use super::{Case, Diagnosis, Rank, Reader, between, consumer, note};
 use crate::finding::{Finding, FindingKind};
 use crate::fix::Fix;
 use crate::logs::{Entry, EntryId, LogId};
-use crate::observer::Moment;
 use crate::text::count;
+use klamm_history::Moment;
 
 /// The number of a partition's values that are checked against the Schema Registry.
 const MAX_DECODED: usize = 100;
@@ -81,8 +81,7 @@ impl<'a> Case<'a> {
                 Reader::of(read) == reader && read.last_delivery.is_some_and(|at| self.is_in_test(at))
             })
         };
-        let members =
-            self.evidence.groups.members().filter(|(_, member)| self.is_in_test(member.end(self.model)));
+        let members = self.members().filter(|(_, member)| self.is_in_test(member.end(&self.model.history)));
         let subscribed = members.flat_map(|(group, it)| {
             it.topics.iter().map(move |topic| (topic, (&it.client, Some(group), it.joined)))
         });
@@ -101,7 +100,7 @@ impl<'a> Case<'a> {
             self.evidence.clients.has_simulated
                 || self.model.logs.of_topic(topic).any(|log| self.evidence.shares.reads(log))
                 || self.reads.iter().any(|read| self.topic_of(read.log) == topic)
-                || self.evidence.groups.members().any(|(_, member)| member.topics.contains(topic))
+                || self.members().any(|(_, member)| member.topics.contains(topic))
                 || self.evidence.clients.by_id.values().any(|client| client.missed.contains(topic))
         };
         let unread = self.model.logs.latest().filter(|log| {

@@ -10,7 +10,7 @@ use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use super::requests::error_of;
 use super::{Explainer, Fact, ago};
-use klamm_world::clients::{Connection, Fetch, SentRequest};
+use klamm_history::{Connection, Fetch, SentRequest};
 
 /// The number of a client's partitions whose blocks are explained.
 const MAX_PARTITIONS: usize = 2;
@@ -57,7 +57,7 @@ impl Client<'_> {
 impl<'a> Explainer<'a> {
     pub(super) fn client(&mut self, id: &StrBytes) -> Option<()> {
         let client = self.find_client(id, None)?;
-        let table = self.world.client_table();
+        let table = self.world.history();
         let mut groups = SortedSet::new();
         for (key, _) in table.members().filter(|(_, member)| member.identity.client_id == *id) {
             groups.insert(&key.group);
@@ -119,7 +119,7 @@ impl<'a> Explainer<'a> {
         'a: 'b,
     {
         let mut connections = SortedMap::new();
-        for (number, connection) in self.world.client_table().connections() {
+        for (number, connection) in self.world.history().connections() {
             let is_own = connection.first_request.is_some() && connection.identity.client_id == *id;
             if is_own && group.is_none_or(|group| connection.may_serve(group)) {
                 connections.insert(number, connection);
@@ -130,7 +130,7 @@ impl<'a> Explainer<'a> {
 
     /// Returns a client's latest fetch of each partition.
     pub(super) fn fetches_of(&self, client: &Client<'_>) -> Vec<(TopicPartition, &'a Fetch)> {
-        let table = self.world.client_table();
+        let table = self.world.history();
         let mut latest = Vec::new();
         for partition in table.partitions() {
             let fetches = table.activities(partition).flat_map(|(_, activity)| &activity.fetches);
@@ -145,7 +145,7 @@ impl<'a> Explainer<'a> {
         let mut written = SortedSet::new();
         if self.has_failed(&[ApiKey::Produce]) {
             for id in client.connections.keys() {
-                written.extend(self.world.client_table().unacknowledged_writes(self.world, *id));
+                written.extend(self.world.history().unacknowledged_writes(self.world, *id));
             }
         }
         let mut explained = 0;

@@ -10,7 +10,7 @@ use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
 use super::{Explainer, Fact, ago};
-use klamm_world::clients::{MemberKey, Outcome};
+use klamm_history::{MemberKey, Outcome};
 
 /// The age from which the removal of a member is left out.
 const MAX_AGE: Duration = Duration::from_mins(30);
@@ -59,7 +59,7 @@ impl<'a> Explainer<'a> {
     /// Returns the partitions that a group's members have owned and not committed to the end.
     fn uncommitted_partitions(&self, group: &StrBytes, details: &GroupDetails) -> SortedSet<TopicPartition> {
         let mut partitions = SortedSet::new();
-        for (_, member) in self.world.client_table().members().filter(|(key, _)| key.group == *group) {
+        for (_, member) in self.world.history().members().filter(|(key, _)| key.group == *group) {
             for at in member.ever_owned() {
                 let Some(facts) = self.serving_leader(at).and_then(|id| self.leader_reasons(at, id)) else {
                     continue;
@@ -75,7 +75,7 @@ impl<'a> Explainer<'a> {
 
     /// Returns the time of a group's latest commit that is known to have succeeded.
     fn last_commit(&self, group: &StrBytes) -> Option<Timestamp> {
-        let table = self.world.client_table();
+        let table = self.world.history();
         let commits = table.partitions().flat_map(|partition| table.commits(partition));
         let accepted =
             commits.filter(|(_, commit)| commit.group == *group && commit.outcome == Outcome::Succeeded);
@@ -92,8 +92,7 @@ impl<'a> Explainer<'a> {
             else {
                 continue;
             };
-            let known =
-                self.world.client_table().member(&MemberKey { group: own.clone(), id: member.clone() });
+            let known = self.world.history().member(&MemberKey { group: own.clone(), id: member.clone() });
             let is_poll_timeout = known.is_some_and(|member| member.has_poll_timeout);
             let has_left = matches!(
                 *cause,

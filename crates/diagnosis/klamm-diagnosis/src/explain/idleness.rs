@@ -9,14 +9,14 @@ use klamm_wire::StrBytes;
 
 use super::client::Client;
 use super::{Explainer, Fact};
-use klamm_world::clients::MemberKey;
+use klamm_history::MemberKey;
 
 /// The number of a partition's last offsets that are checked for aborted records.
 const MAX_INSPECTED: i64 = 1000;
 
 impl Explainer<'_> {
     pub(super) fn explain_idleness(&mut self, client: &Client<'_>) {
-        for (key, member) in self.world.client_table().members() {
+        for (key, member) in self.world.history().members() {
             if member.identity.client_id == *client.id
                 && member.owned().next().is_none()
                 && let GroupLookup::Found(group) = self.world.look_up_group(&key.group)
@@ -38,7 +38,7 @@ impl Explainer<'_> {
         let GroupLookup::Found(details) = self.world.look_up_group(group) else { return };
         for id in details.view.members.keys() {
             let key = MemberKey { group: group.clone(), id: id.clone() };
-            let Some(member) = self.world.client_table().member(&key) else { continue };
+            let Some(member) = self.world.history().member(&key) else { continue };
             let Some(client) = self.find_client(&member.identity.client_id, Some(group)) else { continue };
             let reasons = self.draft(|draft| draft.explain_start_at_end(&client));
             if !reasons.is_empty() {
@@ -102,7 +102,7 @@ impl Explainer<'_> {
             return;
         }
         let (mut owners, mut partitions) = (SortedSet::new(), 0);
-        for (key, member) in self.world.client_table().members() {
+        for (key, member) in self.world.history().members() {
             if key.group == *group
                 && details.view.members.contains_key(&key.id)
                 && member.owned().next().is_some()

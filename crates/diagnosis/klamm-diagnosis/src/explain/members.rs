@@ -12,8 +12,8 @@ use klamm_wire::{ErrorCode, StrBytes};
 use super::coordinator::Coordinator;
 use super::requests::MIN_STALL;
 use super::{Explainer, Fact};
-use klamm_world::clients::{Member, MemberKey, Reader};
-use klamm_world::wait::partitions_of;
+use klamm_history::wait::partitions_of;
+use klamm_history::{Member, MemberKey, Reader};
 
 /// The number of members that are explained.
 const MAX_MEMBERS: usize = 3;
@@ -38,7 +38,7 @@ impl Explainer<'_> {
         let mut is_explained = SortedSet::new();
         for id in details.view.members.keys() {
             let key = MemberKey { group: group.clone(), id: id.clone() };
-            let Some(member) = self.world.client_table().member(&key) else {
+            let Some(member) = self.world.history().member(&key) else {
                 stalled +=
                     usize::from(stalled < MAX_MEMBERS && self.explain_loaded_member(group, id, details));
                 continue;
@@ -128,10 +128,10 @@ impl Explainer<'_> {
 
     fn unread(&self, group: &StrBytes, at: &TopicPartition, details: &GroupDetails) -> Option<Unread> {
         let facts = self.leader_reasons(at, self.serving_leader(at)?)?;
-        let (readers, reader) = (self.world.readers_of(at), Reader::Group(group.clone()));
+        let (readers, reader) =
+            (self.world.history().readers_of(self.world, at), Reader::Group(group.clone()));
         let latest = readers.possibly_of(&reader).max_by_key(|reach| reach.fetch.last);
-        let connection =
-            latest.and_then(|reach| self.world.client_table().connection(reach.fetch.connection));
+        let connection = latest.and_then(|reach| self.world.history().connection(reach.fetch.connection));
         let position = latest.map(|reach| reach.position).or_else(|| details.view.offsets.get(at).copied());
         let offset = position.unwrap_or(facts.log_start).max(facts.log_start);
         let reads_committed = connection.is_some_and(|connection| connection.reads_committed);
@@ -140,7 +140,8 @@ impl Explainer<'_> {
 
     /// Returns `true` if a group has been sent records that it has not committed.
     fn has_uncommitted(&self, group: &StrBytes, at: &TopicPartition, details: &GroupDetails) -> bool {
-        let (readers, reader) = (self.world.readers_of(at), Reader::Group(group.clone()));
+        let (readers, reader) =
+            (self.world.history().readers_of(self.world, at), Reader::Group(group.clone()));
         let committed = details.view.offsets.get(at).copied();
         let mut recipients =
             readers.possibly_of(&reader).filter(|reach| reach.fetch.first_received.is_some());
@@ -159,9 +160,10 @@ impl Explainer<'_> {
         let silence = self.world.now().since(member.last_request.time);
         let timeout_ms = reasons.group.member(id).map_or(0, |known| known.session_timeout_ms);
         let timeout = Duration::from_millis(timeout_ms.unsigned_abs().into());
-        let is_waiting = member.connections.iter().any(|id| {
-            self.world.client_table().connection(*id).is_some_and(|it| it.pending().next().is_some())
-        });
+        let is_waiting = member
+            .connections
+            .iter()
+            .any(|id| self.world.history().connection(*id).is_some_and(|it| it.pending().next().is_some()));
         // Clients send a heartbeat after at most a third of their session timeout.
         let is_missing = member.disconnected.is_some() || silence > timeout / 3;
         if partitions.is_empty() || silence < MIN_STALL || is_waiting || !is_missing {

@@ -10,7 +10,7 @@ use super::client::Client;
 use super::clients::ClientRequests;
 use super::routes::Route;
 use super::{Explainer, Fact, Scope, ago};
-use klamm_world::clients::{ClosedBy, Connection, Fetch, Outcome, SentRequest, Setback};
+use klamm_history::{ClosedBy, Connection, Fetch, Outcome, SentRequest, Setback};
 use klamm_world::fault::OUTSIDE;
 use klamm_world::fault::{Fault, FaultId};
 
@@ -87,7 +87,7 @@ impl Explainer<'_> {
     /// Returns `true` if a client's latest write or fetch of a partition is on this connection, and
     /// has not succeeded. Other brokers can meanwhile serve its other partitions.
     fn has_failed_partition(&self, client: &Client<'_>, id: ConnectionId, api: ApiKey) -> bool {
-        let table = self.world.client_table();
+        let table = self.world.history();
         let is_latest = |at: &TopicPartition| {
             let topic = self.world.last_known_metadata()?.topics.by_name(&at.topic)?;
             Some(table.latest_write(&table.connection(id)?.identity, at, topic.id)?.connection == id)
@@ -180,7 +180,7 @@ impl Explainer<'_> {
         self.explain_wait(client, id, connection);
         self.name_faults_of(client, broker, api, None);
         if api == ApiKey::Produce {
-            for at in self.world.client_table().unacknowledged_writes(self.world, id) {
+            for at in self.world.history().unacknowledged_writes(self.world, id) {
                 self.name_faults_of(client, broker, api, Some(&at));
             }
         }

@@ -69,7 +69,7 @@ impl Explainer<'_> {
                 && matches!(cause, TransactionCause::TimedOut | TransactionCause::FencedByNewProducer)
         };
         self.add_event(self.last(EventKind::TransactionState, is_bump));
-        let connections = self.world.client_table().connections().map(|(_, connection)| connection);
+        let connections = self.world.history().connections().map(|(_, connection)| connection);
         let users = connections.filter(|connection| connection.transactional_id.as_ref() == Some(id));
         let clients = SortedSet::from_iter(users.map(|connection| &connection.identity.client_id));
         if clients.len() > 1 {

@@ -1,10 +1,10 @@
 //! Describes what keeps a wait from succeeding.
 
 use klamm_common::trace::phrases::{List, count, offsets};
+use klamm_history::Attribution;
+use klamm_history::wait::Blocker;
 use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
-use klamm_world::clients::Attribution;
-use klamm_world::wait::Blocker;
 use klamm_world::{World, is_internal_topic};
 
 use super::{Explain as _, Fact, Question};

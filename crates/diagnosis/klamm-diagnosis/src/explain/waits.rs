@@ -8,7 +8,7 @@ use klamm_wire::{ApiKey, StrBytes};
 use super::client::Client;
 use super::requests::MIN_LATENESS;
 use super::{Explainer, Fact, ago};
-use klamm_world::clients::{Connection, Setback, Wait};
+use klamm_history::{Connection, Setback, Wait};
 
 impl Explainer<'_> {
     /// Returns the reason for which a broker holds a connection's current request.

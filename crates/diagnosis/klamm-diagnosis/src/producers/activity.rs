@@ -92,7 +92,7 @@ fn sent_record(model: &Model, finding: &Finding, tries: &[Try<'_>]) -> SentRecor
             continue;
         };
         record.is_affected |= finding.offsets.first() == Some(&entry.offset);
-        match entry.lost {
+        match entry.fate.loss() {
             Some(election) if election.at < entry.appended && tries.len() == 1 => {
                 record.stale_broker = Some(attempt.broker)
             }

@@ -8,15 +8,16 @@ use super::inputs::CommittedInput;
 use super::retries::{Try, link};
 use super::{Attempt, Outcome, Producers};
 use crate::cause::{Cause, FailedAttempt};
-use crate::connections::KLAMM_CLIENT;
 use crate::consumers::Read;
-use crate::faults::FaultRef;
 use crate::finding::{FailedSend, Finding, FindingKind, Severity};
 use crate::fix::Fix;
+use crate::library::KLAMM_CLIENT;
 use crate::library::is_managed_by_streams;
 use crate::logs::{Content, Election, EntryId};
-use crate::observer::{Model, Moment};
+use crate::observer::Model;
 use crate::text::{count, offsets};
+use klamm_history::FaultRef;
+use klamm_history::Moment;
 
 /// A problem with one record.
 struct Incident<'a> {
@@ -156,7 +157,7 @@ impl Producers {
                 by_connection.insert(first.connection, first.sent);
             }
         }
-        let mut exited = SortedMap::new();
+        let exited = model.history.exited_clients();
         let mut unwritten = Vec::new();
         for tries in records {
             let Some(&last) = tries.last() else { continue };
@@ -172,9 +173,8 @@ impl Producers {
                 first_sent: tries[0].attempt.sent,
                 tries: tries.len(),
                 has_moved_on: by_client.get(&(client, partition)).is_some_and(|sent| sent > ended),
-                has_exited: model.connections.closed_by(*connection).is_some()
-                    && *exited.entry(client).or_insert_with(|| model.connections.has_exited(client)),
-                has_disconnected: model.connections.closed_by_client(*connection).is_some()
+                has_exited: model.history.closed_by(*connection).is_some() && exited.contains(client),
+                has_disconnected: model.history.closed_by_client(*connection).is_some()
                     && by_connection.get(connection).is_none_or(|sent| sent < ended),
             });
         }
@@ -217,7 +217,7 @@ impl Producers {
             }
         }
         first.into_iter().map(|((kind, client), Attempt { acks, sent, partition, .. })| {
-            let library = model.connections.library(client);
+            let library = model.library(client);
             let (message, fix) = match kind {
                 FindingKind::WeakAcks => (
                     format!("{client} uses acks={acks}, so a leader failure can lose its records"),
@@ -250,7 +250,7 @@ fn failure(attempt: &Attempt) -> FailedAttempt {
 
 /// Returns `true` if the application sent a record again, as opposed to its client library.
 pub(super) fn is_resend(model: &Model, failed: Try<'_>, retry: Try<'_>) -> bool {
-    let has_new_timestamp = model.connections.library(&retry.attempt.client).keeps_timestamps()
+    let has_new_timestamp = model.library(&retry.attempt.client).keeps_timestamps()
         && failed.content.timestamp != retry.content.timestamp;
     has_new_timestamp
         || failed.attempt.error().or(failed.attempt.other_error).is_some_and(|error| !error.is_retriable())
@@ -262,7 +262,7 @@ pub(super) fn has_timed_out(model: &Model, failed: &Attempt, retry: &Attempt) ->
         Outcome::Pending => true,
         Outcome::NoResponse => {
             failed.ended > retry.sent
-                || model.connections.closed_by_client(failed.connection) == Some(failed.ended)
+                || model.history.closed_by_client(failed.connection) == Some(failed.ended)
         }
         Outcome::Acknowledged | Outcome::Rejected(_) => false,
     }
@@ -270,7 +270,7 @@ pub(super) fn has_timed_out(model: &Model, failed: &Attempt, retry: &Attempt) ->
 
 fn duplicated<'a>(model: &Model, copies: &[(Try<'a>, EntryId)]) -> Incident<'a> {
     let ((first, _), (retry, entry)) = (copies[0], copies[1]);
-    let library = model.connections.library(&retry.attempt.client);
+    let library = model.library(&retry.attempt.client);
     let is_idempotent = retry.attempt.producer_id() >= 0;
     let by_application = is_resend(model, first, retry);
     let fix = if is_idempotent || by_application {
@@ -289,7 +289,7 @@ fn duplicated<'a>(model: &Model, copies: &[(Try<'a>, EntryId)]) -> Incident<'a> 
 /// Returns the incident for a record that the producer considers written and that has no copy.
 fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<'a>> {
     let Attempt { acks, broker, client, outcome, .. } = last.attempt;
-    let acks_all = model.connections.library(client).acks_all();
+    let acks_all = model.library(client).acks_all();
     let incident = |cause, fix| Incident {
         severity: Severity::Error,
         ..Incident::new(FindingKind::RecordLost, last, cause, fix)
@@ -302,7 +302,7 @@ fn lost<'a>(model: &Model, tries: &[Try<'a>], last: Try<'a>) -> Option<Incident<
     };
     let record = &model.logs[id];
     let Election { at, leader, leader_was_in_isr, fault, remedy, .. } =
-        record.lost.filter(|_| !record.aborted)?;
+        record.fate.loss().filter(|_| !record.aborted)?;
     let (acks, leader) = (*acks, leader.0);
     let incident = match acks {
         0 | 1 if record.readable.is_none() => incident(Cause::NotReplicated { acks, leader }, Some(acks_all)),
@@ -351,7 +351,7 @@ fn reordered<'a>(model: &Model, records: &[Vec<Try<'a>>]) -> Vec<Incident<'a>> {
             let fix = if by_application {
                 Some(Fix::ResendInOrder)
             } else {
-                let fix = model.connections.library(&written.attempt.client).enable_idempotence();
+                let fix = model.library(&written.attempt.client).enable_idempotence();
                 (written.attempt.producer_id() < 0).then_some(fix)
             };
             let cause = Cause::Overtaken { attempt, offset, by_application };

@@ -77,8 +77,8 @@ fn link(model: &Model, output: &Unwritten<'_>, read: &Read<'_>, id: EntryId) -> 
     if input.key.is_some() && input.key == output.last.content.key {
         return Some(Link::Key);
     }
-    let exited_together = model.connections.closed_by_client(attempt.connection).is_some_and(|exit| {
-        let mut exits = read.connections.iter().filter_map(|id| model.connections.closed_by_client(*id));
+    let exited_together = model.history.closed_by_client(attempt.connection).is_some_and(|exit| {
+        let mut exits = read.connections.iter().filter_map(|id| model.history.closed_by_client(*id));
         exits.any(|other| other.time.as_millis().abs_diff(exit.time.as_millis()) <= SAME_EXIT_MS)
     });
     (*read.client == attempt.client || exited_together).then_some(Link::Client)
@@ -141,7 +141,7 @@ impl Producers {
         let fix = match output.fix() {
             Some(fix) if has_waited && output.is_final() => Some(fix),
             _ if is_managed_by_streams(&attempt.client) => None,
-            _ => Some(model.connections.library(consumer).commit_after_sends()),
+            _ => Some(model.library(consumer).commit_after_sends()),
         };
         Some(CommittedInput { group, link, sources, fix })
     }
@@ -206,7 +206,7 @@ impl Producers {
         }
         let first = input.sources[0];
         let since = first.read.delivered[&first.id].first;
-        let Some(exit) = model.connections.closed_by_client(failed.connection) else { return Vec::new() };
+        let Some(exit) = model.history.closed_by_client(failed.connection) else { return Vec::new() };
         let topic = &model.logs[first.read.log].partition.topic;
         let mut sources = Vec::new();
         for read in reads {

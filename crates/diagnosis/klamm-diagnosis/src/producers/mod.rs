@@ -14,11 +14,12 @@ use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{BatchHeader, BatchIter, ErrorCode, Request, Response, StrBytes};
 use klamm_world::World;
 
-use crate::connections::Sent;
-use crate::faults::FaultRef;
 use crate::logs::{Content, EntryId, Logs};
-use crate::observer::{Model, Moment, error_of, partition_of};
+use crate::observer::{Model, error_of, partition_of};
 use crate::text::printable;
+use klamm_history::FaultRef;
+use klamm_history::Moment;
+use klamm_history::Sent;
 
 /// What a producer received for a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -208,7 +209,7 @@ impl Producers {
                 }
             }
         }
-        let fails_whole_request = model.connections.library(&sent.client).fails_whole_request();
+        let fails_whole_request = model.library(&sent.client).fails_whole_request();
         let first_error = errors.values().find_map(|error| *error).filter(|_| fails_whole_request);
         for index in self.attempts_of(sent) {
             let attempt = &mut self.attempts[index];
@@ -218,7 +219,7 @@ impl Producers {
                 None => Outcome::NoResponse,
             };
             attempt.other_error = first_error.filter(|_| attempt.outcome == Outcome::Acknowledged);
-            (attempt.ended, attempt.fault) = (model.now, sent.fault);
+            (attempt.ended, attempt.fault) = (model.now(), sent.fault);
             if attempt.outcome == Outcome::Rejected(ErrorCode::NotLeaderOrFollower) {
                 let log = model.logs.find(&attempt.partition);
                 attempt.fault = sent.fault.or_else(|| model.logs[log?].election.fault);

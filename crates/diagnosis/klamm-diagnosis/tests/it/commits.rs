@@ -4,14 +4,14 @@ use klamm_common::{Rng, TopicPartition};
 use klamm_diagnosis::Cause;
 use klamm_diagnosis::FindingKind::{CommitRejected, CommitTooLow, LagLeft, NotCommitted, RecordsRedelivered};
 use klamm_diagnosis::Severity::Note;
+use klamm_history::Reader;
+use klamm_history::wait::{LogEnds, RecordCounter, group_progress};
 use klamm_wire::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use klamm_wire::messages::*;
 use klamm_wire::{ApiKey, ErrorCode, Request};
-use klamm_world::clients::Reader;
 use klamm_world::fault::RequestAction;
-use klamm_world::wait::{LogEnds, RecordCounter, group_progress};
 
 use crate::diagnoses::subscribe;
 use crate::harness::{Client, Harness, Member, TOPIC, body, topic};

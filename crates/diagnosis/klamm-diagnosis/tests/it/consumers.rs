@@ -332,8 +332,9 @@ fn consumer_that_repeats_a_fetch_at_the_new_leader_stays_in_its_group() {
     cluster.fetch(reader, 0);
     let facts = cluster.analyze().facts.join("\n");
     assert!(facts.contains("billing fetched 1 of the 1 record in orders"), "{facts}");
-    let readers = cluster.world.readers_of(&klamm_common::TopicPartition::new(TOPIC, 0));
-    let billing = vec![klamm_world::clients::Reader::Group("billing".into())];
+    let readers =
+        cluster.world.history().readers_of(&cluster.world, &klamm_common::TopicPartition::new(TOPIC, 0));
+    let billing = vec![klamm_history::Reader::Group("billing".into())];
     assert_eq!(Vec::from_iter(readers.connections.iter().map(|reach| &reach.readers)), [&billing, &billing]);
 }
 

@@ -20,15 +20,15 @@ fn excerpt_uses_the_callers_decoder() {
     }
     let recording = cluster.recording();
     let mut replay = Replay::start(RecordingReader::start(&recording[..]).unwrap());
-    replay.world_mut().listen_to_trace(true);
+    replay.world_mut().subscribe(klamm_history::Clients::External);
     let mut analyzer =
         Analyzer::new(EventId(0)).with_decoder(|data, _| Some(Ok(format!("[{}]", data.len()))));
     let mut has_more = true;
     while has_more {
         let mut input = None;
         has_more = replay.step_instant(|applied| input = Some(applied.clone())).unwrap();
-        let events = replay.world_mut().take_buffered_events();
-        analyzer.observe(replay.world(), input, &events, replay.outputs());
+        let instant = replay.world_mut().take_instant();
+        analyzer.observe(replay.world(), input.as_ref(), &instant);
     }
     assert_eq!(analyzer.finish(None).findings[0].record.as_deref(), Some("value=[8]"));
 }

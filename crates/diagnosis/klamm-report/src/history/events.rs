@@ -77,7 +77,7 @@ fn topic(event: &TraceKind) -> Option<&str> {
 
 impl Events {
     pub(super) fn observe(&mut self, instant: &Instant<'_>) {
-        for event in instant.events {
+        for event in &instant.events.trace {
             let outage = match event.kind {
                 TraceKind::NodeStarted => Some(None),
                 TraceKind::NodeStopped { cause } => Some(Some(Outage::of(cause))),

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::partition::Partition;
-use super::{History, millis};
+use super::{RunHistory, millis};
 
 /// The size in bytes at which a chunk is complete.
 const CHUNK_BYTES: usize = 1 << 20;
@@ -62,7 +62,7 @@ pub(super) struct Point {
     at_ms: f64,
 }
 
-impl History {
+impl RunHistory {
     /// Returns the overview: the findings, events, requests and partitions. Passes the name and the
     /// JSON text of each other part to `emit`: `log-N` for the overview's partition at index N,
     /// and `details-N` for the contents of records and the fields of requests.

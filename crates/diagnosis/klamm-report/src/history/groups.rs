@@ -33,7 +33,7 @@ pub(super) struct CommittedOffsets {
 impl CommittedOffsets {
     pub(super) fn observe(&mut self, instant: &Instant<'_>) {
         let mut changed = SortedSet::new();
-        for event in instant.events {
+        for event in &instant.events.trace {
             let Some(broker) = event.node else { continue };
             match &event.kind {
                 TraceKind::HighWatermarkMoved { partition, from, to }

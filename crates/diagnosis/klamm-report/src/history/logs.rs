@@ -53,7 +53,7 @@ impl Logs {
 
     pub(super) fn observe(&mut self, instant: &Instant<'_>, requests: &mut Requests) {
         let Instant { world, moment, .. } = *instant;
-        if instant.events.iter().any(|event| changes_metadata(&event.kind)) {
+        if instant.events.trace.iter().any(|event| changes_metadata(&event.kind)) {
             self.watch_metadata_until = world.now() + COMMIT_TIME;
         }
         let mut changed = SortedSet::new();
@@ -62,7 +62,7 @@ impl Logs {
             changed.extend(self.current.values().map(|(_, index)| *index));
         }
         let index = |partition: &TopicPartition| self.current.get(partition).map(|(_, index)| *index);
-        for event in instant.events {
+        for event in &instant.events.trace {
             let at = event.kind.partition().and_then(index);
             changed.extend(at);
             match (&event.kind, event.node, at) {
@@ -86,7 +86,7 @@ impl Logs {
             partition.update(instant, requests);
             self.appended += partition.appended - before;
         }
-        for event in instant.events {
+        for event in &instant.events.trace {
             if let (TraceKind::Appended { partition, from, to }, Some(broker)) = (&event.kind, event.node)
                 && !world.is_up(broker)
                 && let Some(at) = index(partition)

@@ -1,10 +1,9 @@
 //! The history of a recorded run, for the test report: findings, events, requests and logs.
 //!
-//! One replay collects all of it, and [`History::export`] writes it as JSON, so that the report can
+//! One replay collects all of it, and [`RunHistory::export`] writes it as JSON, so that the report can
 //! show any moment without an engine. A *moment* is the index of an instant at which something
 //! happened. Unlike a time, it is unique.
 
-mod attribution;
 mod decoded;
 mod events;
 mod export;
@@ -15,13 +14,12 @@ mod partition;
 mod record;
 mod request_list;
 mod requests;
-mod sent_request;
 mod summary;
 
-use std::sync::Arc;
-
-use klamm_common::{EventId, NodeId, Timestamp, TopicPartition, TraceEvent};
+use klamm_common::{EventId, NodeId, Timestamp, TopicPartition};
 use klamm_diagnosis::{Analysis, Analyzer};
+use klamm_history::Clients;
+pub use klamm_types::fault::{AppliedFault, SentRequest};
 use klamm_world::recording::{Fidelity, RecordingError, RecordingReader, Replay};
 pub use klamm_world::request_list::RequestFilter;
 use klamm_world::request_list::{partition_of, topic_name};
@@ -36,7 +34,6 @@ pub use self::partition::LastLog;
 pub(crate) use self::request_list::check_list_len;
 pub use self::request_list::{RequestListError, list_requests};
 use self::requests::Requests;
-pub use self::sent_request::{AppliedFault, SentRequest};
 
 /// The maximum number of instants to replay. An instant is a point in time at which something
 /// happens.
@@ -49,15 +46,14 @@ struct Instant<'a> {
     moment: u32,
     /// The state after the instant.
     world: &'a World,
-    input: Option<&'a Input>,
-    events: &'a [Arc<TraceEvent>],
+    events: &'a klamm_history::Instant,
     outputs: &'a [Output],
     decoded: &'a DecodedPayloads,
 }
 
 /// The history of a recorded run.
 #[derive(Default)]
-pub struct History {
+pub struct RunHistory {
     /// The time and the latest trace event of each moment.
     moments: Vec<(Timestamp, u64)>,
     events: Events,
@@ -93,7 +89,7 @@ pub fn fidelity_note(fidelity: &Fidelity) -> Option<String> {
     Some(note + ".")
 }
 
-impl History {
+impl RunHistory {
     /// Replays a recording. The findings omit those from before the trace event `since`.
     ///
     /// # Errors
@@ -106,7 +102,7 @@ impl History {
         decoded: DecodedPayloads,
     ) -> Result<Self, RecordingError> {
         let mut replay = Replay::start(RecordingReader::start(recording)?);
-        replay.world_mut().listen_to_trace(true);
+        replay.world_mut().subscribe(Clients::External);
         let mut history = Self { moments: vec![(Timestamp::ZERO, 0)], decoded, ..Self::default() };
         let payloads = history.decoded.clone();
         let mut analyzer = Analyzer::new(since).with_decoder(move |bytes, id| payloads.text(bytes, id));
@@ -121,10 +117,10 @@ impl History {
                     break;
                 }
             }
-            let events = replay.world_mut().take_buffered_events();
+            let events = replay.world_mut().take_instant();
             history.observe(replay.world(), input.as_ref(), &events, replay.outputs());
             if incomplete.is_none() {
-                analyzer.observe(replay.world(), input, &events, replay.outputs());
+                analyzer.observe(replay.world(), input.as_ref(), &events);
                 if matches!(replay.fidelity(), Fidelity::Departed { .. }) {
                     incomplete = Some(replay.fidelity().to_string());
                 } else if history.logs.appended() > MAX_ANALYZED_RECORDS {
@@ -146,23 +142,24 @@ impl History {
         &mut self,
         world: &World,
         input: Option<&Input>,
-        events: &[Arc<TraceEvent>],
+        events: &klamm_history::Instant,
         outputs: &[Output],
     ) {
-        let is_idle = matches!(input, None | Some(Input::Tick)) && events.is_empty() && outputs.is_empty();
+        let is_idle =
+            matches!(input, None | Some(Input::Tick)) && events.trace.is_empty() && outputs.is_empty();
         if is_idle && !self.logs.has_new_metadata(world) {
             return;
         }
         let instant =
-            Instant { moment: self.last_moment() + 1, world, input, events, outputs, decoded: &self.decoded };
+            Instant { moment: self.last_moment() + 1, world, events, outputs, decoded: &self.decoded };
         // An instant that skips idle time ends later than its events.
         let skipped =
-            events.last().filter(|_| !matches!(input, Some(Input::Request(_))) && outputs.is_empty());
+            events.trace.last().filter(|_| !matches!(input, Some(Input::Request(_))) && outputs.is_empty());
         self.moments.push((skipped.map_or_else(|| world.now(), |event| event.at), world.trace().recorded()));
         self.events.observe(&instant);
-        self.requests.observe_request(&instant);
+        let ended = self.requests.observe_requests(&instant);
         self.logs.observe(&instant, &mut self.requests);
-        self.requests.observe_responses(&instant);
+        self.requests.observe_ends(&instant, ended);
         self.committed.observe(&instant);
     }
 

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_history::{ElectedLog, Fate};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_world::{ReplicaStatus, World};
 use serde::Serialize;
@@ -197,9 +198,8 @@ impl Partition {
         for (key, content) in found.into_iter().filter(|(key, _)| Some(*key) >= oldest_kept) {
             let record = self.records.entry(key).or_insert_with(|| {
                 self.appended += 1;
-                // A deposed leader accepts records until it receives the new metadata.
-                let lost = (key.1 < self.epoch).then_some(moment);
-                Record { content, stored: Vec::new(), lost, request: None, transaction: None }
+                let fate = Fate::of_append(key.1 < self.epoch, moment);
+                Record { content, stored: Vec::new(), fate, request: None, transaction: None }
             });
             if !record.brokers(moment).any(|other| other == broker) {
                 record.stored.push(Stored { broker, added: moment, removed: None });
@@ -231,7 +231,7 @@ impl Partition {
             self.store(broker, keys.zip(sent).collect(), moment, requests);
         } else {
             for (_, record) in
-                self.records.range_mut(keys(offsets.clone())).filter(|(_, it)| it.lost.is_none())
+                self.records.range_mut(keys(offsets.clone())).filter(|(_, it)| !it.fate.is_lost())
             {
                 record.stored.push(Stored { broker, added: moment, removed: None });
             }
@@ -242,17 +242,11 @@ impl Partition {
 
     /// Marks the records that a new leader does not have. Its log ends at `end`.
     pub(super) fn elect(&mut self, world: &World, (leader, epoch): (NodeId, i32), end: i64, moment: u32) {
-        let log = world.stored_log_from(leader, &self.name.topic, self.name.partition, i64::MAX);
+        let log = ElectedLog::read(world, leader, &self.name, end);
         let Some(log) = log.filter(|_| epoch >= self.epoch) else { return };
         self.epoch = epoch;
         for (&(offset, of), record) in self.records.iter_mut().filter(|((_, of), _)| *of < epoch) {
-            let at_leader = log.epochs.iter().rfind(|epoch| epoch.start_offset <= offset).map(|it| it.epoch);
-            if offset < end && at_leader == Some(of) {
-                // An unclean election can restore records that an earlier leader did not have.
-                record.lost = None;
-            } else if offset >= end || at_leader.is_some() {
-                record.lost.get_or_insert(moment);
-            }
+            record.fate.update(log.presence(offset, of), moment);
         }
     }
 

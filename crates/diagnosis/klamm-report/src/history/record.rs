@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use klamm_common::NodeId;
+use klamm_history::Fate;
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;
 use klamm_wire::{BatchIter, Record as WireRecord, StrBytes};
 use klamm_world::LogRecord;
@@ -73,8 +74,8 @@ pub(super) struct Stored {
 pub(super) struct Record {
     pub(super) content: Content,
     pub(super) stored: Vec<Stored>,
-    /// The moment at which a broker that does not have the record became the leader.
-    pub(super) lost: Option<u32>,
+    /// A loss has the moment at which a broker that does not have the record became the leader.
+    pub(super) fate: Fate<u32>,
     /// The id of the Produce request.
     pub(super) request: Option<u32>,
     /// The transactional id, for a record or a marker of an external client's transaction.
@@ -166,7 +167,7 @@ impl Record {
             value: decoded.preview(&self.content, Part::Value),
             marker,
             transaction: self.transaction.as_ref().map(StrBytes::to_string),
-            lost: self.lost,
+            lost: self.fate.loss(),
             stored: self
                 .stored
                 .iter()
@@ -193,7 +194,7 @@ impl Record {
             timestamp: *timestamp,
             timestamp_type: if *is_log_append_time { "LogAppendTime" } else { "CreateTime" },
             stored: self.stored.iter().map(period).collect(),
-            lost: self.lost.map(point),
+            lost: self.fate.loss().map(point),
             request: self.request,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use klamm_history::Clients;
 use klamm_world::recording::{Fidelity, RecordingReader, Replay};
 
 use super::requests::{MAX_REQUESTS, Requests};
@@ -45,29 +46,27 @@ pub(crate) fn check_list_len(len: u64) -> Result<(), RequestListError> {
 /// Returns an error if the list would be incomplete.
 pub fn list_requests(recording: &[u8], filter: &RequestFilter) -> Result<Vec<SentRequest>, RequestListError> {
     let mut replay = Replay::start(RecordingReader::start(recording).map_err(RequestListError::unavailable)?);
-    replay.world_mut().listen_to_trace(true);
+    replay.world_mut().subscribe(Clients::External);
     let mut requests = Requests::matching(filter.clone());
     let decoded = DecodedPayloads::default();
     for _ in 0..MAX_INSTANTS {
-        let mut input = None;
-        let has_more = replay.step_instant(|applied| input = Some(applied.clone()));
+        let has_more = replay.step_instant(|_| {});
         if !has_more.map_err(RequestListError::unavailable)? {
             return Ok(requests.into_list());
         }
         if matches!(replay.fidelity(), Fidelity::Departed { .. }) {
             return Err(RequestListError::unavailable(replay.fidelity()));
         }
-        let events = replay.world_mut().take_buffered_events();
+        let events = replay.world_mut().take_instant();
         let instant = Instant {
             moment: 0,
             world: replay.world(),
-            input: input.as_ref(),
             events: &events,
             outputs: replay.outputs(),
             decoded: &decoded,
         };
-        requests.observe_request(&instant);
-        requests.observe_responses(&instant);
+        let ended = requests.observe_requests(&instant);
+        requests.observe_ends(&instant, ended);
         check_list_len(requests.count())?;
     }
     Err(RequestListError::unavailable("the run is too long to replay"))

@@ -3,20 +3,21 @@
 use std::cmp::Reverse;
 
 use bytes::Bytes;
-use klamm_common::{ConnectionId, IN_PROCESS_HOST, NodeId, TopicPartition, TraceKind};
+use klamm_common::{NodeId, TopicPartition, TraceKind};
+use klamm_history::{
+    ClientEvent, ClientRequest, ClosedBy, Ending, Event, History, Host, Retention, Sequence,
+};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::api::api_of;
 use klamm_wire::{BatchIter, Request, Response, StrBytes};
 use klamm_world::FaultedRequest;
 use klamm_world::request_list::{FetchSessions, RequestFilter, Resources};
-use klamm_world::{ClientRequest, Input, Output, ResponseCorruption};
 use serde::Serialize;
 
-use super::attribution::ended_unaffected;
 use super::decoded::{DecodedPayloads, Part};
 use super::export::{Details, Location};
 use super::record::Content;
-use super::summary::{self, Commit, Span};
+use super::summary::{self, CommitRow, Span};
 use super::{AppliedFault, Instant, SentRequest, fields, millis, partition_of};
 
 /// The maximum number of requests to keep. Routine requests are dropped first, and failed ones
@@ -27,30 +28,15 @@ const MAX_FIELD_BYTES: usize = 16 << 20;
 /// The maximum size of the previews of all records that were sent and not appended, in bytes.
 const MAX_UNWRITTEN_BYTES: usize = 4 << 20;
 
-/// How a request ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(into = "String")]
-enum Outcome {
-    Pending,
-    Responded,
-    /// A fault truncated or corrupted the response.
-    Damaged,
-    /// The broker sent no response, as for `acks=0`.
-    NoResponse,
-    ClosedByBroker,
-    ClosedByClient,
-}
-
-impl From<Outcome> for String {
-    fn from(outcome: Outcome) -> Self {
-        Self::from(match outcome {
-            Outcome::Pending => "pending",
-            Outcome::Responded => "responded",
-            Outcome::Damaged => "damaged",
-            Outcome::NoResponse => "no-response",
-            Outcome::ClosedByBroker => "closed-by-broker",
-            Outcome::ClosedByClient => "closed-by-client",
-        })
+/// Returns the name of a request's outcome in a report or a list.
+const fn outcome_name(ending: Option<Ending>) -> &'static str {
+    match ending {
+        None => "pending",
+        Some(Ending::Responded) => "responded",
+        Some(Ending::Damaged) => "damaged",
+        Some(Ending::NoResponse) => "no-response",
+        Some(Ending::Closed(ClosedBy::Broker)) => "closed-by-broker",
+        Some(Ending::Closed(ClosedBy::Client)) => "closed-by-client",
     }
 }
 
@@ -68,7 +54,7 @@ struct Row {
     version: i16,
     request: String,
     response: String,
-    outcome: Outcome,
+    outcome: &'static str,
     /// The names of the error codes in the response.
     errors: Vec<String>,
     /// The effects of the faults that fired at this request.
@@ -79,7 +65,7 @@ struct Row {
     records: Vec<Span>,
     /// The offsets of an OffsetCommit request.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    commits: Vec<Commit>,
+    commits: Vec<CommitRow>,
 }
 
 /// A request as the report reads it.
@@ -105,6 +91,8 @@ struct Unwritten {
 #[derive(Debug)]
 struct Exchange {
     row: Row,
+    sent: Sequence,
+    ending: Option<Ending>,
     request: Request,
     response: Option<Response>,
     /// The batches that had not been appended when the request ended.
@@ -115,8 +103,9 @@ struct Exchange {
 }
 
 /// Returns a key that is higher for the requests that are more likely to explain a failure.
-fn rank(Exchange { row, .. }: &Exchange) -> (bool, bool, u32) {
-    let is_normal = matches!(row.outcome, Outcome::Responded | Outcome::NoResponse | Outcome::ClosedByClient);
+fn rank(Exchange { row, ending, .. }: &Exchange) -> (bool, bool, u32) {
+    let is_normal =
+        matches!(ending, Some(Ending::Responded | Ending::NoResponse | Ending::Closed(ClosedBy::Client)));
     (!is_normal || !row.errors.is_empty() || row.fault.is_some(), !row.routine, row.id)
 }
 
@@ -124,27 +113,10 @@ fn rank(Exchange { row, .. }: &Exchange) -> (bool, bool, u32) {
 #[derive(Debug)]
 struct Unappended {
     id: u32,
+    sent: Sequence,
     broker: NodeId,
     partition: TopicPartition,
     batches: Bytes,
-}
-
-/// A request that is in flight.
-#[derive(Debug)]
-struct InFlight {
-    correlation_id: i32,
-    api: &'static str,
-    /// The request's id, unless the filter omits it.
-    id: Option<u32>,
-    /// The ids of the faults that have fired at it.
-    faults: Vec<u32>,
-}
-
-#[derive(Debug)]
-struct Connection {
-    broker: NodeId,
-    is_closed: bool,
-    pending: Vec<InFlight>,
 }
 
 /// A filter, with the state that it needs during a replay.
@@ -155,22 +127,42 @@ struct Selection {
 }
 
 /// The requests of a run.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Requests {
     /// The requests that are kept, ordered by id.
     kept: Vec<Exchange>,
     count: u32,
     /// The filter of a test's list. A report has none.
     selection: Option<Selection>,
-    connections: SortedMap<ConnectionId, Connection>,
+    history: History,
     unappended: Vec<Unappended>,
     /// The transactional id of each producer id that has sent a transactional batch.
     transactional_ids: SortedMap<i64, StrBytes>,
 }
 
-fn find(kept: &mut [Exchange], id: u32) -> Option<&mut Exchange> {
-    let index = kept.binary_search_by_key(&id, |exchange| exchange.row.id).ok()?;
+/// A request that has ended in the current instant.
+pub(super) struct Ended<'a> {
+    sent: Sequence,
+    ending: Ending,
+    response: Option<&'a Response>,
+}
+
+fn find(kept: &mut [Exchange], sent: Sequence) -> Option<&mut Exchange> {
+    let index = kept.binary_search_by_key(&sent, |exchange| exchange.sent).ok()?;
     kept.get_mut(index)
+}
+
+impl Default for Requests {
+    fn default() -> Self {
+        Self {
+            kept: Vec::new(),
+            count: 0,
+            selection: None,
+            history: History::new(Retention::Complete),
+            unappended: Vec::new(),
+            transactional_ids: SortedMap::new(),
+        }
+    }
 }
 
 impl Requests {
@@ -179,50 +171,56 @@ impl Requests {
         Self { selection: Some(Selection { filter, sessions: FetchSessions::default() }), ..Self::default() }
     }
 
-    /// Observes the input of an instant, and the faults that fired in it.
-    pub(super) fn observe_request(&mut self, instant: &Instant<'_>) {
-        match instant.input {
-            Some(Input::Connect { host, .. })
-                if self.selection.is_some() && *host.host == *IN_PROCESS_HOST => {}
-            Some(Input::Connect { connection, broker, .. }) => {
-                let opened = Connection { broker: *broker, is_closed: false, pending: Vec::new() };
-                self.connections.insert(*connection, opened);
+    /// Observes the requests of an instant, and the faults that fired at them. Returns those that
+    /// have ended, for [`Requests::observe_ends`].
+    pub(super) fn observe_requests<'a>(&mut self, instant: &Instant<'a>) -> Vec<Ended<'a>> {
+        let mut ended = Vec::new();
+        for event in instant.events.events() {
+            match event {
+                Event::Trace(event) => {
+                    if let TraceKind::FaultFired { fault, .. } = &event.kind
+                        && let Some(fired) = instant.world.fired_request(event.id)
+                    {
+                        self.attribute(*fault, fired);
+                    }
+                }
+                Event::Client(connection, event) => {
+                    let changes = self.history.follow_client(instant.world, connection, event, None);
+                    let mut response = None;
+                    match event {
+                        ClientEvent::Request(request) => self.add(instant, request),
+                        ClientEvent::Response { response: received, .. } => response = Some(&**received),
+                        _ => {}
+                    }
+                    for (sent, ending) in changes.ended {
+                        ended.push(Ended { sent: sent.at.sequence, ending, response });
+                    }
+                }
             }
-            Some(Input::Request(request)) => self.add(instant, request),
-            _ => {}
         }
-        for event in instant.events {
-            if let TraceKind::FaultFired { fault, .. } = &event.kind
-                && let Some(fired) = instant.world.fired_request(event.id)
-            {
-                self.attribute(*fault, fired, instant.outputs);
-            }
-        }
+        ended
     }
 
     fn add(&mut self, instant: &Instant<'_>, sent: &ClientRequest) {
-        let Some(connection) = self.connections.get_mut(&sent.connection) else { return };
+        let Some(connection) = self.history.connection(sent.connection) else { return };
+        let sequence = self.history.now().sequence;
         let (id, broker, world) = (self.count, connection.broker, instant.world);
         let api = api_of(&sent.request).name;
         let resources = match &mut self.selection {
+            Some(_) if connection.identity.host == Host::InProcess => None,
             Some(Selection { filter, sessions }) => {
                 let resources = Resources::of(world, broker, sent, sessions);
                 filter.matches(world, broker, sent, &resources).then_some(resources)
             }
             None => Some(Resources::default()),
         };
-        connection.pending.push(InFlight {
-            correlation_id: sent.correlation_id,
-            api,
-            id: resources.is_some().then_some(id),
-            faults: Vec::new(),
-        });
         let Some(resources) = resources else { return };
         self.count += 1;
         if let Request::Produce(request) = &sent.request {
             for topic in &request.topic_data {
                 self.unappended.extend(topic.partition_data.iter().map(|data| Unappended {
                     id,
+                    sent: sequence,
                     broker,
                     partition: partition_of(world, &topic.name, topic.topic_id, data.index),
                     batches: data.records.clone().unwrap_or_default(),
@@ -249,7 +247,7 @@ impl Requests {
             version: sent.api_version,
             request: summary::request(world, &sent.request, instant.decoded),
             response: String::new(),
-            outcome: Outcome::Pending,
+            outcome: outcome_name(None),
             errors: Vec::new(),
             fault: None,
             routine: summary::is_routine(&sent.request),
@@ -258,94 +256,47 @@ impl Requests {
         };
         self.kept.push(Exchange {
             row,
+            sent: sequence,
+            ending: None,
             request: sent.request.clone(),
             response: None,
             unwritten: Vec::new(),
             resources,
             faults: Vec::new(),
         });
-        // The request raced with a close by the broker, and is dropped.
-        if connection.is_closed {
-            self.close(instant, sent.connection, Outcome::ClosedByBroker);
-        }
         if self.kept.len() >= 2 * MAX_REQUESTS {
             self.prune();
         }
     }
 
     /// Attributes a fault to its request.
-    fn attribute(&mut self, fault: u32, fired: FaultedRequest, outputs: &[Output]) -> Option<()> {
-        let pending = &mut self.connections.get_mut(&fired.connection)?.pending;
-        // A fault fires once per request. Prefer the oldest request that it can have affected.
-        let request = pending
-            .iter_mut()
-            .filter(|request| {
-                request.api == klamm_wire::api::Api::of(fired.api).name && !request.faults.contains(&fault)
-            })
-            .min_by_key(|request| ended_unaffected(fired, request.correlation_id, outputs))?;
-        request.faults.push(fault);
-        let exchange = find(&mut self.kept, request.id?)?;
+    fn attribute(&mut self, fault: u32, fired: FaultedRequest) -> Option<()> {
+        let mut in_flight = self.history.in_flight(fired.connection);
+        let sent = in_flight.find(|sent| Some(sent.correlation_id) == fired.correlation_id)?;
+        let exchange = find(&mut self.kept, sent.at.sequence)?;
         exchange.faults.push(AppliedFault { id: fault, effect: fired.effect() });
         let effects: Vec<_> = exchange.faults.iter().map(|fault| fault.effect.as_str()).collect();
         exchange.row.fault = Some(effects.join("; "));
         Some(())
     }
 
-    /// Observes the responses and the closed connections of an instant.
-    pub(super) fn observe_responses(&mut self, instant: &Instant<'_>) {
-        for output in instant.outputs {
-            if let Some(selection) = &mut self.selection {
-                selection.sessions.observe_output(output);
-            }
-            let (connection, correlation_id, outcome, response) = match output {
-                Output::Response { connection, correlation_id, response, .. } => {
-                    (connection, correlation_id, Outcome::Responded, Some(response))
-                }
-                Output::Damaged { connection, correlation_id, response, .. } => {
-                    (connection, correlation_id, Outcome::Damaged, Some(response))
-                }
-                Output::NoResponse { connection, correlation_id } => {
-                    (connection, correlation_id, Outcome::NoResponse, None)
-                }
-                Output::Close { connection } => {
-                    self.close(instant, *connection, Outcome::ClosedByBroker);
-                    continue;
-                }
-                _ => continue,
-            };
-            if let Some(Connection { pending, .. }) = self.connections.get_mut(connection)
-                && let Some(index) =
-                    pending.iter().position(|request| request.correlation_id == *correlation_id)
-                && let Some(id) = pending.remove(index).id
-            {
-                self.end(instant, id, outcome, response);
-            }
-            // The broker closes the connection after a truncated response, with no other output.
-            if let Output::Damaged { damage: ResponseCorruption::Truncate { .. }, .. } = output {
-                self.close(instant, *connection, Outcome::ClosedByBroker);
-            }
+    /// Completes the requests that have ended, once the logs have claimed their records.
+    pub(super) fn observe_ends(&mut self, instant: &Instant<'_>, ended: Vec<Ended<'_>>) {
+        if let Some(selection) = &mut self.selection {
+            instant.outputs.iter().for_each(|output| selection.sessions.observe_output(output));
         }
-        if let Some(Input::Disconnect { connection }) = instant.input {
-            self.close(instant, *connection, Outcome::ClosedByClient);
-            self.connections.remove(connection);
+        for ended in ended {
+            self.end(instant, ended);
         }
     }
 
-    fn close(&mut self, instant: &Instant<'_>, connection: ConnectionId, outcome: Outcome) {
-        let Some(connection) = self.connections.get_mut(&connection) else { return };
-        connection.is_closed = true;
-        for id in std::mem::take(&mut connection.pending).into_iter().filter_map(|request| request.id) {
-            self.end(instant, id, outcome, None);
-        }
-    }
-
-    fn end(&mut self, instant: &Instant<'_>, id: u32, outcome: Outcome, response: Option<&Response>) {
-        let unwritten = self.unappended.extract_if(.., |batch| batch.id == id).collect();
-        let Some(exchange) = find(&mut self.kept, id) else { return };
-        exchange.unwritten = unwritten;
+    fn end(&mut self, instant: &Instant<'_>, Ended { sent, ending, response }: Ended<'_>) {
+        let unwritten = self.unappended.extract_if(.., |batch| batch.sent == sent).collect();
+        let Some(exchange) = find(&mut self.kept, sent) else { return };
+        (exchange.unwritten, exchange.ending) = (unwritten, Some(ending));
         let row = &mut exchange.row;
         (row.outcome, row.end_moment, row.end_ms) =
-            (outcome, Some(instant.moment), Some(millis(instant.world.now())));
+            (outcome_name(Some(ending)), Some(instant.moment), Some(millis(instant.world.now())));
         if let Some(response) = response {
             let summary = summary::response(instant.world, &exchange.request, response);
             row.routine &= summary.fetched.is_empty();
@@ -380,9 +331,9 @@ impl Requests {
                 && it.partition == *partition
                 && Content::decode(&it.batches, 1).iter().any(is_first)
         })?;
-        let Unappended { id, batches, .. } = self.unappended.remove(index);
+        let Unappended { id, sent, batches, .. } = self.unappended.remove(index);
         let end = offset + summary::count(BatchIter::new(batches));
-        if let Some(exchange) = find(&mut self.kept, id) {
+        if let Some(exchange) = find(&mut self.kept, sent) {
             exchange.row.records.push(Span::new(partition, offset..end, epoch));
         }
         Some((id, end))
@@ -420,7 +371,7 @@ impl Requests {
                 topics: resources.topics(),
                 partitions: resources.partitions.iter().map(ToString::to_string).collect(),
                 summary: row.request,
-                outcome: row.outcome.into(),
+                outcome: row.outcome.to_owned(),
                 errors: row.errors,
                 faults,
             });

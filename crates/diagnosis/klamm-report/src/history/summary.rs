@@ -20,7 +20,7 @@ const MAX_PARTS: usize = 4;
 
 /// An offset that a group commits.
 #[derive(Debug, Serialize)]
-pub(super) struct Commit {
+pub(super) struct CommitRow {
     group: String,
     topic: String,
     partition: i32,
@@ -28,12 +28,12 @@ pub(super) struct Commit {
 }
 
 /// Returns the offsets of an OffsetCommit request.
-pub(super) fn commits(world: &World, request: &Request) -> Vec<Commit> {
+pub(super) fn commits(world: &World, request: &Request) -> Vec<CommitRow> {
     let Request::OffsetCommit(request) = request else { return Vec::new() };
     let mut commits = Vec::new();
     for topic in &request.topics {
         let name = topic_name(world, &topic.name, topic.topic_id);
-        commits.extend(topic.partitions.iter().map(|data| Commit {
+        commits.extend(topic.partitions.iter().map(|data| CommitRow {
             group: request.group_id.to_string(),
             topic: name.to_string(),
             partition: data.partition_index,

@@ -78,7 +78,7 @@ pub fn groups_with_lag(world: &World) -> Vec<GroupWithLag> {
     let mut groups = Vec::new();
     for (id, status) in world.groups() {
         let mut lags = Vec::new();
-        for (at, partition) in world.group_lag(&id, &status).partitions {
+        for (at, partition) in klamm_history::group_lag(world, &id, &status).partitions {
             lags.push(Lag { topic: at.topic.to_string(), partition: at.partition, remaining: partition.lag });
         }
         groups.push(GroupWithLag { group: group(&id, status), lags });

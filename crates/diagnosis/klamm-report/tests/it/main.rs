@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use klamm_common::{EventId, NodeId};
-use klamm_report::history::{DecodedPayloads, History};
+use klamm_report::history::{DecodedPayloads, RunHistory};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::{
     FindCoordinatorRequest, GroupId, HeartbeatRequest, InitProducerIdRequest, MetadataRequest,
@@ -28,7 +28,7 @@ struct Exported {
 }
 
 fn export(recorder: &Recorder) -> Exported {
-    let history = History::replay(&recorder.recording(), EventId(0), DecodedPayloads::default()).unwrap();
+    let history = RunHistory::replay(&recorder.recording(), EventId(0), DecodedPayloads::default()).unwrap();
     let mut parts = BTreeMap::new();
     let overview = history.export(&[], &mut |name, json| {
         assert_eq!(parts.insert(name.to_owned(), serde_json::from_slice(json).unwrap()), None);

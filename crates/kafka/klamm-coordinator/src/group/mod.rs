@@ -44,7 +44,7 @@ use crate::partition_for;
 pub use crate::runtime::coordinator_error;
 use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
 
-pub use classic::assignment::{assigned_partitions, owned_partitions};
+pub use classic::assignment::{assigned_partitions, owned_partitions, subscription_topics};
 pub use inspect::{AssignedPartitions, GroupInspection, GroupMemberInspection};
 pub use modern::share::pending::{
     PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults,

@@ -6,10 +6,10 @@ use klamm_common::state::GroupState;
 use klamm_common::trace::phrases::List;
 use klamm_diagnosis::explain::describe_wait;
 use klamm_explore_plan::application::{Application, Limits, Observation, Signs, Start};
+use klamm_history::wait::partitions_of;
 use klamm_scenario::ApplicationScenario;
 use klamm_server::{Server, WaitError, block_on};
 use klamm_wire::{ApiKey, StrBytes};
-use klamm_world::wait::partitions_of;
 use klamm_world::{GroupLookup, World};
 
 use crate::own_requests::received;
@@ -128,7 +128,10 @@ fn check_observed(server: &Server, active_since: &mut Option<Instant>) -> Result
 
 fn check_fetching(world: &World, topic: &str) -> Result<(), String> {
     let partitions = partitions_of(world, topic).unwrap_or_default();
-    match partitions.iter().find(|partition| world.readers_of(partition).connections.is_empty()) {
+    match partitions
+        .iter()
+        .find(|partition| world.history().readers_of(world, partition).connections.is_empty())
+    {
         Some(partition) => Err(format!("no consumer has fetched from {partition}")),
         None => Ok(()),
     }

@@ -160,7 +160,7 @@ pub(crate) fn whole_millis(time: Duration) -> Duration {
 
 /// Returns the sort key for the moments of two replays. Only their times and events are comparable.
 const fn position(at: Moment) -> (Timestamp, u64, u64) {
-    (at.time, at.event, at.order)
+    (at.time, at.event, at.sequence)
 }
 
 /// Omits the routine operations that are far from every other event.

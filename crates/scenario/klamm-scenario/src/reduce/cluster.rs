@@ -106,7 +106,7 @@ impl Cluster {
             incidental: SortedSet::new(),
             membership: None,
             omitted: SortedSet::new(),
-            now: Moment { order: u64::MAX, ..Moment::default() },
+            now: Moment { sequence: u64::MAX, ..Moment::default() },
             has_lost_commit: matches!(finding.cause_detail, Some(Cause::CommitLost { .. })),
             offsets_config: SortedMap::new(),
             topic_config: None,

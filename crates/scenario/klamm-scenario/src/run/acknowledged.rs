@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::{NodeId, TopicPartition};
+use klamm_history::{Fate, Presence};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Uuid;
 use klamm_world::fault::DiskFault;
@@ -95,7 +96,7 @@ struct TrackedRecord {
     max_leader_epoch: Option<i32>,
     /// Whether the topic's id is unknown only because no controller has been active since.
     awaits_topic_id: bool,
-    is_lost: bool,
+    fate: Fate<()>,
     /// The offsets of the record's copies, if it is duplicated.
     copies: Vec<i64>,
 }
@@ -114,14 +115,6 @@ struct LeaderLog {
     status: ReplicaStatus,
     /// The records in offset order, or `None` if the disk has a fault.
     records: Option<Vec<LogRecord>>,
-}
-
-/// What a leader's log shows about a record.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Presence {
-    Present,
-    Missing,
-    Unknown,
 }
 
 /// Returns the current id of a topic.
@@ -173,7 +166,7 @@ impl AcknowledgedRecords {
                     sent,
                     offset,
                     max_leader_epoch,
-                    is_lost: false,
+                    fate: Fate::Kept,
                     copies: Vec::new(),
                 });
             }
@@ -201,9 +194,10 @@ impl AcknowledgedRecords {
         let mut all: Vec<AffectedRecords> = Vec::new();
         for (partition, tracked) in &self.partitions {
             let mut of_partition: Vec<AffectedRecords> = Vec::new();
-            for record in tracked.records.iter().filter(|record| record.is_lost || !record.copies.is_empty())
+            for record in
+                tracked.records.iter().filter(|record| record.fate.is_lost() || !record.copies.is_empty())
             {
-                let (status, copies) = match record.is_lost {
+                let (status, copies) = match record.fate.is_lost() {
                     true => (RecordStatus::Lost, Vec::new()),
                     false => (RecordStatus::Duplicated, record.copies.clone()),
                 };
@@ -390,14 +384,9 @@ impl TrackedRecord {
 
     /// Updates the record's status from a leader's log, and returns it if it has changed.
     fn update(&mut self, log: &LeaderLog, is_unique: bool) -> Option<(RecordStatus, ChangedRecord)> {
-        let presence = self.presence(log);
         let mut copies = Vec::new();
-        let status = if presence == Presence::Missing && !self.is_lost {
-            self.is_lost = true;
-            RecordStatus::Lost
-        } else if presence == Presence::Present && self.is_lost {
-            self.is_lost = false;
-            RecordStatus::Restored
+        let status = if self.fate.update(self.presence(log), ()) {
+            if self.fate.is_lost() { RecordStatus::Lost } else { RecordStatus::Restored }
         } else if is_unique && self.was_retried() && self.copies.is_empty() {
             copies = Some(self.find_copies(log)).filter(|copies| copies.len() > 1)?;
             self.copies.clone_from(&copies);

@@ -300,7 +300,7 @@ struct Runner<T> {
     /// The topics that an application must fetch, if it catches up without commits.
     fetched_topics: Option<Vec<String>>,
     /// The records that were acknowledged before the current expectation.
-    earlier_records: RefCell<klamm_world::wait::AcknowledgedRecords>,
+    earlier_records: RefCell<klamm_history::wait::AcknowledgedRecords>,
 }
 
 impl Report {

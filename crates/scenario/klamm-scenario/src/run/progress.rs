@@ -1,10 +1,10 @@
 //! Checks a topic's records and a group's commits, with the conditions of the tests' waits.
 
 use klamm_common::trace::phrases::count;
+use klamm_history::wait::{self, LeaderLog, LogEnds, NotYet, RecordCounter};
 use klamm_world::World;
-use klamm_world::wait::{self, LeaderLog, LogEnds, NotYet, RecordCounter};
 
-use klamm_world::clients::{Host, Identity, Reader};
+use klamm_history::{Host, Identity, Reader};
 
 use super::Runner;
 use super::result_lines::count_records;
@@ -59,7 +59,7 @@ impl<T: Backend> Runner<T> {
                 return Some(describe(world, blocker.into()));
             }
             let mut readers = vec![Reader::Group(group.to_owned().into())];
-            for reach in world.readers_of(&partition).connections {
+            for reach in world.history().readers_of(world, &partition).connections {
                 let Identity { client_id, host } = reach.identity;
                 if *host != Host::Simulated && !self.consumers.contains_key(&**client_id) {
                     readers.extend(reach.readers);

@@ -180,7 +180,7 @@ impl SimulatedBackend {
         self.close_idle_connections(&mut out);
         self.flush(&mut out);
         if let Some(observer) = &mut self.observer {
-            observer.observe(&mut self.world, observed_input, &out);
+            observer.observe(&mut self.world, observed_input.as_ref());
         }
         self.handle_outputs(out);
     }

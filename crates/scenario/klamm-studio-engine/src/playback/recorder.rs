@@ -177,7 +177,7 @@ impl Recorder {
         if let Payload::Request { client_id: Some(id), .. } = message.payload {
             self.client_ids.insert(connection, id.to_string());
         }
-        let simulated = || Some(world.client_table().connection(connection)?.identity.client_id.to_string());
+        let simulated = || Some(world.history().connection(connection)?.identity.client_id.to_string());
         Some(self.client_ids.get(&connection).cloned().or_else(simulated).unwrap_or_default())
     }
 }

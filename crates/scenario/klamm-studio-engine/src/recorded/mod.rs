@@ -6,7 +6,8 @@ mod timeline;
 use std::io::Cursor;
 use std::sync::Arc;
 
-use klamm_report::history::{History, LastLog, MAX_INSTANTS, fidelity_note};
+use klamm_history::Clients;
+use klamm_report::history::{LastLog, MAX_INSTANTS, RunHistory, fidelity_note};
 use klamm_scenario::report::{LogState, Report, State, Summary};
 use klamm_scenario::{Timeline, records_per_log};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};
@@ -65,12 +66,12 @@ impl RecordedRun {
         let (seed, version) = (settings.seed, settings.kafka_version.to_string());
         let mut current = Checkpoint { replay: Replay::start(reader), instants: 0 };
         let mut checkpoints = vec![current.fork().map_err(|error| error.to_string())?];
-        current.replay.world_mut().listen_to_trace(true);
+        current.replay.world_mut().subscribe(Clients::External);
 
         let (mut timeline, mut entries, mut stride) = (Timeline::new(), BoundedTimeline::default(), STRIDE);
         let (mut notes, mut clients) = (Vec::new(), Vec::<String>::new());
         // A broker's log cannot be read while it is down, so the logs are followed throughout.
-        let mut history = History::default();
+        let mut history = RunHistory::default();
         loop {
             let mut applied = None;
             let stepped = current.step(|input| {
@@ -91,9 +92,9 @@ impl RecordedRun {
                     break;
                 }
             }
-            let events = current.replay.world_mut().take_buffered_events();
+            let events = current.replay.world_mut().take_instant();
             history.observe(current.replay.world(), applied.as_ref(), &events, current.replay.outputs());
-            timeline.on_events(events);
+            timeline.on_events(events.trace);
             timeline.on_outputs(current.replay.outputs(), current.replay.world());
             if let Some(mut entry) = timeline.poll_entry(current.replay.world()) {
                 add_stopped_logs(&history, current.replay.world(), &mut entry.state);
@@ -160,7 +161,7 @@ impl RecordedRun {
 }
 
 /// Adds the logs of the brokers that are down to a snapshot of the latest instant.
-fn add_stopped_logs(history: &History, world: &World, state: &mut State) {
+fn add_stopped_logs(history: &RunHistory, world: &World, state: &mut State) {
     for (name, partition) in state.partitions.iter_mut() {
         for (broker, log) in partition.replicas.iter_mut().filter(|(broker, _)| !world.is_up(*broker)) {
             let last = history.last_log(name, *broker, records_per_log(world));

@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use klamm_common::trace::phrases::List;
+use klamm_history::wait::partitions_of;
 use klamm_scenario::report::{TimelineEntry, text};
 use klamm_scenario::{ApplicationScenario, Ending, Played, Session};
 use klamm_scenario_live::{AttachedBackend, OwnRequests, application};
 use klamm_server::Server;
-use klamm_world::wait::partitions_of;
 use klamm_world::{Command, World};
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);

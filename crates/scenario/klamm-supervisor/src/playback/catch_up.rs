@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use klamm_explore_plan::application::{Application, Observation, Setback};
+use klamm_history::Host;
+use klamm_history::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 use klamm_world::World;
-use klamm_world::clients::Host;
-use klamm_world::wait::{AcknowledgedRecords, LogEnds, RecordCounter, check_caught_up};
 
 use super::evidence::Evidence;
 use super::player::Player;
@@ -67,7 +67,7 @@ fn has_committed_everything(player: &Player<'_>) -> bool {
 
 /// Returns the longest session timeout of the application's consumers.
 fn longest_session_timeout(world: &World) -> Duration {
-    let members = world.client_table().members().map(|(_, member)| member);
+    let members = world.history().members().map(|(_, member)| member);
     let external = members.filter(|member| member.identity.host != Host::Simulated);
     external.filter_map(|member| member.session_timeout).max().unwrap_or_default()
 }

@@ -8,9 +8,9 @@ use klamm_common::EventId;
 use klamm_common::state::GroupType;
 use klamm_diagnosis::Finding;
 use klamm_diagnosis::activity::{Activity, Consumption, Production};
+use klamm_history::wait::LogEnds;
 use klamm_scenario_live::ClientOwner;
 use klamm_world::World;
-use klamm_world::wait::LogEnds;
 
 use super::lags::{self, Lags, Requirements};
 use super::player::Player;
@@ -89,7 +89,7 @@ impl Evidence {
             reads.iter().any(|read| read.has_received || topics.contains(&&*read.partition.topic));
         let Some(ends) = targets else { return Ok(evidence) };
         server.inspect(|world| {
-            if world.client_table().has_forgotten_reader() {
+            if world.history().has_forgotten_reader() {
                 bail!("it has had more consumers than klamm keeps track of");
             }
             let needs_commits = !player.settings.no_commits;

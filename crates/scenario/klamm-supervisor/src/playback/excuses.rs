@@ -5,10 +5,10 @@
 
 use klamm_common::TopicPartition;
 use klamm_diagnosis::activity::{Activity, Interference};
+use klamm_history::wait::LeaderLog;
+use klamm_history::{Commit, Host, PartitionId};
 use klamm_wire::StrBytes;
 use klamm_world::World;
-use klamm_world::clients::{Commit, Host, PartitionId};
-use klamm_world::wait::LeaderLog;
 
 use crate::application::Steps;
 
@@ -19,7 +19,7 @@ pub(super) fn latest_commit<'a>(
     group: &StrBytes,
     log: &LeaderLog,
 ) -> Option<&'a Commit> {
-    let (table, partition) = (world.client_table(), PartitionId::new(log.topic_id, log.partition.partition));
+    let (table, partition) = (world.history(), PartitionId::new(log.topic_id, log.partition.partition));
     let mut commits = Vec::new();
     for (identity, commit) in table.commits(partition) {
         if commit.group != *group || identity.host == Host::Simulated {
@@ -28,7 +28,7 @@ pub(super) fn latest_commit<'a>(
         let mut activities = table.activities(partition);
         let has_fetched =
             activities.any(|(reader, activity)| reader == identity && !activity.fetches.is_empty());
-        if commit.is_by_member || (has_fetched && !steps.own_requests.has_client(&identity.client_id)) {
+        if commit.is_by_member() || (has_fetched && !steps.own_requests.has_client(&identity.client_id)) {
             commits.push(commit);
         }
     }
@@ -43,7 +43,7 @@ pub(super) fn is_excused(
     steps: &Steps,
 ) -> bool {
     // The application must repeat a transaction that has not committed, or its output is lost.
-    if commit.is_transactional {
+    if commit.producer_id.is_some() {
         return false;
     }
     match activity.interference(&commit.group, partition) {

@@ -5,15 +5,15 @@ use std::time::Duration;
 use klamm_common::TopicPartition;
 use klamm_common::state::GroupType;
 use klamm_diagnosis::activity::Activity;
+use klamm_history::wait::{
+    Ambiguity, Blocker, LeaderLog, LogEnds, PartitionProgress, RecordCounter, RecordsLeft, group_progress,
+    partitions_of,
+};
+use klamm_history::{Connection, Host, PartitionReaders, Reader};
 use klamm_scenario_live::ClientOwner;
 use klamm_server::Server;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
-use klamm_world::clients::{Connection, Host, PartitionReaders, Reader};
-use klamm_world::wait::{
-    Ambiguity, Blocker, LeaderLog, LogEnds, PartitionProgress, RecordCounter, RecordsLeft, group_progress,
-    partitions_of,
-};
 use klamm_world::{GroupLookup, World};
 
 use super::excuses::{is_excused, latest_commit};
@@ -69,9 +69,9 @@ pub(super) struct Read {
 pub(super) fn reads(server: &Server, steps: &Steps) -> anyhow::Result<Vec<Read>> {
     let all = server.inspect(|world| {
         let mut all = Vec::new();
-        for partition in world.client_table().partitions().filter_map(|partition| partition.name(world)) {
+        for partition in world.history().partitions().filter_map(|partition| partition.name(world)) {
             // The members of the scenario's groups are simulated.
-            for reach in world.readers_of(&partition).connections {
+            for reach in world.history().readers_of(world, &partition).connections {
                 if reach.identity.host != Host::Simulated {
                     let has_received = reach.fetch.first_received.is_some();
                     all.push(Read {
@@ -192,7 +192,8 @@ impl Requirements<'_> {
 
     /// Returns whether a reader has fetched a partition, and all connections for that are silent.
     fn has_stopped(&self, lag: &Lag) -> bool {
-        let (table, readers) = (self.world.client_table(), self.world.readers_of(&lag.partition));
+        let (table, readers) =
+            (self.world.history(), self.world.history().readers_of(self.world, &lag.partition));
         let is_active = |connection: &Connection| {
             let last = connection.finished().next_back().and_then(|request| request.responded);
             let is_waiting = connection.closed.is_none() && connection.pending().next().is_some();
@@ -226,7 +227,7 @@ impl Requirements<'_> {
             return Ok(unfetched(left, 0));
         }
         // The findings judge a consumer that starts after some records.
-        let readers = self.world.readers_of(&left.log.partition);
+        let readers = self.world.history().readers_of(self.world, &left.log.partition);
         let (earliest, latest) = possible_starts(&readers, reader);
         let records = records_from(latest)?.min(left.uncommitted);
         if left.unfetched > 0 {
@@ -247,8 +248,8 @@ impl Requirements<'_> {
     /// Returns the records that are left on all open connections that may be a reader's.
     fn left_on_connections(&self, reader: &Reader, log: &LeaderLog) -> usize {
         let mut records = 0;
-        for reach in self.world.readers_of(&log.partition).possibly_of(reader) {
-            let connection = self.world.client_table().connection(reach.fetch.connection);
+        for reach in self.world.history().readers_of(self.world, &log.partition).possibly_of(reader) {
+            let connection = self.world.history().connection(reach.fetch.connection);
             if connection.is_some_and(|connection| connection.closed.is_none()) {
                 records += self.ends.records_from(self.world, log, reach.position).unwrap_or(0);
             }
@@ -259,7 +260,7 @@ impl Requirements<'_> {
     /// Adds a doubt to the lags. It is a certain lag if too few connections have fetched the
     /// records for all readers that must.
     fn add_doubt(&self, lags: &mut Lags, Doubt { mut lag, ambiguity }: Doubt) {
-        let readers = self.world.readers_of(&lag.partition);
+        let readers = self.world.history().readers_of(self.world, &lag.partition);
         let may_have_reached = |reader: &&Reader| {
             let mut reaches = readers.possibly_of(reader);
             reaches.any(|reach| {

@@ -6,9 +6,9 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use klamm_explore_plan::application::Signs;
+use klamm_history::wait::LogEnds;
 use klamm_scenario::{ApplicationScenario, Ending};
 use klamm_scenario_live::application::{Process, Readiness, wait_for_start};
-use klamm_world::wait::LogEnds;
 
 use super::evidence::Evidence;
 use super::{Settings, catch_up};
@@ -80,7 +80,7 @@ impl Player<'_> {
             crate::output::warn(&restart);
         }
         let had_time = matches!(ending, Ending::Passed | Ending::NotCaughtUp { .. });
-        let targets = had_time.then(|| self.stage.server.inspect(LogEnds::of));
+        let targets = had_time.then(|| self.stage.server.inspect(|world| LogEnds::of(world)));
         let evidence = match &targets {
             Some(targets) if *ending == Ending::Passed => catch_up::run(self, &steps, targets, startup),
             _ => Evidence::collect(self, &steps, targets.as_ref()),

@@ -8,9 +8,9 @@ use klamm_diagnosis::activity::{Consumption, PendingRecord};
 use klamm_diagnosis::{Finding, Guarantee, Severity};
 use klamm_explore::{ApplicationRun, Class, Judgement, judge_application};
 use klamm_explore_plan::application::Limits;
+use klamm_history::wait::LogEnds;
 use klamm_scenario::Ending;
 use klamm_sorted::SortedSet;
-use klamm_world::wait::LogEnds;
 
 use super::RECORDS_OPTION;
 use super::evidence::Evidence;

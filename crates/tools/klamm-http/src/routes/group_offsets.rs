@@ -3,6 +3,7 @@
 use klamm_common::TopicPartition;
 use klamm_common::state::GroupType;
 use klamm_diagnosis::explain::describe_wait;
+use klamm_history::GroupLag;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use klamm_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
@@ -10,7 +11,7 @@ use klamm_wire::messages::{
     BrokerId, GroupId, ListOffsetsRequest, OffsetCommitRequest, ResponseKind, TopicName,
 };
 use klamm_wire::{ApiKey, Request, StrBytes};
-use klamm_world::{GroupLag, GroupStatus, GroupView, World};
+use klamm_world::{GroupStatus, GroupView, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -109,7 +110,7 @@ fn group(world: &World, id: &str) -> Result<GroupStatus, ApiError> {
 fn partition_lags(world: &World, id: &str, query: LagQuery) -> Result<Page<PartitionLag>, ApiError> {
     let LagQuery { all_partitions, skip, limit } = query;
     let status = group(world, id)?;
-    let group_lag = world.group_lag(&StrBytes::from(id.to_owned()), &status);
+    let group_lag = klamm_history::group_lag(world, &StrBytes::from(id.to_owned()), &status);
     let group = status.group;
     let others = group_lag.partitions.keys().filter(|_| all_partitions);
     let mut members: SortedMap<_, _> = group.offsets.keys().chain(others).map(|at| (at, None)).collect();

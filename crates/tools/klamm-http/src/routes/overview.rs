@@ -208,7 +208,7 @@ impl TopicSummary {
 
 impl GroupSummary {
     fn new(world: &World, (id, status): (StrBytes, GroupStatus)) -> Self {
-        let (group, group_lag) = (&status.group, world.group_lag(&id, &status));
+        let (group, group_lag) = (&status.group, klamm_history::group_lag(world, &id, &status));
         Self {
             id: id.to_string(),
             kind: group.kind,

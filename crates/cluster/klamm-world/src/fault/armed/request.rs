@@ -89,6 +89,8 @@ pub(crate) struct PendingResponseFault {
     pub(crate) id: FaultId,
     pub(crate) action: RequestAction,
     pub(crate) api: ApiKey,
+    /// That of a client's request.
+    pub(crate) correlation_id: Option<i32>,
     /// The node that sends the response.
     pub(crate) node: NodeId,
 }

@@ -26,7 +26,7 @@ impl World {
         let group = named_group(fault)?;
         let mut groups: Vec<StrBytes> = self.groups().into_keys().collect();
         // A group's coordinator may be down.
-        groups.extend(self.client_table().members().map(|(member, _)| member.group.clone()));
+        groups.extend(self.history().members().map(|(member, _)| member.group.clone()));
         (!groups.contains(group))
             .then(|| describe_unknown_name("group", group, groups.iter().map(|name| &**name)))
     }

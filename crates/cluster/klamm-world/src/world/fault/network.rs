@@ -5,7 +5,6 @@ use std::time::Duration;
 use klamm_common::{ConnectionId, NodeId, ReplyTo, SendError, Timestamp};
 use klamm_sim_client::{self as client, ClientEvent};
 
-use crate::clients::ClosedBy;
 use crate::event::Event;
 use crate::fault::LinkExt as _;
 use crate::fault::armed::{HeldMessage, Passage};
@@ -170,8 +169,9 @@ impl World {
                 self.schedule.push(self.now(), self.now(), event);
             }
             None => {
-                self.client_table.on_close(self.now(), connection, ClosedBy::Broker);
-                out.push(Output::Close { connection });
+                let close = Output::Close { connection };
+                self.emit_output(&close);
+                out.push(close);
             }
         }
     }

@@ -66,7 +66,7 @@ impl World {
         incoming: Box<Incoming>,
         out: &mut Vec<Output>,
     ) -> Option<Box<Incoming>> {
-        let PendingResponseFault { id, action, api, node } = pending;
+        let PendingResponseFault { id, action, node, .. } = pending;
         let Some(slot) = self.slot(node) else { return Some(incoming) };
         let incarnation = self.slots[slot].incarnation;
         let to = incoming.reply_to;
@@ -96,7 +96,7 @@ impl World {
             RequestAction::CloseBefore => self.disconnect_caller(node, to, out),
             _ => self.leave_without_response(to),
         }
-        self.fired_at_request(PendingResponseFault { id, action, api, node }, to, false);
+        self.fired_at_request(pending, to, false);
         None
     }
 
@@ -123,7 +123,7 @@ impl World {
         let pending =
             self.faults.responses.remove(&to).or_else(|| self.match_fetch_response(node, to, &response));
         let Some(pending) = pending else { return Some(response) };
-        let PendingResponseFault { id, action, api, node } = pending;
+        let PendingResponseFault { id, action, api, node, .. } = pending;
         if let Some(mode) = stops_message(action) {
             self.observe_response(node, to.into(), api, &response, Some(mode));
         }
@@ -181,7 +181,7 @@ impl World {
             | RequestAction::Hold
             | RequestAction::CloseBefore => {}
         }
-        self.fired_at_request(PendingResponseFault { id, action, api, node }, to, false);
+        self.fired_at_request(pending, to, false);
         None
     }
 
@@ -208,7 +208,13 @@ impl World {
         });
         let pending = rule.and_then(|rule| rule.hits().then_some((rule.id, rule.action)));
         self.faults.requests = rules;
-        pending.map(|(id, action)| PendingResponseFault { id, action, api: ApiKey::Fetch, node })
+        pending.map(|(id, action)| PendingResponseFault {
+            id,
+            action,
+            api: ApiKey::Fetch,
+            node,
+            correlation_id: None,
+        })
     }
 
     fn matches_response(
@@ -238,7 +244,7 @@ impl World {
     /// connection.
     pub(crate) fn closes_without_response(&mut self, to: ReplyTo) -> bool {
         let has_failed = self.complete_selection(to, None);
-        let Some(PendingResponseFault { id, action, api, node }) = self.faults.responses.remove(&to) else {
+        let Some(pending @ PendingResponseFault { action, .. }) = self.faults.responses.remove(&to) else {
             return has_failed;
         };
         match action {
@@ -246,18 +252,25 @@ impl World {
             RequestAction::Throttle(by) if self.throttles_like_a_quota(to) => self.mute(to, by),
             _ => return has_failed,
         }
-        self.fired_at_request(PendingResponseFault { id, action, api, node }, to, false);
+        self.fired_at_request(pending, to, false);
         has_failed || action == RequestAction::CloseAfter
+    }
+
+    /// Returns the correlation id of a client's request that its broker is handling.
+    pub(super) fn correlation_id(&self, to: ReplyTo) -> Option<i32> {
+        let ReplyTo::Client { connection, ordinal } = to else { return None };
+        let request = self.connections.in_flight(connection).filter(|request| request.ordinal == ordinal)?;
+        Some(request.correlation_id)
     }
 
     /// Records that a fault has fired at a request. See [`FaultedRequest`] for `was_handled`.
     pub(super) fn fired_at_request(&mut self, fault: PendingResponseFault, to: ReplyTo, was_handled: bool) {
-        let PendingResponseFault { id, action, api, node } = fault;
+        let PendingResponseFault { id, action, api, node, correlation_id } = fault;
         self.fired(id, Some(node), || {
             describe_firing(action, &describe_request(api, &to)) + timing(was_handled)
         });
         if let ReplyTo::Client { connection, .. } = to {
-            let request = FaultedRequest { api, connection, action, was_handled };
+            let request = FaultedRequest { api, connection, correlation_id, action, was_handled };
             self.faults.registry.attach_request(&self.trace, request);
         }
     }

@@ -41,9 +41,14 @@ impl World {
             self.release_repaired_replicas(*follower, out);
         }
         let selection = self.select_faults(node, api, &incoming);
+        let correlation_id = self.correlation_id(to);
         for (id, error) in &selection.errors {
             let action = RequestAction::Error(error.code());
-            self.fired_at_request(PendingResponseFault { id: *id, action, api, node }, to, false);
+            self.fired_at_request(
+                PendingResponseFault { id: *id, action, api, node, correlation_id },
+                to,
+                false,
+            );
             self.warn_about_sender(*id, api, to);
         }
         let action = selection.action;
@@ -72,7 +77,7 @@ impl World {
         if matches!(action, RequestAction::Throttle(_)) && self.throttles_like_a_quota(to) {
             prepare_throttled(&mut incoming.request);
         }
-        self.act_on_request(PendingResponseFault { id, action, api, node }, incoming, out)
+        self.act_on_request(PendingResponseFault { id, action, api, node, correlation_id }, incoming, out)
     }
 
     fn select_faults(&mut self, node: NodeId, api: ApiKey, incoming: &Incoming) -> Selection {
@@ -137,10 +142,15 @@ impl World {
         let Some(PendingSelection { node, api, selection }) = self.faults.selections.remove(&to) else {
             return false;
         };
+        let correlation_id = self.correlation_id(to);
         let mut closes = response.is_none() && !selection.errors.is_empty();
         for (id, action) in selection.complete(&mut self.faults.requests, response.as_deref_mut()) {
             let is_late = self.faults.requests.iter().any(|rule| rule.id == id && rule.errors_after_handling);
-            self.fired_at_request(PendingResponseFault { id, action, api, node }, to, is_late);
+            self.fired_at_request(
+                PendingResponseFault { id, action, api, node, correlation_id },
+                to,
+                is_late,
+            );
             self.warn_about_sender(id, api, to);
             closes |= action == RequestAction::CloseAfter;
         }

@@ -27,7 +27,7 @@ pub fn owned_partitions(subscription: &Bytes) -> Vec<TopicPartition> {
 /// Parses the topics from a `ConsumerProtocolSubscription`, or returns `None` if it is malformed.
 /// It is always read as version 0, which is a prefix of every version. Advances `bytes` past
 /// that prefix.
-pub(crate) fn subscription_topics(bytes: &mut Bytes) -> Option<Vec<StrBytes>> {
+pub fn subscription_topics(bytes: &mut Bytes) -> Option<Vec<StrBytes>> {
     let version = bytes.try_get_i16().ok()?;
     if version < 0 {
         return None;

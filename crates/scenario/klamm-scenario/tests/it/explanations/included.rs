@@ -1,8 +1,8 @@
 //! Stops each included scenario after some of its steps, and checks the explanations there.
 
 use klamm_diagnosis::explain::Question;
+use klamm_history::wait::partitions_of;
 use klamm_scenario::{IncrementalRunner, OpenOptions};
-use klamm_world::wait::partitions_of;
 use klamm_world::{World, is_internal_topic};
 
 use super::play::Play;

@@ -146,13 +146,13 @@ pub(super) fn check(rng: &mut Rng, verdicts: &mut Verdicts) {
 /// Checks that no broker has delayed a request without a reason, and that a client whose request is
 /// ten seconds late gets an explanation.
 pub(super) fn check_waits(play: &Play, verdicts: &mut Verdicts) {
-    let unexplained = play.inspect(|world| Vec::from_iter(world.client_table().unexplained_waits()));
+    let unexplained = play.inspect(|world| Vec::from_iter(world.history().unexplained_waits()));
     verdicts.check("every delay has a reason", unexplained.is_empty(), || {
         format!("API keys {unexplained:?}\n{}", play.script)
     });
     let late = play.inspect(|world| {
         let mut late = BTreeSet::new();
-        for (_, connection) in world.client_table().connections().filter(|(_, it)| it.closed.is_none()) {
+        for (_, connection) in world.history().connections().filter(|(_, it)| it.closed.is_none()) {
             let Some(request) = connection.pending().next() else { continue };
             if world.now().since(request.sent.time).saturating_sub(request.max_wait)
                 >= Duration::from_secs(10)

@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use klamm_common::TopicPartition;
 use klamm_explore::service::{Delivery, Input, PartitionState};
+use klamm_history::Host;
+use klamm_history::wait::partitions_of;
 use klamm_scenario::RecordContent;
 use klamm_server::Server;
 use klamm_server::records::file::Entry;
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_world::World;
-use klamm_world::clients::Host;
-use klamm_world::wait::partitions_of;
 
 use super::topics::{self, Log, StoredRecord};
 use crate::application::content_of;
@@ -164,7 +164,7 @@ impl Delivered {
 
 /// Returns the offset up to which external consumers have fetched a partition's current log.
 fn position(world: &World, partition: &TopicPartition) -> i64 {
-    let readers = world.readers_of(partition);
+    let readers = world.history().readers_of(world, partition);
     let external = readers.connections.iter().filter(|reach| reach.identity.host != Host::Simulated);
     external.map(|reach| reach.position).max().unwrap_or(0)
 }

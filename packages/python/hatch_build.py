@@ -25,7 +25,7 @@ WORKSPACE = "workspace"
 # The parts of the repository that the workspace needs. Crates embed docs and scenarios.
 SOURCES = ["Cargo.*", "*.md", "LICENSE-*", "crates", "scenarios", "tests", "xtask", ":!packages"]
 # The WebAssembly engine, which exists during a release.
-ENGINE = "crates/diagnosis/klamm-report/engine.html.gz"
+ENGINE = "crates/diagnosis/klamm-diagnosis/engine.html.gz"
 PLATFORMS = "Linux (x86-64, arm64), macOS (x86-64, arm64) and Windows (x86-64)"
 
 ELF_MACHINES = {0x3E: "x86_64", 0xB7: "aarch64"}

@@ -1,4 +1,4 @@
-//! Runs `klamm-doctor` and the other client commands against klamm, where faults cause each
+//! Runs `klamm doctor` and the other client commands against klamm, where faults cause each
 //! problem, and against Apache Kafka.
 
 mod binary;
@@ -18,7 +18,7 @@ mod unknown;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{CollectOptions, Finding, Level, Observed, Thresholds, collect, findings, score};
+use klamm_remote::doctor::{CollectOptions, Finding, Level, Observed, Thresholds, collect, findings, score};
 use klamm_tests::{TIMEOUT, wait_until};
 
 /// Returns a builder for a cluster with no findings.

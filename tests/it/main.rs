@@ -5,7 +5,7 @@ mod admin_tools;
 mod apache_kafka;
 mod application;
 mod application_progress;
-#[path = "../../crates/cluster/klamm-tls/tests/it/authority.rs"]
+#[path = "../../crates/cluster/klamm-net/tests/it/authority.rs"]
 #[expect(dead_code, reason = "its settings are only used by tests that start an in-process cluster")]
 mod authority;
 mod client_metrics;

@@ -1,4 +1,4 @@
-//! Tests `klamm-proxy` in front of klamm and Apache Kafka. Clients reach every broker only through
+//! Tests `klamm proxy` in front of klamm and Apache Kafka. Clients reach every broker only through
 //! the proxy, and are affected by its faults.
 
 mod bad_input;

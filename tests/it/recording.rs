@@ -54,7 +54,7 @@ fn run_with_real_clients_replays_to_final_state_and_table_of_clients() {
         assert!(has_write && has_fetch && has_commit, "{name}: {has_write} {has_fetch} {has_commit}");
     }
     let replayed = replay(RecordingReader::start(std::fs::File::open(&file).unwrap()).unwrap()).unwrap();
-    assert!(*replayed.history() == table, "the replay has another table of clients");
+    assert!(*replayed.history() == table, "the replay has another history");
 
     let mut replay = Command::new(serve::binary().unwrap());
     replay.arg("replay").arg(&file);

@@ -104,7 +104,7 @@ pub fn test_messages(klamm: &Path) -> Result<()> {
 
 /// The committed files: the web UI without an engine, and the course with the scenarios.
 const BUNDLE: [&str; 2] =
-    ["crates/diagnosis/klamm-report/web-ui.html", "crates/tools/klamm-http/course.html"];
+    ["crates/diagnosis/klamm-diagnosis/web-ui.html", "crates/tools/klamm-http/course.html"];
 
 /// Writes the files of [`BUNDLE`] to these paths.
 fn build_bundle([page, course]: &[PathBuf; 2]) -> Result<()> {

@@ -56,12 +56,12 @@ mod tests {
 
     #[test]
     fn dependency_on_a_later_group_is_reported() {
-        let manifest = "[dependencies]\nklamm-log.workspace = true\nklamm-report = { workspace = true }\n\
+        let manifest = "[dependencies]\nklamm-log.workspace = true\nklamm-diagnosis = { workspace = true }\n\
                         [dev-dependencies]\nklamm-http.workspace = true\n";
         let [violation] = &violations("crates/cluster/klamm-world/Cargo.toml", manifest)[..] else {
             panic!()
         };
-        assert!(violation.contains("`klamm-report` is neither in `cluster`"), "{violation}");
+        assert!(violation.contains("`klamm-diagnosis` is neither in `cluster`"), "{violation}");
         assert_eq!(violations("crates/diagnosis/klamm-diagnosis/Cargo.toml", manifest), [""; 0]);
         assert_eq!(violations("crates/klamm/Cargo.toml", manifest), [""; 0]);
     }

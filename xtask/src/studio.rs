@@ -39,13 +39,13 @@ pub(crate) fn install(arguments: &InstallArguments) -> Result<()> {
     call(cargo().args(["install", "--locked", "--path", "crates/klamm-cli"]).args(&arguments.options))
 }
 
-/// The engine's file in `klamm-report`. Builds and packages include it until this is
+/// The engine's file in `klamm-diagnosis`. Builds and packages include it until this is
 /// dropped, so that no later build gets a stale engine.
 pub(crate) struct EmbeddedEngine(PathBuf);
 
 impl EmbeddedEngine {
     pub(crate) fn build() -> Result<Self> {
-        let file = workspace::root().join("crates/diagnosis/klamm-report").join(studio::ENGINE_FILE);
+        let file = workspace::root().join("crates/diagnosis/klamm-diagnosis").join(studio::ENGINE_FILE);
         fs::copy(build()?.with_file_name(studio::ENGINE_FILE), &file)?;
         Ok(Self(file))
     }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
-pub(crate) use klamm_net_client::client::{
+pub(crate) use klamm_net::client::blocking::{
     ClientSecurityConfig, Cluster, Connection, OffsetSpec, Partition, Topic, check_error,
 };
 
@@ -70,7 +70,7 @@ impl Bootstrap {
 
 /// Returns a list of bootstrap servers without prefixes such as `PLAINTEXT://`.
 pub(crate) fn without_listener_names(servers: &str) -> String {
-    klamm_net_client::bootstrap_addresses(servers).collect::<Vec<_>>().join(",")
+    klamm_net::client::bootstrap_addresses(servers).collect::<Vec<_>>().join(",")
 }
 
 /// Reads the `--command-config` file.

@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use klamm_common::config::{broker, declared_replication_factor};
-use klamm_net_client::client::error_code;
+use klamm_net::client::blocking::error_code;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::DescribeConfigsRequest;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;

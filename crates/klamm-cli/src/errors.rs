@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-pub(crate) use klamm_supervisor::UsageError;
+pub(crate) use klamm_explore::supervisor::UsageError;
 
 use crate::output::ClosedStdout;
 

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use klamm_doctor::findings::Area;
-use klamm_doctor::observed::{Group, GroupPosition, Observed, PartitionId};
-use klamm_doctor::{CollectOptions, collect_groups};
+use klamm_remote::doctor::findings::Area;
+use klamm_remote::doctor::observed::{Group, GroupPosition, Observed, PartitionId};
+use klamm_remote::doctor::{CollectOptions, collect_groups};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use serde_json::{Value, json};
 

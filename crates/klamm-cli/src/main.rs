@@ -37,7 +37,7 @@ mod view;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use klamm_supervisor::{platform, secrets, virtual_time};
+use klamm_explore::supervisor::{platform, secrets, virtual_time};
 
 use crate::help::{Group, HelpLayout as _};
 

@@ -2,7 +2,7 @@
 
 use std::io::Write as _;
 
-pub(crate) use klamm_supervisor::output::{
+pub(crate) use klamm_explore::supervisor::output::{
     ClosedStdout, ensure_open, has_colours, line, printable, stdout, warn,
 };
 use serde_json::{Map, Value};

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::Args;
-use klamm_proxy::{Proxy, ProxyError, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxyError, ProxySettings};
 
 use crate::client::security;
 use crate::errors::UsageError;

@@ -47,6 +47,6 @@ pub(crate) fn open(path: &Path) -> Result<Recording, UsageError> {
     }
     let html =
         str::from_utf8(&html).map_err(|_| invalid("this is not a klamm recording or report".to_owned()))?;
-    let recording = klamm_report::extract_recording(html, MAX_EMBEDDED_BYTES).map_err(invalid)?;
+    let recording = klamm_diagnosis::report::extract_recording(html, MAX_EMBEDDED_BYTES).map_err(invalid)?;
     Ok(Recording { reader: Box::new(Cursor::new(recording.bytes)), since: recording.since })
 }

@@ -14,12 +14,12 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use klamm_common::trace::phrases::count;
+pub(crate) use klamm_explore::supervisor::application::print_diagnostics;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
 use klamm_scenario::{Options, ScenarioErrors, StateDetail, run_with_progress};
 use klamm_server::RemoteControlClient;
 use klamm_sorted::DynSort as _;
-pub(crate) use klamm_supervisor::application::print_diagnostics;
 
 use klamm_scenario_live::{LockstepBackend, RemoteBackend};
 

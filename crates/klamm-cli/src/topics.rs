@@ -5,7 +5,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use kafka_protocol::protocol::StrBytes;
-use klamm_net_client::client::error_code;
+use klamm_net::client::blocking::error_code;
 use klamm_server::TopicSpec;
 use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;

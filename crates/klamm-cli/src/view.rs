@@ -9,7 +9,7 @@ use std::io::{Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use klamm_report::{Page, PageError, StartData, TestReport};
+use klamm_diagnosis::report::{Page, PageError, StartData, TestReport};
 use klamm_scenario::report::json;
 use klamm_scenario::{Options, ScenarioErrors, StateDetail};
 use klamm_world::recording::{RecordingReader, is_recording};

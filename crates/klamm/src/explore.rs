@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
+use klamm_diagnosis::report::TestReport;
 use klamm_explore::{
     Ending, Job, Language, OptionStyle, Options, Runner, Sentence, Summary, TestResult, Workspace, text,
 };
-use klamm_report::TestReport;
 use klamm_test_support::{ENABLE_REPORT_HINT, Evidence, Report, ReportMode, Reporter, TestedCluster as _};
 use parking_lot::Mutex;
 

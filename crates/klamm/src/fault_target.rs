@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_report::history::{RequestFilter, RequestListError};
+use klamm_diagnosis::report::history::{RequestFilter, RequestListError};
 use klamm_server::NoRecording;
 use klamm_test_support::fault::{
     BreakpointBuilder, FaultHandle, FaultTarget, Faults, InjectedFaults, Network, Node, Wait,
@@ -114,7 +114,7 @@ impl ServerHandle {
         count: u64,
         timeout: Duration,
     ) -> Result<Vec<SentRequest>, Error> {
-        let (wait, start) = (klamm_report::Wait::new(count, timeout), Instant::now());
+        let (wait, start) = (klamm_diagnosis::report::Wait::new(count, timeout), Instant::now());
         let mut backoff = Duration::ZERO;
         loop {
             let (server, mut filter) = (self.server.clone(), RequestFilter::default());
@@ -167,7 +167,7 @@ impl InjectedFaults for LiveHistory {
     }
 
     fn wait_until_fired(self: Arc<Self>, id: FaultId, times: u64, timeout: Duration) -> Wait<'static, ()> {
-        let (wait, start) = (klamm_report::Wait::new(times, timeout), Instant::now());
+        let (wait, start) = (klamm_diagnosis::report::Wait::new(times, timeout), Instant::now());
         let poll = move |world: &World| {
             let (fault, reason) = (world.fault(id)?, world.unfired_reason(id));
             match wait.poll_fault(&fault, reason.as_deref(), start.elapsed()) {

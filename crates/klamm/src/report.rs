@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use klamm_common::secrets::Redactor;
 use klamm_common::{EventId, TraceEvent};
-use klamm_report::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
+use klamm_diagnosis::report::{ActionLog, Page, ReducedReport, RunPosition, SourceLine, TestReport};
 use klamm_server::{NoRecording, Server, seed_hint};
 use klamm_test_support::{Evidence, Monitor, Report, ReportMode, panic_location, source_code};
 use parking_lot::Mutex;

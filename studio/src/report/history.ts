@@ -1,5 +1,5 @@
 /**
- * The history of a recorded run, as the crate `klamm-report` exports it. A moment is the index of
+ * The history of a recorded run, as the crate `klamm-diagnosis` exports it. A moment is the index of
  * an instant at which something happened. Unlike a time, it is unique.
  */
 

@@ -149,9 +149,10 @@ impl Interface {
             },
             Self::RustEngine => Sources { paths: ALL_CRATES, patterns: RUST_ITEMS },
             Self::Flags => Sources { paths: &["crates/klamm-cli/src", ":!*/kafka_tools/*"], patterns: FLAGS },
-            Self::ToolFlags => {
-                Sources { paths: &["crates/*/kafka_tools/*", "crates/*klamm-compose/src/*"], patterns: FLAGS }
-            }
+            Self::ToolFlags => Sources {
+                paths: &["crates/*/kafka_tools/*", "crates/*klamm-compose/src/*", "crates/*/src/compose/*"],
+                patterns: FLAGS,
+            },
             Self::Json => Sources { paths: ALL_CRATES, patterns: &[r#""\K\w+(?="[:\],.])"#, FIELD] },
             Self::Keywords => Sources { paths: ALL_CRATES, patterns: &[r#""\K\w+[-_][\w-]+(?=")"#] },
         }

@@ -1,10 +1,10 @@
 //! Integration tests of whole clusters in simulated time.
 
-mod client_table;
 mod coordinator_min_isr;
 mod determinism;
 mod durability;
 mod faults;
+mod history;
 mod idle;
 mod max_timestamp;
 mod metrics;

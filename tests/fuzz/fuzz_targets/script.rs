@@ -6,7 +6,7 @@
 use std::fs;
 use std::sync::LazyLock;
 
-use klamm_compose::{Options, StringMap, ToolError, from_compose_file};
+use klamm_import::compose::{Options, StringMap, ToolError, from_compose_file};
 use libfuzzer_sys::fuzz_target;
 use tempfile::TempDir;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{CollectOptions, Severity, Thresholds, collect, findings};
+use klamm_remote::doctor::{CollectOptions, Severity, Thresholds, collect, findings};
 use klamm_tests::ports::ReservedPorts;
 use klamm_tests::serve::Serve;
 
@@ -129,7 +129,7 @@ fn single_broker_cluster_is_reported() {
     let found = diagnose(&cluster.bootstrap_servers(), &limits());
     assert_eq!((kinds(&found), names(&found[0])), (vec!["one-broker"], vec!["broker 1"]));
     assert_eq!(found[0].subjects[0].detail, cluster.bootstrap_servers());
-    assert_eq!(klamm_doctor::score(&found, &[]).level, klamm_doctor::Level::Healthy);
+    assert_eq!(klamm_remote::doctor::score(&found, &[]).level, klamm_remote::doctor::Level::Healthy);
 
     // A two-broker cluster with one broker offline gets a different finding.
     let cluster = Cluster::builder().brokers(2).topic("orders", 6, 2).start_blocking().unwrap();

@@ -1,7 +1,7 @@
 //! Minimal clients: producers, and group members that send only the requests a test calls for.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use klamm_doctor::client::{Cluster, check_error};
+use klamm_remote::doctor::client::{Cluster, check_error};
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use klamm_wire::messages::join_group_request::JoinGroupRequestProtocol;

@@ -6,7 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_doctor::{Finding, Thresholds, findings};
+use klamm_remote::doctor::{Finding, Thresholds, findings};
 use klamm_tests::{TIMEOUT, java, process, toolchain, wait_until};
 use klamm_world::fault::{DiskFault, DiskScope};
 

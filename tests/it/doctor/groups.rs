@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_doctor::{Thresholds, findings};
+use klamm_remote::doctor::{Thresholds, findings};
 use klamm_tests::{TIMEOUT, wait_until};
 
 use super::client::{Member, commit_without_member, produce};

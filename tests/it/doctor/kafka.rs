@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_doctor::client::Cluster;
-use klamm_doctor::{collect_groups, findings};
+use klamm_remote::doctor::client::Cluster;
+use klamm_remote::doctor::{collect_groups, findings};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::ports::ReservedPorts;
 use klamm_tests::{TIMEOUT, toolchain, wait_until};
@@ -57,7 +57,7 @@ fn apache_kafka_has_findings_only_when_unhealthy() {
     assert_eq!(names(&last[1]), ["alone"]);
     let groups = collect_groups(
         at,
-        &klamm_doctor::CollectOptions { sample_duration: Duration::ZERO, ..Default::default() },
+        &klamm_remote::doctor::CollectOptions { sample_duration: Duration::ZERO, ..Default::default() },
     );
     let lags: Vec<_> = groups.unwrap().latest_groups().iter().map(|group| group.lag()).collect();
     assert_eq!(lags, [Some(1), Some(6)]);

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use klamm::blocking::Cluster;
-use klamm_doctor::client;
+use klamm_remote::doctor::client;
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
 use klamm_wire::messages::streams_group_heartbeat_request::{Subtopology, Topology};

@@ -1,6 +1,6 @@
 //! Findings about log directories.
 
-use klamm_doctor::Thresholds;
+use klamm_remote::doctor::Thresholds;
 use klamm_world::fault::{DiskFault, DiskScope};
 
 use super::client::{produce, try_produce};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use klamm::blocking::Cluster;
-use klamm_proxy::{Proxy, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxySettings};
 use klamm_wire::messages::{ResponseKind, TopicName};
 use klamm_wire::{Request, Uuid};
 use klamm_world::{Fault, FaultId};

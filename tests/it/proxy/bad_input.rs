@@ -3,7 +3,7 @@
 use std::io::Write as _;
 use std::net::TcpListener;
 
-use klamm_proxy::{Proxy, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxySettings};
 use klamm_tests::TIMEOUT;
 use klamm_wire::messages::MetadataRequest;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm::blocking::Cluster;
-use klamm_proxy::{Proxy, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxySettings};
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};

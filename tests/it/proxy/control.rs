@@ -13,7 +13,7 @@ use super::client::start;
 /// A cluster, its proxy and the proxy's control API.
 struct Harness {
     _cluster: Cluster,
-    proxy: Arc<klamm_proxy::Proxy>,
+    proxy: Arc<klamm_remote::proxy::Proxy>,
     control: ControlServer,
 }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use klamm::blocking::Cluster;
 use klamm_common::NodeId;
-use klamm_proxy::{Proxy, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxySettings};
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{ApiVersionsRequest, FetchRequest, MetadataRequest, ResponseKind};

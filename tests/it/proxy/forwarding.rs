@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
 use klamm_common::NodeId;
-use klamm_proxy::{Proxy, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxySettings};
 use klamm_tests::{TIMEOUT, wait_until};
 use klamm_wire::ErrorCode;
 use klamm_wire::api::{decode_request, encode_response};

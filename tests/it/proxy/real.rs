@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use klamm_common::NodeId;
-use klamm_proxy::{Proxy, ProxySettings};
+use klamm_remote::proxy::{Proxy, ProxySettings};
 use klamm_tests::clients::{self, DEADLINE};
 use klamm_tests::kafka::{ApacheKafka, KafkaSettings};
 use klamm_tests::process::Running;

@@ -132,7 +132,7 @@ impl PlanFile {
     ///
     /// Returns the first error if the text is not a valid plan.
     pub fn parse(text: &str) -> Result<Self, PlanFileError> {
-        let document = klamm_kdl::parse(text).map_err(|error| PlanFileError {
+        let document = klamm_scenario::kdl_parser::parse(text).map_err(|error| PlanFileError {
             line: line_at(text, error.span.start),
             description: format!("{}; {}", error.message, error.help),
         })?;

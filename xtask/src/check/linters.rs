@@ -14,11 +14,11 @@ const STATICCHECK: &str = "honnef.co/go/tools/cmd/staticcheck@v0.8.2";
 
 /// The plugin that the binary embeds, relative to the Python package, whose settings apply to it.
 const PYTEST_PLUGIN: &str =
-    "../../crates/scenario/klamm-supervisor/src/exploration/framework/klamm_explore_runner.py";
+    "../../crates/scenario/klamm-explore/src/supervisor/exploration/framework/klamm_explore_runner.py";
 
 /// The filter for Jest that the binary embeds, relative to the JavaScript package.
 const JEST_FILTER: &str =
-    "../../crates/scenario/klamm-supervisor/src/exploration/framework/klamm_jest_filter.cjs";
+    "../../crates/scenario/klamm-explore/src/supervisor/exploration/framework/klamm_jest_filter.cjs";
 
 /// The timeout for a tool. Most of it is for the first download and build of staticcheck.
 const DEADLINE: Duration = Duration::from_mins(15);

@@ -19,7 +19,6 @@ use crate::{skipped, tidy, toolchains};
 pub(crate) const CORE: &[&str] = &[
     "klamm-sorted",
     "klamm-types",
-    "klamm-kdl",
     "klamm-wire",
     "klamm-log",
     "klamm-common",
@@ -32,7 +31,6 @@ pub(crate) const CORE: &[&str] = &[
     "klamm-world",
     "klamm-scenario",
     "klamm-diagnosis",
-    "klamm-report",
     "klamm-studio-engine",
 ];
 

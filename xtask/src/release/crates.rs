@@ -47,7 +47,7 @@ mod tests {
     /// Creates a release of three crates, of which `klamm-a` is published, and stand-ins for the
     /// registry. Like crates.io after a burst, `cargo` accepts only one crate for each call.
     const RELEASE: &str = r#"
-        mkdir -p .github crates/diagnosis/klamm-report dist/crates published
+        mkdir -p .github crates/diagnosis/klamm-diagnosis dist/crates published
         cp "$1" .github/publish
         echo 'version = "1.0.0"' >Cargo.toml
         touch crates/engine.html.gz published/klamm-a
@@ -80,6 +80,6 @@ mod tests {
         bash.args(["-ec", RELEASE, "bash"]).arg(workspace::root().join(".github/publish"));
         bash.current_dir(directory.path());
         let output = process::run("publish", bash, directory.path(), TIMEOUT).unwrap();
-        assert_eq!(output, "klamm-a\nklamm-b\nklamm-report\n");
+        assert_eq!(output, "klamm-a\nklamm-b\nklamm-diagnosis\n");
     }
 }

@@ -1,6 +1,6 @@
 //! Bounds the history of a long-lived cluster.
 //!
-//! The history keeps everything about open connections and current members, and a fixed number of the
+//! It keeps everything about open connections and current members, and a fixed number of the
 //! latest entries about the others. It is pruned whenever it has doubled.
 
 use klamm_broker::GroupLookup;

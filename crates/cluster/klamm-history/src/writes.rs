@@ -150,7 +150,7 @@ impl History {
         partitions
     }
 
-    /// Returns a client's latest write to a partition, on any connection that the history still has.
+    /// Returns a client's latest write to a partition, on any connection that is still known.
     pub fn latest_write(
         &self,
         client: &Identity,

@@ -17,6 +17,7 @@ mod memory;
 mod net;
 mod os_error;
 mod output_file;
+pub mod plan;
 mod platform;
 mod recording;
 pub mod records;

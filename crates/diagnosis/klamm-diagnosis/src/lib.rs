@@ -6,7 +6,7 @@
 //! are not analyzed, but the records that they write are.
 //!
 //! - `observer.rs` runs the replay, and passes what it observes to the modules below.
-//! - `faults.rs` and `logs.rs` model the cluster. A complete `klamm_history::History` has the clients.
+//! - `faults.rs` and `logs.rs` model the cluster. A complete history has the clients.
 //! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
 //! - `diagnoses/` adds the possible causes of a failed test, and ranks them with the findings.
 //! - `cause/` has the causes of the findings, and their sentences.
@@ -27,6 +27,8 @@ mod library;
 mod logs;
 mod observer;
 mod producers;
+#[cfg(feature = "report")]
+pub mod report;
 mod schemas;
 mod text;
 mod transactions;

@@ -77,7 +77,7 @@ impl Ctx<'_> {
         })
     }
 
-    /// Passes a reason to the table of clients. Call it only in a step that handles the request.
+    /// Passes a reason to the history. Call it only in a step that handles the request.
     pub fn report(&mut self, connection: ConnectionId, reason: WaitReason) {
         self.effects.push(Effect::Wait { connection, reason });
     }

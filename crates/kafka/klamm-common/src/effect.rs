@@ -134,7 +134,7 @@ pub enum Effect {
         /// The key of the quota that the client exceeds.
         quota: &'static str,
     },
-    /// Reports why a client's request waits. It changes nothing but the table of clients.
+    /// Reports why a client's request waits. It changes nothing but the history.
     Wait { connection: ConnectionId, reason: WaitReason },
     /// Completes a request without a response, as for a Produce request with `acks=0`.
     NoReply { to: ReplyTo },

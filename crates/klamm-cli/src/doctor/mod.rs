@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
-use klamm_doctor::{
+use klamm_remote::doctor::{
     CollectOptions, Finding, Level, Observed, Score, Thresholds, collect, findings, report, score,
 };
 

@@ -3,8 +3,8 @@
 use std::fmt::Write as _;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use klamm_doctor::observed::Gap;
-use klamm_doctor::{Finding, Level, Severity};
+use klamm_remote::doctor::observed::Gap;
+use klamm_remote::doctor::{Finding, Level, Severity};
 use klamm_sorted::SortedMap;
 
 use super::Diagnosis;

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use klamm_doctor::Finding;
-use klamm_doctor::findings::Area;
+use klamm_remote::doctor::Finding;
+use klamm_remote::doctor::findings::Area;
 use klamm_sorted::{SortedMap, SortedSet};
 
 use super::{Diagnosis, text};

@@ -9,12 +9,12 @@ use std::time::Duration;
 use clap::ArgAction;
 use klamm_common::shard::Shard;
 use klamm_diagnosis::Guarantee;
+use klamm_explore::supervisor::exploration::{Limit, NamedCommand, Settings, cpus};
 use klamm_explore::{Allowance, Baseline, Comparison, Detail, FieldPattern, Language, Options, Selection};
-use klamm_explore_plan::application::Limits;
-use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
-use klamm_explore_plan::{Action, ActionSet, Plan};
+use klamm_server::plan::application::Limits;
+use klamm_server::plan::run_dir::DEFAULT_FAULT_DURATION;
+use klamm_server::plan::{Action, ActionSet, Plan};
 use klamm_server::records::file::RecordsOption;
-use klamm_supervisor::exploration::{Limit, NamedCommand, Settings, cpus};
 
 use crate::help::{Group, HelpLayout as _};
 use crate::platform::ProcessTree;

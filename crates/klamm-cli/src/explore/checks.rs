@@ -1,8 +1,8 @@
 //! The checks of the arguments that clap cannot express.
 
-use klamm_explore_plan::{Action, Step};
+use klamm_explore::supervisor::exploration::port_variable;
+use klamm_server::plan::{Action, Step};
 use klamm_sorted::SortedSet;
-use klamm_supervisor::exploration::port_variable;
 
 use super::Arguments;
 use crate::errors::UsageError;

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
+use klamm_diagnosis::report::TestReport;
 use klamm_explore::{Files, Options, Run, Sentence, Summary, Verdict};
-use klamm_explore_plan::Plan;
-use klamm_report::TestReport;
+use klamm_server::plan::Plan;
 use klamm_sorted::SortedMap;
 use klamm_test_support::Report;
 
@@ -108,7 +108,7 @@ impl<'a> Reports<'a> {
                 }
                 let run_dir = recording.parent().unwrap_or(recording);
                 let recording = std::fs::read(recording)?;
-                let actions = klamm_supervisor::exploration::read_service_log(run_dir, &recording);
+                let actions = klamm_explore::supervisor::exploration::read_service_log(run_dir, &recording);
                 let contents = TestReport::new(&title, &recording)
                     .with_token(&token)
                     .with_actions(&actions)

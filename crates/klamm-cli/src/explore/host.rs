@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use klamm_explore_plan::run_dir;
-use klamm_supervisor::application::read_records;
-use klamm_supervisor::exploration::{Feeder, ScenarioRun, Variables, announce_change};
+use klamm_explore::supervisor::application::read_records;
+use klamm_explore::supervisor::exploration::{Feeder, ScenarioRun, Variables, announce_change};
+use klamm_server::plan::run_dir;
 
 use super::Arguments;
 use crate::output;

@@ -9,7 +9,7 @@ use klamm_explore::{
 };
 use serde_json::{Value, json};
 
-use klamm_supervisor::exploration::plain;
+use klamm_explore::supervisor::exploration::plain;
 
 pub(super) fn render(summary: &Summary<'_>) -> Value {
     let failures = |is_wanted| Vec::from_iter(summary.failures_with(is_wanted).map(failure));

@@ -1,18 +1,18 @@
 //! `klamm explore`: reruns passing tests once for each fault that could affect them.
 //!
-//! `klamm-explore` has the loop, and `klamm-supervisor` executes its runs. This module prints the
+//! `klamm-explore` has the loop, and its `supervisor` executes its runs. This module prints the
 //! results.
 
 use std::io::Write as _;
 use std::process::ExitCode;
 
 use anyhow::{Context as _, bail};
-use klamm_explore::text::{self, Layout};
-use klamm_explore::{Ending, Line, Options, Replay, Results, Runner, Style, Summary, Workspace};
-use klamm_explore_plan::Plan;
-use klamm_supervisor::exploration::{
+use klamm_explore::supervisor::exploration::{
     Context, Guard, PipeRunner, ProcessRunner, Terminal, plain, serve_as_guard, serve_as_worker,
 };
+use klamm_explore::text::{self, Layout};
+use klamm_explore::{Ending, Line, Options, Replay, Results, Runner, Style, Summary, Workspace};
+use klamm_server::plan::Plan;
 use serde_json::{Value, json};
 
 use crate::errors;

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use klamm_diagnosis::report::{Page, StartData};
 use klamm_explore::{Failure, Summary, Verdict, text};
-use klamm_report::{Page, StartData};
 use klamm_test_support::Report;
 use serde_json::{Value, json};
 

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 
 use klamm_common::shell::quote;
 use klamm_explore::Language;
-use klamm_explore_plan::Plan;
-use klamm_supervisor::exploration::program;
+use klamm_explore::supervisor::exploration::program;
+use klamm_server::plan::Plan;
 
 use super::arguments::SEARCH_OPTIONS;
 

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use klamm_explore_plan::Plan;
-use klamm_supervisor::exploration::ScenarioText;
+use klamm_explore::supervisor::exploration::ScenarioText;
+use klamm_server::plan::Plan;
 
 use super::Arguments;
 use crate::scenario::included;

@@ -5,7 +5,7 @@ pub(crate) mod requests;
 use clap::{Args, Subcommand};
 use klamm_common::lag::partition_lag;
 use klamm_common::state::GroupType;
-use klamm_net_client::client::OFFSETS_TOPIC;
+use klamm_net::client::blocking::OFFSETS_TOPIC;
 use klamm_sorted::{SortedMap, SortedSet};
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 
 use kafka_protocol::protocol::StrBytes;
 use klamm_common::state::GroupState;
-use klamm_net_client::client::{CONSUMER_PROTOCOL_TYPE, assigned_partitions};
+use klamm_net::client::blocking::{CONSUMER_PROTOCOL_TYPE, assigned_partitions};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::consumer_group_describe_response::DescribedGroup as ConsumerGroup;

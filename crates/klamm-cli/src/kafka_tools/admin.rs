@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use clap::Args;
 use klamm_common::config::read_properties;
-use klamm_net_client::client::is_retriable;
+use klamm_net::client::blocking::is_retriable;
 use klamm_sorted::DynSort as _;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
@@ -50,7 +50,7 @@ impl AdminOptions {
 
 /// Returns bootstrap servers in which a missing host is `localhost`, as it is for Java.
 pub(super) fn with_hosts(servers: &str) -> String {
-    let addresses = klamm_net_client::bootstrap_addresses(servers);
+    let addresses = klamm_net::client::bootstrap_addresses(servers);
     Vec::from_iter(
         addresses
             .map(|address| format!("{}{address}", if address.starts_with(':') { "localhost" } else { "" })),

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, bail, ensure};
 use clap::{ArgGroup, Parser, ValueEnum};
 use klamm_common::scram::{ITERATIONS, ScramMechanism};
-use klamm_net_client::client::error_code;
+use klamm_net::client::blocking::error_code;
 use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_user_scram_credentials_request::{

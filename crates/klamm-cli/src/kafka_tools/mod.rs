@@ -26,7 +26,7 @@ use std::process::ExitCode;
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, Parser};
-use klamm_net_client::client::InProcess;
+use klamm_net::client::blocking::InProcess;
 use klamm_wire::KafkaVersion;
 
 pub(crate) use self::admin::BROKER_RESOURCE;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use clap::Parser;
-use klamm_net_client::SchemaRegistryClient;
+use klamm_net::client::SchemaRegistryClient;
 
 use super::admin;
 use crate::client::{self, ClientSecurityConfig, Cluster};

@@ -3,7 +3,7 @@
 use std::io::Read;
 use std::path::Path;
 
-use klamm_net_client::client::InProcess;
+use klamm_net::client::blocking::InProcess;
 
 use super::admin;
 use crate::client::Cluster;

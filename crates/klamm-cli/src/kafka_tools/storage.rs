@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use clap::Parser;
 use klamm_common::scram::ScramMechanism;
-use klamm_compose::Container;
+use klamm_import::compose::Container;
 use klamm_server::User;
 
 use crate::{output, serve};

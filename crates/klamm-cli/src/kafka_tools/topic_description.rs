@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use klamm_net_client::client::error_code;
+use klamm_net::client::blocking::error_code;
 use klamm_sorted::DynSort as _;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};

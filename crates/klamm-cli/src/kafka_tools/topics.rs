@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{bail, ensure};
 use clap::{ArgGroup, Parser};
-use klamm_net_client::client::{describe_without_code, error_code};
+use klamm_net::client::blocking::{describe_without_code, error_code};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
 use klamm_wire::messages::create_topics_request::{

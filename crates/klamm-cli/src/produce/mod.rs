@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use bytes::Bytes;
 use clap::{ArgGroup, Args, ValueEnum};
 use kafka_protocol::protocol::StrBytes;
-use klamm_net_client::client::{error_code, is_retriable};
+use klamm_net::client::blocking::{error_code, is_retriable};
 use klamm_server::records::format::{self, Format};
 use klamm_server::records::lines::{CR_ENDINGS, Lines};
 use klamm_server::records::record::{Header, ProducerRecord};

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use klamm_supervisor::Environment;
+use klamm_explore::supervisor::Environment;
 
 use crate::serve::Banner;
 

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use klamm_supervisor::{Environment, Exit};
+use klamm_explore::supervisor::{Environment, Exit};
 
 use super::environment::environment_of;
 use crate::errors::UsageError;

@@ -19,7 +19,7 @@ mod scenario;
 pub(crate) use environment::{connectable, environment_of, variable_name};
 pub(crate) use execution::Job;
 use execution::{Execution, Start};
-pub(crate) use klamm_supervisor::Exit;
+pub(crate) use klamm_explore::supervisor::Exit;
 
 /// Start a cluster, run a command with KLAMM_BOOTSTRAP_SERVERS set, and exit with its exit code
 #[derive(clap::Args)]

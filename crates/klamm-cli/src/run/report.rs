@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use klamm_report::{Page, TestReport};
+use klamm_diagnosis::report::{Page, TestReport};
 use klamm_test_support::Report;
 
 use crate::secrets::SECRETS;

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Seek as _, Write as _};
 use std::path::Path;
 
-use klamm_report::{Page, StartData};
+use klamm_diagnosis::report::{Page, StartData};
 use klamm_scenario::report::json;
 use klamm_scenario::{Report, syntax};
 

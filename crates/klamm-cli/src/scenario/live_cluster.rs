@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use klamm_common::config::is_unsupported_class;
-use klamm_doctor::observed::Quorum;
-use klamm_doctor::{CollectOptions, Observed, collect_availability};
 use klamm_import::describe::{Description, Partition, Topic};
 use klamm_import::release_of;
 use klamm_metadata::features::METADATA_VERSION;
+use klamm_remote::doctor::observed::Quorum;
+use klamm_remote::doctor::{CollectOptions, Observed, collect_availability};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::KafkaVersion;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;

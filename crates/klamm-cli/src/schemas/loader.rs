@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_net_client::{SchemaRegistryClient, SchemaRegistryError};
+use klamm_net::client::{SchemaRegistryClient, SchemaRegistryError};
 use klamm_schema_registry::framing::SchemaId;
 use klamm_schema_registry::schema::limits::{MAX_REFERENCE_DEPTH, MAX_REFERENCES};
 use klamm_schema_registry::schema::{InvalidSchema, Schema, SchemaType};

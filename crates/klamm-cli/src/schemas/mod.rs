@@ -7,7 +7,7 @@ mod loader;
 use std::time::Duration;
 
 use clap::Args;
-use klamm_net_client::SchemaRegistryClient;
+use klamm_net::client::SchemaRegistryClient;
 
 pub(crate) use self::decoder::{Decoded, Decoder};
 pub(crate) use self::encoder::SubjectOptions;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Arg, Args};
 use klamm_common::Accepted;
-use klamm_compose::ContainerAccess;
+use klamm_import::compose::ContainerAccess;
 use klamm_import::logs::Topology;
 use klamm_scenario_live::application::{GivenTopology, apply_header};
 use klamm_server::records::file::RecordsOption;
@@ -515,7 +515,7 @@ impl Arguments {
             let files = self
                 .records
                 .iter()
-                .map(klamm_supervisor::application::read_records)
+                .map(klamm_explore::supervisor::application::read_records)
                 .collect::<Result<_, _>>()?;
             settings.records = Some(klamm_server::records::file::initial(files));
         }

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::time::Instant;
 
-use klamm_compose::consulted_paths;
+use klamm_import::compose::consulted_paths;
 use klamm_server::{SecurityProtocol, Server};
 use klamm_sorted::SortedMap;
 

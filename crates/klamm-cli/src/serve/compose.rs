@@ -3,7 +3,9 @@
 
 use klamm_common::Accepted;
 use klamm_common::config::read_properties;
-use klamm_compose::{Cluster, ContainerAccess, Listener, LogVolume, Options, SchemaRegistry, StringMap};
+use klamm_import::compose::{
+    Cluster, ContainerAccess, Listener, LogVolume, Options, SchemaRegistry, StringMap,
+};
 use klamm_server::{
     ListenerSpec, Properties, Server, ServerSettings, Setup, StartError, TopicSpec, TopologyOverrides, User,
 };
@@ -29,9 +31,9 @@ impl ContainerConfig {
         options.container_access = access;
         let (source, cluster) = match &arguments.compose[..] {
             files @ [first, ..] => {
-                (first.display().to_string(), klamm_compose::from_compose_files(files, &options))
+                (first.display().to_string(), klamm_import::compose::from_compose_files(files, &options))
             }
-            [] => ("environment".to_owned(), klamm_compose::from_environment(&options)),
+            [] => ("environment".to_owned(), klamm_import::compose::from_environment(&options)),
         };
         let mut cluster = cluster.map_err(|error| UsageError(error.to_string()))?;
         for (name, value) in std::mem::take(&mut cluster.klamm_options) {

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Parser;
-use klamm_compose::{Container, ContainerAccess, ContainerListener};
+use klamm_import::compose::{Container, ContainerAccess, ContainerListener};
 use klamm_server::{Server, User};
 
 use super::compose::{self, ContainerConfig};
@@ -121,9 +121,15 @@ pub(crate) fn describe(file: &Path) -> Result<Container, UsageError> {
     Ok(read(file, &options()?)?.1)
 }
 
-fn read(file: &Path, arguments: &Arguments) -> Result<(klamm_compose::Cluster, Container), UsageError> {
-    let config =
-        klamm_compose::from_container(file, arguments.brokers(), &compose::options(&arguments.config));
+fn read(
+    file: &Path,
+    arguments: &Arguments,
+) -> Result<(klamm_import::compose::Cluster, Container), UsageError> {
+    let config = klamm_import::compose::from_container(
+        file,
+        arguments.brokers(),
+        &compose::options(&arguments.config),
+    );
     let config = config.map_err(|error| UsageError(error.to_string()))?;
     let container = config.container.clone().expect("the configuration of a container describes it");
     Ok((config, container))

@@ -1,7 +1,7 @@
 //! Opens the listeners of a broker in a container exactly as Kafka would. Outside a container,
 //! klamm replaces addresses that do not belong to the machine.
 
-use klamm_compose::{Container, ContainerListener, StringMap};
+use klamm_import::compose::{Container, ContainerListener, StringMap};
 use klamm_server::{ListenerSpec, Properties, ServerSettings, TopologyOverrides};
 use klamm_sorted::DynSort as _;
 

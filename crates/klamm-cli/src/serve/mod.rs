@@ -37,7 +37,7 @@ pub(crate) use allowed_hosts::AllowedHosts;
 pub(crate) use arguments::{Arguments, OPTION_GROUPS, with_free_ports};
 pub(crate) use banner::Banner;
 pub(crate) use cluster::{Cluster, Defaults, Owner};
-pub(crate) use klamm_supervisor::ShutdownSignal;
+pub(crate) use klamm_explore::supervisor::ShutdownSignal;
 #[cfg(feature = "http")]
 pub(crate) use size::size;
 pub(crate) use topic::{set_default_replication, topic};

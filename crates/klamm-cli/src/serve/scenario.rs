@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use clap::ArgAction;
 use clap::builder::NonEmptyStringValueParser;
+use klamm_explore::supervisor::application::load_scenario;
 use klamm_scenario::{ApplicationScenario, ScenarioChoice};
 use klamm_server::records::file::RecordsOption;
-use klamm_supervisor::application::load_scenario;
 
 use super::Arguments;
 use crate::errors::UsageError;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use klamm_common::Accepted;
-use klamm_compose::{Script, ToolError};
-use klamm_net_client::client::{InProcess, error_code};
+use klamm_import::compose::{Script, ToolError};
+use klamm_net::client::blocking::{InProcess, error_code};
 use klamm_server::{Setup, TopicSpec};
 use klamm_wire::ErrorCode;
 

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use super::compose::ContainerConfig;
 use super::start_error_for;
 use crate::errors::UsageError;
-use klamm_supervisor::ShutdownSignal;
+use klamm_explore::supervisor::ShutdownSignal;
 
 /// Time allowed for an interrupted startup to close its files cleanly. After that the process
 /// exits, and the next startup recovers the logs.

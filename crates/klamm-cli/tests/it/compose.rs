@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::process::Command;
 
-use klamm_tls::ca::{CertificateAuthority, Validity, key_store};
+use klamm_net::tls::ca::{CertificateAuthority, Validity, key_store};
 use tempfile::TempDir;
 
 use crate::process::{KlammProcess, klamm, klamm_ok};

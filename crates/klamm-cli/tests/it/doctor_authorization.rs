@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use klamm_net_client::client::{ClientSecurityConfig, Cluster};
+use klamm_net::client::blocking::{ClientSecurityConfig, Cluster};
 use klamm_wire::messages::CreateAclsRequest;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use serde_json::{Value, json};

@@ -45,7 +45,7 @@ mod terminal;
 mod tls;
 mod trace;
 mod usage_errors;
-#[path = "../../../cluster/klamm-tls/tests/it/version1_ca.rs"]
+#[path = "../../../cluster/klamm-net/tests/it/version1_ca.rs"]
 mod version1_ca;
 mod view;
 mod virtual_time;

@@ -69,9 +69,9 @@ fn secure_directory_keeps_the_files_of_the_user() {
     fs::create_dir(dir.join("certs")).unwrap();
     let key = KeyPair::generate().unwrap();
     let certificate = CertificateParams::default().self_signed(&key).unwrap().pem();
-    let trust_store = klamm_tls::ca::trust_store(&certificate, "changeit").unwrap();
+    let trust_store = klamm_net::tls::ca::trust_store(&certificate, "changeit").unwrap();
     let key_store =
-        klamm_tls::ca::key_store(&certificate, &key.serialize_pem(), &certificate, "changeit").unwrap();
+        klamm_net::tls::ca::key_store(&certificate, &key.serialize_pem(), &certificate, "changeit").unwrap();
     keeps(dir, SECURE, "certs/ca.pem", certificate.as_bytes());
     keeps(dir, SECURE, "certs/alice.key", key.serialize_pem().as_bytes());
     keeps(dir, SECURE, "certs/alice.properties", b"bootstrap.servers=kafka:9093\nsecurity.protocol=SSL\n");

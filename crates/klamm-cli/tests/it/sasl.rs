@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use klamm_net_client::client::{ClientSecurityConfig, Cluster};
+use klamm_net::client::blocking::{ClientSecurityConfig, Cluster};
 use klamm_wire::api::{decode_response, encode_request};
 use klamm_wire::messages::{MetadataRequest, ResponseKind, SaslHandshakeRequest};
 use klamm_wire::{ApiKey, Request, RequestHeader};

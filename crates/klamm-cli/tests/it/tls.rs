@@ -4,8 +4,8 @@
 use std::net::TcpListener;
 use std::sync::Arc;
 
+use klamm_net::tls::{Stores, server_config};
 use klamm_tests::ports::ReservedPorts;
-use klamm_tls::{Stores, server_config};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tokio_rustls::TlsAcceptor;
 

@@ -1,7 +1,7 @@
 //! Attributes the requests of a run of everything to its tests, by their times, and finds those
 //! that no test sends when it runs alone.
 
-use klamm_explore_plan::{Api, Journal, Point};
+use klamm_server::plan::{Api, Journal, Point};
 use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_diagnosis::{Finding, FindingKind, Severity};
-use klamm_explore_plan::{Api, Name, Point};
+use klamm_server::plan::{Api, Name, Point};
 use klamm_sorted::SortedMap;
 
 use crate::run::Run;
@@ -171,7 +171,7 @@ fn counterpart<'a>(wanted: &Flow<'_>, actual: &'a Flows<'_>, expected: &Flows<'_
 
 #[cfg(test)]
 mod tests {
-    use klamm_explore_plan::{Entry, Sighting, Step, Tracker};
+    use klamm_server::plan::{Entry, Sighting, Step, Tracker};
 
     use super::*;
     use crate::runner::TestCase;

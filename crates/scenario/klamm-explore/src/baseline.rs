@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::str::FromStr;
 
-use klamm_explore_plan::{Name, Plan, Step};
+use klamm_server::plan::{Name, Plan, Step};
 
 use crate::class::Class;
 use crate::discovery::Test;

@@ -1,6 +1,6 @@
 //! What an exploration has tried, and the gaps that keep it from passing.
 
-use klamm_explore_plan::{Action, Api, Plan, Traffic};
+use klamm_server::plan::{Action, Api, Plan, Traffic};
 use klamm_sorted::SortedSet;
 
 use crate::class::Class;

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use klamm_explore_plan::{Api, Plan, Traffic};
+use klamm_server::plan::{Api, Plan, Traffic};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::attribution::{Attribution, Request};

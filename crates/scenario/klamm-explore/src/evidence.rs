@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_diagnosis::{Finding, FindingKind, Guarantee, Severity};
-use klamm_explore_plan::Step;
+use klamm_server::plan::Step;
 use klamm_wire::ErrorCode;
 
 use crate::backlog::Backlog;
@@ -118,7 +118,7 @@ impl Evidence {
 }
 
 fn kills_service(step: &Step) -> bool {
-    use klamm_explore_plan::Action::{CrashAfter, CrashBefore, CrashKeepMember, CrashWhileWritesFail};
+    use klamm_server::plan::Action::{CrashAfter, CrashBefore, CrashKeepMember, CrashWhileWritesFail};
     matches!(step.action.base(), CrashBefore | CrashAfter | CrashKeepMember | CrashWhileWritesFail)
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
-use klamm_explore_plan::{Action, Plan, Traffic, run_dir};
+use klamm_server::plan::{Action, Plan, Traffic, run_dir};
 
 use crate::discovery::Test;
 use crate::forking::Forking;

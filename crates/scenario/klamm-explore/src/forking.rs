@@ -8,7 +8,7 @@ mod tests;
 
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
-use klamm_explore_plan::Plan;
+use klamm_server::plan::Plan;
 
 use crate::class::Class;
 use crate::executor::Halt;

@@ -4,7 +4,7 @@
 //! by `@CLIENT_ID`, or `group=GROUP`. A name is a glob pattern, or `/N` for its order in the run.
 
 use klamm_diagnosis::{Finding, FindingKind};
-use klamm_explore_plan::{Api, Name, Point, Sighting, matches_glob};
+use klamm_server::plan::{Api, Name, Point, Sighting, matches_glob};
 use klamm_sorted::SortedMap;
 
 /// What a client does with a topic.
@@ -169,7 +169,7 @@ impl<'a> IgnoredClients<'a> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_explore_plan::{Step, Tracker};
+    use klamm_server::plan::{Step, Tracker};
 
     use super::*;
 

@@ -45,6 +45,8 @@ mod selection;
 pub mod service;
 mod side_effect;
 mod summary;
+#[cfg(feature = "supervisor")]
+pub mod supervisor;
 #[cfg(test)]
 mod tests;
 pub mod text;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_explore_plan::{Action, Api, Sighting};
+use klamm_server::plan::{Action, Api, Sighting};
 use klamm_sorted::SortedSet;
 
 use crate::discovery::{Test, Untried};

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use klamm_common::secrets::Redactor;
 use klamm_diagnosis::Guarantee;
-use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
+use klamm_server::plan::run_dir::DEFAULT_FAULT_DURATION;
 
 use crate::baseline::Baseline;
 use crate::class::{Allowance, Class};

@@ -4,7 +4,7 @@
 //! the clients. Ids cannot separate them, because both often use the library's default.
 
 use klamm_diagnosis::{Finding, Guarantee};
-use klamm_explore_plan::{Api, Name, Sighting};
+use klamm_server::plan::{Api, Name, Sighting};
 use klamm_sorted::SortedSet;
 
 use crate::discovery::Test;
@@ -241,7 +241,7 @@ fn name_pattern(name: &Name, later: Vec<&Name>, test: &Test) -> String {
         .or_else(|| later.iter().find(|other| other.order == name.order));
     let pattern = other.map_or_else(|| name.text.clone(), |other| common_words(&name.text, &other.text));
     let matches = SortedSet::from_iter(
-        later.iter().filter(|other| klamm_explore_plan::matches_glob(&pattern, &other.text)),
+        later.iter().filter(|other| klamm_server::plan::matches_glob(&pattern, &other.text)),
     );
     let is_specific = matches.len() <= 1 && pattern.contains(char::is_alphanumeric);
     let is_lasting = !is_generated || pattern.contains('*');
@@ -316,7 +316,7 @@ impl<'a> Traffic<'a> {
 
 #[cfg(test)]
 mod tests {
-    use klamm_explore_plan::Point;
+    use klamm_server::plan::Point;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Adjusts a plan to the names and partitions that runs really have.
 
-use klamm_explore_plan::{ANY_PARTITION, Api, Name, Plan, Step};
+use klamm_server::plan::{ANY_PARTITION, Api, Name, Plan, Step};
 
 use crate::discovery::Test;
 use crate::run::Run;
@@ -59,7 +59,7 @@ pub(crate) fn without_stable_orders(plan: &Plan, run: &Run, test: &Test) -> Plan
 }
 
 /// Returns whether a run has a client, a group or a topic with this text. `kind` is an index into
-/// [`klamm_explore_plan::Point::names`].
+/// [`klamm_server::plan::Point::names`].
 fn has_name(run: &Run, kind: usize, name: &Name) -> bool {
     run.journal.sightings.iter().any(|sighting| sighting.point.names()[kind].text == name.text)
 }

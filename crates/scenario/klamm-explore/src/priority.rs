@@ -1,6 +1,6 @@
 //! The order of the faults of a service without a test, so that a short budget finds common bugs.
 
-use klamm_explore_plan::{Action, Api, Plan, Traffic};
+use klamm_server::plan::{Action, Api, Plan, Traffic};
 
 /// How the records arrive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Runs a test once with the faults of a token.
 
-use klamm_explore_plan::Plan;
+use klamm_server::plan::Plan;
 
 use crate::discovery::Test;
 use crate::executor::{Executor, Halt, Setup};

@@ -6,7 +6,7 @@
 //! `docs/reference/exploration-rules.md` lists the evidence for each.
 
 use klamm_diagnosis::{Finding, FindingKind};
-use klamm_explore_plan::{Action, Api, Sighting, Step};
+use klamm_server::plan::{Action, Api, Sighting, Step};
 
 use crate::class::Class;
 use crate::explanation::shows;

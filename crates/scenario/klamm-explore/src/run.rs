@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_diagnosis::{Analysis, Cause, Finding, Severity};
-use klamm_explore_plan::{Api, Journal, Name, Plan, Step, run_dir};
+use klamm_server::plan::{Api, Journal, Name, Plan, Step, run_dir};
 use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::class::Class;

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use klamm_common::secrets::Redactor;
-use klamm_explore_plan::describe_service;
+use klamm_server::plan::describe_service;
 use serde::{Deserialize, Serialize};
 
-use klamm_explore_plan::Plan;
+use klamm_server::plan::Plan;
 
 use crate::discovery::Test;
 use crate::scenario::Scenarios;
@@ -41,7 +41,7 @@ impl Error {
 pub struct Job<'a> {
     /// The id of the test or of a group of tests, or `None` for everything.
     pub test: Option<&'a str>,
-    /// The directory that every cluster of the run must get; see [`klamm_explore_plan::run_dir`].
+    /// The directory that every cluster of the run must get; see [`klamm_server::plan::run_dir`].
     pub dir: &'a Path,
     /// The time after which the run is [`Ending::TimedOut`], if the runner can end it.
     pub limit: Duration,

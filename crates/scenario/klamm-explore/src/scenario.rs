@@ -5,7 +5,7 @@
 
 use std::sync::Mutex;
 
-use klamm_explore_plan::{Plan, ScenarioId, Step};
+use klamm_server::plan::{Plan, ScenarioId, Step};
 use klamm_sorted::SortedSet;
 
 use crate::class::Class;

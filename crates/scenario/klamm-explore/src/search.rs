@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_explore_plan::{Plan, Step};
+use klamm_server::plan::{Plan, Step};
 use klamm_sorted::{DynSort as _, SortedSet};
 
 use crate::discovery::{self, Discovered, Test, Unexplored, Untried};

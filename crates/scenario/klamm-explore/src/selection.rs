@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use klamm_explore_plan::{
+use klamm_server::plan::{
     ANY_PARTITION, Action, ActionSet, Api, Name, Point, RANKING, Sighting, Step, Traits,
 };
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};

@@ -1,6 +1,6 @@
 //! What a fault did to a service without failing the exploration. The summary lists all of it.
 
-use klamm_explore_plan::{Plan, describe_service};
+use klamm_server::plan::{Plan, describe_service};
 use klamm_sorted::{DynSort as _, SortedMap};
 
 use crate::discovery::Test;

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use klamm_diagnosis::{Finding, FindingKind, Guarantee};
-use klamm_explore_plan::Plan;
+use klamm_server::plan::Plan;
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use crate::class::{Allowance, Class};

@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use klamm_explore_plan::{Api, Entry, Plan, Point, Sighting, Tracker, run_dir};
+use klamm_server::plan::{Api, Entry, Plan, Point, Sighting, Tracker, run_dir};
 
 use crate::{Ending, Error, Job, Options, Runner, Summary, TestCase, TestResult, Workspace, explore, text};
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 pub(crate) use klamm_common::trace::phrases::count;
-use klamm_explore_plan::{Plan, Step};
+use klamm_server::plan::{Plan, Step};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::class::Class;

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use klamm_explore_plan::{Action, Api, Plan, Step};
+use klamm_server::plan::{Action, Api, Plan, Step};
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use klamm_common::{NodeId, Timestamp};
 use klamm_diagnosis::Finding;
-use klamm_net_client::ClientSecurityConfig;
+use klamm_net::client::ClientSecurityConfig;
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, Changes, ClientCertificates, Server, block_on};
 use klamm_sorted::{SortedMap, SortedSet};

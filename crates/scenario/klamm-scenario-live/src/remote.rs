@@ -6,7 +6,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use klamm_common::{NodeId, Timestamp};
 use klamm_metadata::LeaderRecoveryState;
-use klamm_net_client::{Channel, ClientSecurityConfig, Timeouts};
+use klamm_net::client::{Channel, ClientSecurityConfig, Timeouts};
 use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
 use klamm_wire::messages::metadata_response::MetadataResponseBroker;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use klamm_common::NodeId;
-use klamm_net_client::{Channel, ClientSecurityConfig, ConnectionError, MAX_FRAME, Timeouts};
+use klamm_net::client::{Channel, ClientSecurityConfig, ConnectionError, MAX_FRAME, Timeouts};
 use klamm_scenario::backend::{RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
 use klamm_sorted::{Entry, SortedMap, SortedSet};

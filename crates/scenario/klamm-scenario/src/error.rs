@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-pub(crate) use klamm_kdl::MAX_ERRORS;
+pub(crate) use crate::kdl_parser::MAX_ERRORS;
 use klamm_sorted::DynSort as _;
 use miette::{Diagnostic, LabeledSpan, NamedSource, SourceCode};
 

@@ -10,6 +10,7 @@ pub mod backend;
 mod error;
 mod event_pattern;
 mod expect;
+pub mod kdl_parser;
 mod line;
 mod plan;
 #[cfg(feature = "reduce")]

@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_diagnosis::explain::Explain as _;
 use klamm_diagnosis::explain::Question;
-use klamm_report::views::{About, Why, partition};
+use klamm_diagnosis::report::views::{About, Why, partition};
 use klamm_scenario::backend::Backend as _;
 use klamm_scenario::report::json;
 use klamm_scenario::syntax::grammar::keywords_json;
@@ -164,7 +164,8 @@ impl Engine {
                 let mut interactive = InteractiveSession::fork(world)?;
                 let mut outcome = interactive.outcome(&[], false);
                 if messages {
-                    outcome["messages"] = json!(klamm_report::views::messages(&flights, Timestamp::ZERO));
+                    outcome["messages"] =
+                        json!(klamm_diagnosis::report::views::messages(&flights, Timestamp::ZERO));
                 }
                 self.insert_session(interactive, outcome)
             }

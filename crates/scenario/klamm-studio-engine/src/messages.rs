@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
-use klamm_report::views::{Message, messages};
+use klamm_diagnosis::report::views::{Message, messages};
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Transport as _;
 

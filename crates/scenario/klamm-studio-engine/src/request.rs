@@ -1,6 +1,6 @@
 //! The requests of the engine.
 
-use klamm_report::views::About;
+use klamm_diagnosis::report::views::About;
 use klamm_scenario::{OpenOptions, Options, StateDetail};
 use serde::Deserialize;
 

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use klamm_common::{NodeId, Timestamp, host_port};
-use klamm_report::views::{Clock, Event, Record, Snapshot, groups_with_lag, metrics};
+use klamm_diagnosis::report::views::{Clock, Event, Record, Snapshot, groups_with_lag, metrics};
 use klamm_world::World;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_report::views::{groups_with_lag, metrics};
+use klamm_diagnosis::report::views::{groups_with_lag, metrics};
 use klamm_scenario::SimulatedBackend;
 use klamm_scenario::backend::Backend as _;
 use serde_json::{Value, json};

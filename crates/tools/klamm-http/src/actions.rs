@@ -1,6 +1,6 @@
 //! The requests with which a test controls the cluster, as its report shows them.
 
-use klamm_report::{RunPosition, SourceLine};
+use klamm_diagnosis::report::{RunPosition, SourceLine};
 use klamm_server::Server;
 use serde::Deserialize;
 

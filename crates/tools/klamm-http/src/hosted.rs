@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use klamm_common::EventId;
-use klamm_report::ActionLog;
+use klamm_diagnosis::report::ActionLog;
 use klamm_scenario::{ApplicationScenario, Session};
 use klamm_scenario_live::AttachedBackend;
 use klamm_server::{Server, ServerSettings, block_on};

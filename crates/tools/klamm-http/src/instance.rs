@@ -4,7 +4,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use klamm_report::ActionLog;
+use klamm_diagnosis::report::ActionLog;
 use klamm_scenario_live::{AttachedBackend, StepQueue};
 use klamm_server::Server;
 use parking_lot::Mutex;

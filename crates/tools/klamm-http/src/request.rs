@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 
-use klamm_report::SourceLine;
+use klamm_diagnosis::report::SourceLine;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
-use klamm_proxy::Proxy;
+use klamm_remote::proxy::Proxy;
 use klamm_scenario::ApplicationScenario;
 use klamm_server::{Server, ServerSettings};
 use tokio::sync::watch;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use klamm_report::Wait;
+use klamm_diagnosis::report::Wait;
 use klamm_scenario::syntax;
 use klamm_server::Server;
 

@@ -6,7 +6,7 @@ use hyper::Response;
 use hyper::header::{
     CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS,
 };
-use klamm_report::{Page, StartData};
+use klamm_diagnosis::report::{Page, StartData};
 use klamm_scenario::syntax::grammar::keywords_json;
 
 use crate::body::HttpResponse;

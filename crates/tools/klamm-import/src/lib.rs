@@ -3,6 +3,7 @@
 //! [`logs`] copies Kafka's log directories to the disks of a new cluster. [`describe`] turns the
 //! description of a cluster's topics into a scenario.
 
+pub mod compose;
 pub mod describe;
 pub mod logs;
 mod platform;

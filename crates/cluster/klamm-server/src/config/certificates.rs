@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use klamm_tls::ca::recognize::is_generated_ca;
-use klamm_tls::ca::{
+use klamm_net::tls::ca::recognize::is_generated_ca;
+use klamm_net::tls::ca::{
     CERTIFICATE_FILE, CaError, CertificateAuthority, DEFAULT_VALIDITY_DAYS, IssuedCertificate, KEY_FILE,
     Validity,
 };

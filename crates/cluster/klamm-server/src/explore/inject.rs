@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use crate::plan::{Action, Sighting};
 use bytes::Bytes;
 use klamm_common::{ConnectionId, NodeId, TopicPartition};
-use klamm_explore_plan::{Action, Sighting};
 use klamm_wire::messages::WriteTxnMarkersRequest;
 use klamm_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use klamm_wire::{ApiKey, BatchIter, ErrorCode, Request, StrBytes};

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
-use klamm_explore_plan::{Action, Entry, Step};
+use crate::plan::run_dir::DEFAULT_FAULT_DURATION;
+use crate::plan::{Action, Entry, Step};
 use klamm_types::Error;
 use klamm_world::fault::{ClusterFault, Link, NetworkFault, Peer};
 use klamm_world::{Fault, FaultId, World};

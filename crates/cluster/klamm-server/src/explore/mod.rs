@@ -16,9 +16,9 @@ mod sightings;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use crate::plan::run_dir::DEFAULT_FAULT_DURATION;
+use crate::plan::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
 use klamm_common::{ConnectionId, NodeId, Timestamp};
-use klamm_explore_plan::run_dir::DEFAULT_FAULT_DURATION;
-use klamm_explore_plan::{Action, Api, Entry, Journal, Plan, Sighting, Step, Tracker};
 use klamm_history::session_timeout;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::Request;
@@ -131,7 +131,7 @@ pub(crate) struct Explorer {
     last_request_at: Timestamp,
     /// The number of requests to the Schema Registry so far, for each user, kind and subject.
     #[cfg(feature = "schema-registry")]
-    registry_requests: SortedMap<klamm_explore_plan::Point, i64>,
+    registry_requests: SortedMap<crate::plan::Point, i64>,
     /// The brokers that a failover takes down, until they are started again.
     crashed: Vec<NodeId>,
     /// The end of an [`Action::Delay`], and the connections that already wait for it.

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use klamm_explore_plan::{Entry, Plan, run_dir};
+use crate::plan::{Entry, Plan, run_dir};
 
 use super::enlarge::Enlargement;
 use super::service::ServiceProcess;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_explore_plan::{Action, Api, Point, Sighting};
+use crate::plan::{Action, Api, Point, Sighting};
 use klamm_world::fault::{SchemaRegistryAction, SchemaRegistryMatch, SchemaRegistryRequest};
 use klamm_world::{Fault, FaultError};
 

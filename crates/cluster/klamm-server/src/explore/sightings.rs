@@ -1,7 +1,7 @@
 //! Names client requests by their content.
 
+use crate::plan::{Api, Point, Sighting, Traits};
 use klamm_common::{ConnectionId, TopicPartition};
-use klamm_explore_plan::{Api, Point, Sighting, Traits};
 use klamm_metadata::ConfigResource;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::{FetchRequest, ProduceRequest};

@@ -66,7 +66,7 @@ impl JwksLocation {
         let host = uri.authority().map_or("localhost", |authority| authority.as_str());
         let request = Request::get(path).header(HOST, host).header(ACCEPT, "application/json");
         let request = request.body(Default::default()).map_err(|error| error.to_string())?;
-        let (status, body) = klamm_net_client::exchange_http(stream, request, max_bytes).await?;
+        let (status, body) = klamm_net::client::exchange_http(stream, request, max_bytes).await?;
         if status != StatusCode::OK {
             return Err(format!("HTTP status {status}"));
         }

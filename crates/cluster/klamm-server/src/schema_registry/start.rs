@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use crate::plan::run_dir::SERVICE_LISTENER;
 use klamm_common::host_port;
-use klamm_explore_plan::run_dir::SERVICE_LISTENER;
 use klamm_schema_registry::Request;
 use klamm_sorted::SortedMap;
 use klamm_world::{Input, SchemaRegistryInput};

@@ -1,6 +1,6 @@
 //! Explores faults for a test framework, and replays them for a regression test.
 
-use klamm_explore_plan::{Action, Journal, Plan};
+use crate::plan::{Action, Journal, Plan};
 
 use super::Server;
 use crate::driver::State;

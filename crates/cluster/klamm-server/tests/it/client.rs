@@ -5,11 +5,11 @@ use std::net::TcpStream;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use klamm_net::tls::rustls::pki_types::ServerName;
+use klamm_net::tls::rustls::{ClientConfig, ClientConnection, StreamOwned};
+use klamm_net::tls::{Stores, client_config};
 use klamm_server::{Server, ServerSettings, TopicSpec};
 use klamm_sorted::SortedMap;
-use klamm_tls::rustls::pki_types::ServerName;
-use klamm_tls::rustls::{ClientConfig, ClientConnection, StreamOwned};
-use klamm_tls::{Stores, client_config};
 use klamm_wire::api::{RequestHeader, decode_response, encode_request};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ApiKey, Request};

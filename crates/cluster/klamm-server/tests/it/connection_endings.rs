@@ -5,8 +5,8 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use klamm_common::NodeId;
+use klamm_net::tls::rustls::ClientConnection;
 use klamm_server::{Server, ServerSettings, block_on};
-use klamm_tls::rustls::ClientConnection;
 use klamm_wire::ApiKey;
 use klamm_wire::messages::ApiVersionsRequest;
 use klamm_world::fault::{Link, NetworkFault, NodeFault, Peer};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use klamm_common::NodeId;
+use klamm_net::tls::rustls::ClientConfig;
+use klamm_net::tls::{Stores, client_config};
 use klamm_server::{ClientCertificates, SecurityProtocol, Server, ServerSettings, block_on};
-use klamm_tls::rustls::ClientConfig;
-use klamm_tls::{Stores, client_config};
 use klamm_wire::ApiKey;
 use klamm_wire::messages::MetadataRequest;
 use klamm_world::fault::{NodeFault, WrongCertificate};

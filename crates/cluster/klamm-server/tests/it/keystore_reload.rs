@@ -2,8 +2,8 @@
 
 use std::fs;
 
+use klamm_net::tls::rustls::pki_types::CertificateDer;
 use klamm_server::Server;
-use klamm_tls::rustls::pki_types::CertificateDer;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::{
     AlterConfigsRequest, IncrementalAlterConfigsRequest, ResponseKind, alter_configs_request,

@@ -1,7 +1,7 @@
 //! Integration tests of the listeners over real sockets, mostly with TLS.
 #![expect(clippy::unwrap_used, reason = "a panic in a helper fails the test")]
 
-#[path = "../../../klamm-tls/tests/it/authority.rs"]
+#[path = "../../../klamm-net/tests/it/authority.rs"]
 mod authority;
 mod client;
 #[cfg(feature = "authority")]

@@ -1,4 +1,4 @@
-//! Follows the fetches of each connection. The table of clients decides which group a fetch belongs
+//! Follows the fetches of each connection. The history decides which group a fetch belongs
 //! to, and which request it follows from.
 
 use klamm_common::{ConnectionId, TopicPartition};

@@ -186,7 +186,7 @@ fn general_outcome(response: &FetchResponse) -> Outcome {
 #[derive(Debug)]
 struct Fetches {
     partition: PartitionId,
-    /// The latest request, as the table of clients numbers it.
+    /// The latest request, as the history numbers it.
     last: Sequence,
     attempt: Attempt,
 }

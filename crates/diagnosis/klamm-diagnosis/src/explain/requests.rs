@@ -1,4 +1,4 @@
-//! Finds a client's requests that are rejected or late, in the table of clients.
+//! Finds a client's requests that are rejected or late, in the history.
 
 use std::time::Duration;
 

@@ -10,4 +10,6 @@ mod harness;
 mod obstacles;
 mod producers;
 mod recipes;
+#[cfg(feature = "report")]
+mod report;
 mod transactions;

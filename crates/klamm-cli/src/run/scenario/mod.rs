@@ -10,10 +10,10 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use klamm_diagnosis::Guarantee;
-use klamm_explore_plan::application::Limits;
+use klamm_explore::supervisor::playback::{self, Outcome, Settings};
 use klamm_scenario::ApplicationScenario;
+use klamm_server::plan::application::Limits;
 use klamm_server::records::file::RecordsOption;
-use klamm_supervisor::playback::{self, Outcome, Settings};
 
 pub(super) use self::variants::play as play_variants;
 use super::execution::Execution;

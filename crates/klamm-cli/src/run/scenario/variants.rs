@@ -98,6 +98,9 @@ impl Interruption {
         let signal =
             self.runtime.block_on(async { tokio::time::timeout(Duration::ZERO, self.signals.recv()).await });
         let is_orphan = self.parent.as_ref().is_some_and(Parent::has_exited);
-        signal.ok().or_else(|| is_orphan.then_some(klamm_supervisor::playback::SIGTERM)).map(Exit::Signal)
+        signal
+            .ok()
+            .or_else(|| is_orphan.then_some(klamm_explore::supervisor::playback::SIGTERM))
+            .map(Exit::Signal)
     }
 }

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
+use klamm_net::tls::ca::{CERTIFICATE_FILE, CaError, recognize};
 use klamm_server::{SecurityProtocol, check_replaceable};
-use klamm_tls::ca::{CERTIFICATE_FILE, CaError, recognize};
 
 use super::{CONFIG_FILES, ClientFiles, ConfigFile, FRANZ, STORE_PASSWORD, TRUST_STORE, file_names};
 

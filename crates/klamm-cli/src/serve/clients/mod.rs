@@ -4,8 +4,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use klamm_net::tls::ca::{CERTIFICATE_FILE, CaError, Readers, key_store, trust_store, write};
 use klamm_server::{ClientSettings, SECURE_DIR, SecurityProtocol, ServerSettings};
-use klamm_tls::ca::{CERTIFICATE_FILE, CaError, Readers, key_store, trust_store, write};
 use tempfile::TempDir;
 
 use crate::errors::UsageError;

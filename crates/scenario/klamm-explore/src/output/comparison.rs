@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use klamm_explore_plan::matches_glob;
+use klamm_server::plan::matches_glob;
 
 use crate::runner::Error;
 use crate::service::OBSERVED;

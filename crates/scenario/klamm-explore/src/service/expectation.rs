@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use klamm_explore_plan::application::BACKOFF;
-use klamm_explore_plan::describe_service;
+use klamm_server::plan::application::BACKOFF;
+use klamm_server::plan::describe_service;
 use klamm_sorted::SortedSet;
 
 use super::progress::{Lag, Reading};

@@ -15,7 +15,7 @@ mod watch;
 
 use std::time::Duration;
 
-use klamm_explore_plan::application::{Observation, Setback};
+use klamm_server::plan::application::{Observation, Setback};
 use klamm_sorted::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 

@@ -129,7 +129,7 @@ fn only_a_partition_that_both_runs_fetch_early_is_waited_for() {
 #[test]
 fn time_in_which_a_service_starts_is_no_silence() {
     let mut state = ServiceState::default();
-    let mut silence = klamm_explore_plan::application::Application::new(state.observation());
+    let mut silence = klamm_server::plan::application::Application::new(state.observation());
     (state.elapsed, state.is_starting) = (SECOND * 100, true);
     assert_eq!(silence.silence(state.observation(), false), Duration::ZERO);
     (state.elapsed, state.is_starting) = (SECOND * 101, false);
@@ -265,7 +265,7 @@ fn only_progress_restarts_the_wait() {
 #[test]
 fn rebalance_is_not_silence_until_it_exceeds_its_timeout() {
     let mut state = ServiceState { elapsed: SECOND * 5, ..ServiceState::default() };
-    let mut silence = klamm_explore_plan::application::Application::new(state.observation());
+    let mut silence = klamm_server::plan::application::Application::new(state.observation());
     let steps = [
         (43, true, false),
         (45, true, false),

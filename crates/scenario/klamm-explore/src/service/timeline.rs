@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use klamm_explore_plan::{Api, Point, Sighting, Stage};
+use klamm_server::plan::{Api, Point, Sighting, Stage};
 use klamm_sorted::{DynSort as _, SortedMap};
 
 use super::{Expectation, OBSERVED, ServiceState};

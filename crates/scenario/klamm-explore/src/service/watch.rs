@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_explore_plan::application::Application;
+use klamm_server::plan::application::Application;
 
 use super::{Expectation, Output, ServiceState};
 use crate::evidence::Evidence;

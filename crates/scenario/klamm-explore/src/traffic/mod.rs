@@ -7,7 +7,7 @@ mod points;
 #[cfg(test)]
 mod tests;
 
-use klamm_explore_plan::{Action, Api, Plan, Sighting, Stage, Step, Traffic};
+use klamm_server::plan::{Action, Api, Plan, Sighting, Stage, Step, Traffic};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use self::points::Choice;

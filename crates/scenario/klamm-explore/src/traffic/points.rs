@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use klamm_explore_plan::{Action, Api, Sighting, Traffic};
+use klamm_server::plan::{Action, Api, Sighting, Traffic};
 use klamm_sorted::DynSort as _;
 
 use crate::service::Timeline;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use klamm_explore_plan::{Entry, Point, Tracker, run_dir};
+use klamm_server::plan::{Entry, Point, Tracker, run_dir};
 
 use super::*;
 use crate::output::tests::{inputs, output};

@@ -6,10 +6,10 @@ mod readiness;
 
 use std::time::Duration;
 
-use klamm_explore_plan::application::Limits;
 use klamm_scenario::report::TimelineEntry;
 use klamm_scenario::{ApplicationScenario, Played, Session};
 use klamm_server::Server;
+use klamm_server::plan::application::Limits;
 
 pub use self::header::{GivenTopology, apply_header};
 pub use self::readiness::{Process, Readiness, wait_for_start};

@@ -1,7 +1,7 @@
 //! Hints for habits from other languages and tools, where neither the KDL parser nor a spelling
 //! suggestion can help.
 
-use klamm_kdl::SyntaxError;
+use crate::kdl_parser::SyntaxError;
 
 use crate::error::ScenarioError;
 use crate::line::Span;

@@ -41,7 +41,7 @@ pub fn parse(name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
         )]));
     }
     // KDL has no durations, so they are parsed as strings.
-    let document = klamm_kdl::parse_extended(text, |word| time::parse(word).is_some())
+    let document = crate::kdl_parser::parse_extended(text, |word| time::parse(word).is_some())
         .map_err(|errors| to_errors(hints::explain(&secrets::redact(text), errors)))?;
     let reader = Reader { text };
     let mut diagnostics = Vec::new();

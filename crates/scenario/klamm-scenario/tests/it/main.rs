@@ -11,6 +11,7 @@ mod fates;
 mod files;
 mod free_play;
 mod incidents;
+mod kdl_parser;
 mod lost_records;
 mod properties;
 mod recipes;

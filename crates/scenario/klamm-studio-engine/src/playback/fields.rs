@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use klamm_common::{NodeId, TopicPartition};
-use klamm_report::history::error_name;
+use klamm_diagnosis::report::history::error_name;
 use klamm_scenario::report::{Record, json};
 use klamm_wire::messages::{BrokerId, FetchRequest, ResponseKind};
 use klamm_wire::record::inspect::DECOMPRESSED_LIMIT;

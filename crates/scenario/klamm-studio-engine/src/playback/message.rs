@@ -1,7 +1,7 @@
 //! A message of a playback, and whether it is worth showing.
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_report::history::error_name;
+use klamm_diagnosis::report::history::error_name;
 use klamm_wire::{Api, ApiKey, Response};
 use klamm_world::World;
 use klamm_world::fault::CutMode;

@@ -6,8 +6,8 @@ mod timeline;
 use std::io::Cursor;
 use std::sync::Arc;
 
+use klamm_diagnosis::report::history::{LastLog, MAX_INSTANTS, RunHistory, fidelity_note};
 use klamm_history::Clients;
-use klamm_report::history::{LastLog, MAX_INSTANTS, RunHistory, fidelity_note};
 use klamm_scenario::report::{LogState, Report, State, Summary};
 use klamm_scenario::{Timeline, records_per_log};
 use klamm_world::recording::{RecordingError, RecordingReader, Replay};

@@ -5,7 +5,7 @@ mod errors;
 mod messages;
 mod playback;
 mod recorded;
-#[path = "../../../../diagnosis/klamm-report/tests/it/recorder.rs"]
+#[path = "../../../../diagnosis/klamm-diagnosis/tests/it/report/recorder.rs"]
 mod recorder;
 mod scripts;
 mod session;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_report::views::Clock;
+use klamm_diagnosis::report::views::Clock;
 use klamm_scenario::syntax;
 use klamm_server::Server;
 use schemars::JsonSchema;

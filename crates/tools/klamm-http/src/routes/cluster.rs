@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_report::views::{Cluster, Snapshot};
+use klamm_diagnosis::report::views::{Cluster, Snapshot};
 use klamm_scenario::Session;
 use klamm_server::{NodeError, RestoreError, block_on};
 

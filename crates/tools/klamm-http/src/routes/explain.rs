@@ -2,7 +2,7 @@
 
 use klamm_common::{EventId, NarrativeEvent, NodeId, narrate};
 use klamm_diagnosis::explain::{Explain as _, Question, Scope};
-use klamm_report::views::{About, Sentence, Why, partition};
+use klamm_diagnosis::report::views::{About, Sentence, Why, partition};
 use klamm_server::Server;
 use klamm_wire::StrBytes;
 use schemars::JsonSchema;

@@ -1,7 +1,7 @@
 //! Endpoints with which a test framework explores faults, and a regression test replays one.
 
 use klamm_explore::Selection;
-use klamm_explore_plan::{Plan, Step};
+use klamm_server::plan::{Plan, Step};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,6 @@
 //! Endpoints for groups, as seen by their coordinators.
 
-use klamm_report::views::{Group, groups};
+use klamm_diagnosis::report::views::{Group, groups};
 
 use crate::error::ApiError;
 use crate::hosted::HostedCluster;

@@ -2,7 +2,7 @@
 
 use hyper::StatusCode;
 use klamm_common::NodeId;
-use klamm_report::views::{Measured, Metric};
+use klamm_diagnosis::report::views::{Measured, Metric};
 use klamm_world::{MetricError, NodeRole, World};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -172,7 +172,7 @@ pub(super) fn routes() -> Vec<Route> {
             "Lists all metrics that currently have a value, by their Kafka names.",
             ResponseFormat::Json(|generator| generator.subschema_for::<Vec<Metric>>()),
             |hosted, _, MetricsQuery { names }: MetricsQuery| {
-                let mut metrics = hosted.server().inspect(klamm_report::views::metrics);
+                let mut metrics = hosted.server().inspect(klamm_diagnosis::report::views::metrics);
                 if let Some(names) = names {
                     metrics.retain(|metric| names.split(',').any(|name| name == metric.name));
                 }

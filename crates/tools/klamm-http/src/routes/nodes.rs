@@ -1,7 +1,7 @@
 //! Endpoints to inspect brokers and controllers and to control their processes.
 
 use klamm_common::NodeId;
-use klamm_report::views::{Node, nodes};
+use klamm_diagnosis::report::views::{Node, nodes};
 use klamm_server::{NodeError, Server, block_on};
 use klamm_world::Fault;
 use klamm_world::fault::NodeFault;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use klamm_common::is_internal_topic;
-use klamm_report::views::Cluster;
+use klamm_diagnosis::report::views::Cluster;
 use klamm_wire::StrBytes;
 use klamm_world::{GroupStatus, MetricValue, NodeRole, NodeStatus, World};
 use schemars::JsonSchema;

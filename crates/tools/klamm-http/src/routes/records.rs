@@ -2,7 +2,7 @@
 
 use klamm_common::NodeId;
 use klamm_diagnosis::explain::describe_wait;
-use klamm_report::views::FullRecord;
+use klamm_diagnosis::report::views::FullRecord;
 use klamm_world::World;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -1,6 +1,6 @@
 //! Endpoints for the failure report, an HTML file with the cluster's history.
 
-use klamm_report::{Page, ReducedReport, SourceLine, TestReport};
+use klamm_diagnosis::report::{Page, ReducedReport, SourceLine, TestReport};
 use klamm_server::NoRecording;
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use klamm_common::NodeId;
-use klamm_report::Wait;
-use klamm_report::history::{self, RequestFilter, RequestListError};
+use klamm_diagnosis::report::Wait;
+use klamm_diagnosis::report::history::{self, RequestFilter, RequestListError};
 use klamm_scenario::syntax;
 use klamm_server::{NoRecording, Server};
 use klamm_wire::ApiKey;

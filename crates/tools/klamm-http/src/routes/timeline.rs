@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use klamm_common::Timestamp;
-use klamm_report::views::messages;
+use klamm_diagnosis::report::views::messages;
 use klamm_scenario::Timeline;
 use klamm_scenario::report::{self, PartitionSelection, json};
 use klamm_server::NetworkCapture;

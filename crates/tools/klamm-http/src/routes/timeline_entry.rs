@@ -2,7 +2,7 @@
 //! these types only describe them.
 #![expect(dead_code, reason = "only the schemas are used")]
 
-use klamm_report::views::Message;
+use klamm_diagnosis::report::views::Message;
 use schemars::JsonSchema;
 
 use super::steps::FailedCheck;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use klamm_report::views::Partition;
+use klamm_diagnosis::report::views::Partition;
 use klamm_server::Server;
 use klamm_sorted::DynSort as _;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;

@@ -5,7 +5,7 @@ use std::error::Error as _;
 use std::ops::Range;
 use std::time::Duration;
 
-use klamm_report::views::{Partition, Topic, topics};
+use klamm_diagnosis::report::views::{Partition, Topic, topics};
 use klamm_scenario::syntax::nearest;
 use klamm_server::{FailOverError, TopicSpec, block_on};
 use klamm_types::Error;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use klamm_common::TraceEvent;
-use klamm_report::views::Event;
+use klamm_diagnosis::report::views::Event;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::task::Poll;
 
 use klamm_diagnosis::explain::describe_wait;
-use klamm_report::views::{FullRecord, Group};
+use klamm_diagnosis::report::views::{FullRecord, Group};
 use klamm_server::{WaitError, block_on};
 use schemars::JsonSchema;
 use serde::Deserialize;

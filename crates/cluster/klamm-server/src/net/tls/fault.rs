@@ -3,10 +3,10 @@
 use std::sync::{Arc, Once};
 use std::time::SystemTime;
 
-use klamm_tls::ca::{CaError, CertificateAuthority, IssuedCertificate, Validity};
-use klamm_tls::rustls::ServerConfig;
-use klamm_tls::rustls::server::{ClientHello, ResolvesServerCert};
-use klamm_tls::rustls::sign::CertifiedKey;
+use klamm_net::tls::ca::{CaError, CertificateAuthority, IssuedCertificate, Validity};
+use klamm_net::tls::rustls::ServerConfig;
+use klamm_net::tls::rustls::server::{ClientHello, ResolvesServerCert};
+use klamm_net::tls::rustls::sign::CertifiedKey;
 use klamm_world::fault::WrongCertificate;
 use klamm_world::{FaultId, Input};
 use parking_lot::Mutex;

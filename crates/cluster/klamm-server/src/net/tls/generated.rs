@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use klamm_common::{NodeId, Timestamp};
+use klamm_net::tls::ca::{IssuedCertificate, Validity};
+use klamm_net::tls::rustls::ServerConfig;
+use klamm_net::tls::rustls::pki_types::UnixTime;
+use klamm_net::tls::rustls::time_provider::TimeProvider;
+use klamm_net::tls::{Stores, server_config};
 use klamm_sorted::SortedMap;
-use klamm_tls::ca::{IssuedCertificate, Validity};
-use klamm_tls::rustls::ServerConfig;
-use klamm_tls::rustls::pki_types::UnixTime;
-use klamm_tls::rustls::time_provider::TimeProvider;
-use klamm_tls::{Stores, server_config};
 use parking_lot::Mutex;
 
 use super::fault::InvalidCertificates;

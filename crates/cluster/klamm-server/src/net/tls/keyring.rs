@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use klamm_common::NodeId;
+use klamm_net::tls::Subject;
 use klamm_sorted::SortedMap;
-use klamm_tls::Subject;
 use klamm_wire::messages::incremental_alter_configs_request::AlterableConfig;
 use klamm_wire::{Request, StrBytes};
 use klamm_world::ClientRequest;

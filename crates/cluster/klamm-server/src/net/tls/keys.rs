@@ -6,9 +6,9 @@ use std::time::SystemTime;
 
 use klamm_common::NodeId;
 use klamm_common::config::is_tls_property;
+use klamm_net::tls::rustls::ServerConfig;
+use klamm_net::tls::{Error, Stores, Subject, listener_settings, server_config};
 use klamm_sorted::SortedMap;
-use klamm_tls::rustls::ServerConfig;
-use klamm_tls::{Error, Stores, Subject, listener_settings, server_config};
 use parking_lot::Mutex;
 
 use crate::config::properties::is_reference;

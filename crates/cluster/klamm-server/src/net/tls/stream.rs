@@ -6,8 +6,8 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::BytesMut;
-use klamm_tls::describe;
-use klamm_tls::rustls::{self, ServerConfig, ServerConnection};
+use klamm_net::tls::describe;
+use klamm_net::tls::rustls::{self, ServerConfig, ServerConnection};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 use tokio::time::timeout;

@@ -59,7 +59,7 @@ pub(super) const fn horizon(fact: &Fact) -> Option<Duration> {
         | Fact::Redirected { .. }
         | Fact::Rejected { .. }
         | Fact::NoResponse { .. }
-        // Exempt, because these repeat a node's state or the table of clients, and predict nothing.
+        // Exempt, because these repeat a node's state or the history, and predict nothing.
         // The tests in `../stalls.rs` have examples.
         | Fact::Lagging { .. }
         | Fact::StaleLeader { .. }

@@ -5,7 +5,7 @@ mod records;
 mod share;
 
 use klamm_common::{TopicPartition, TraceKind};
-use klamm_report::views::{GroupWithLag, groups_with_lag};
+use klamm_diagnosis::report::views::{GroupWithLag, groups_with_lag};
 use klamm_world::World;
 use serde::{Deserialize, Serialize};
 

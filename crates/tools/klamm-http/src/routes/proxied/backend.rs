@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 use klamm_common::{NodeId, Timestamp};
-use klamm_proxy::Proxy;
+use klamm_remote::proxy::Proxy;
 use klamm_scenario::backend::{Backend, Capability, RequestOutcome, Ticket, Transport};
 use klamm_scenario_live::{CancellableBackend, RemoteBackend, Sockets};
 use klamm_wire::{ApiKey, Request, StrBytes};

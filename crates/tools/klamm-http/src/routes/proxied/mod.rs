@@ -7,7 +7,7 @@ mod views;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use klamm_proxy::Proxy;
+use klamm_remote::proxy::Proxy;
 use klamm_scenario::Session;
 use klamm_scenario_live::{RemoteBackend, StepQueue};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};

@@ -2,7 +2,7 @@
 //! a client cannot see are null or empty.
 
 use klamm_common::{NodeId, host_port};
-use klamm_proxy::Proxy;
+use klamm_remote::proxy::Proxy;
 use klamm_scenario_live::RemoteBackend;
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};

@@ -1,0 +1,51 @@
+//! Tests that distinguished names are formatted like Java 17's `X500Principal.getName()`.
+
+use klamm_net::tls::Subject;
+use klamm_net::tls::rustls::pki_types::CertificateDer;
+use klamm_net::tls::rustls::pki_types::pem::PemObject as _;
+
+#[test]
+fn distinguished_names_match_javas_format() {
+    for (pem, name) in [(MANY_PARTS, MANY_PARTS_NAME), (SPECIAL_CHARS, SPECIAL_CHARS_NAME)] {
+        let certificate = CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
+        assert_eq!(Subject::parse(&certificate).unwrap().name, name);
+    }
+}
+
+const MANY_PARTS_NAME: &str = r#"2.5.4.12=#0c024472,STREET=Main,UID=u1,DC=example,2.5.4.5=#13023432,1.2.840.113549.1.9.1=#160d61406578616d706c652e6f7267,CN=Jürgen \= 東京,OU=a\+b\=c,OU=Orders,O=Ann\, Bob and \<Co\>\;,L=\ Mitte,ST=Be/rlin,C=DE"#;
+const SPECIAL_CHARS_NAME: &str = r#"CN=last\, \=,O=\ \"a\\b\" \; \<c\>\ \ ,CN=\#x y+OU=second"#;
+const MANY_PARTS: &str = "
+-----BEGIN CERTIFICATE-----
+MIIC+TCCAp8CFH0fCEp2c/CuiA3t/3jQ82ATS0REMAoGCCqGSM49BAMCMIH9MQsw
+CQYDVQQGEwJERTEQMA4GA1UECAwHQmUvcmxpbjEPMA0GA1UEBwwGIE1pdHRlMRsw
+GQYDVQQKDBJBbm4sIEJvYiBhbmQgPENvPjsxDzANBgNVBAsMBk9yZGVyczEOMAwG
+A1UECwwFYStiPWMxGTAXBgNVBAMMEErDvHJnZW4gPSDmnbHkuqwxHDAaBgkqhkiG
+9w0BCQEWDWFAZXhhbXBsZS5vcmcxCzAJBgNVBAUTAjQyMRcwFQYKCZImiZPyLGQB
+GRYHZXhhbXBsZTESMBAGCgmSJomT8ixkAQEMAnUxMQ0wCwYDVQQJDARNYWluMQsw
+CQYDVQQMDAJEcjAgFw0yNjEyMjEwMTMwMTBaGA8yMTI2MTEyNzAxMzAxMFowgf0x
+CzAJBgNVBAYTAkRFMRAwDgYDVQQIDAdCZS9ybGluMQ8wDQYDVQQHDAYgTWl0dGUx
+GzAZBgNVBAoMEkFubiwgQm9iIGFuZCA8Q28+OzEPMA0GA1UECwwGT3JkZXJzMQ4w
+DAYDVQQLDAVhK2I9YzEZMBcGA1UEAwwQSsO8cmdlbiA9IOadseS6rDEcMBoGCSqG
+SIb3DQEJARYNYUBleGFtcGxlLm9yZzELMAkGA1UEBRMCNDIxFzAVBgoJkiaJk/Is
+ZAEZFgdleGFtcGxlMRIwEAYKCZImiZPyLGQBAQwCdTExDTALBgNVBAkMBE1haW4x
+CzAJBgNVBAwMAkRyMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEO9LbrGkDemFZ
+XDn+SvLgN46nZ9emTFf78KgFqR7gUNelvjtoYl4VYTsl3POzsypZ/54CqosWaVZo
+V/izjxRh5TAKBggqhkjOPQQDAgNIADBFAiAfeGU9gxvNb7bMiocE4V2mK711ZJ2d
+S27aN7WQEmdnsAIhAL/xFLBLGNNqLAA2ASlgNundwN+fRpV4UT/PMb+0M6PQ
+-----END CERTIFICATE-----
+";
+const SPECIAL_CHARS: &str = "
+-----BEGIN CERTIFICATE-----
+MIIB6jCCAY+gAwIBAgIUIeLrIu9u/H7+wJkbA0cuFQVwZzgwCgYIKoZIzj0EAwIw
+STEcMAsGA1UEAwwEI3ggeTANBgNVBAsMBnNlY29uZDEXMBUGA1UECgwOICJhXGIi
+IDsgPGM+ICAxEDAOBgNVBAMMB2xhc3QsID0wIBcNMjYxMjIxMDEzMDEwWhgPMjEy
+NjExMjcwMTMwMTBaMEkxHDALBgNVBAMMBCN4IHkwDQYDVQQLDAZzZWNvbmQxFzAV
+BgNVBAoMDiAiYVxiIiA7IDxjPiAgMRAwDgYDVQQDDAdsYXN0LCA9MFkwEwYHKoZI
+zj0CAQYIKoZIzj0DAQcDQgAEYV6cwqmpBeIpUXjsqmfvKm3+u2vgTIza+tkbGQfu
+1liAoZ6BDMrcwOv4/fE7hfqla4AIPsMK8Uo8gPKDbTrEs6NTMFEwHQYDVR0OBBYE
+FLWs915Nmi3TwLfmbzp2kWgxAgSzMB8GA1UdIwQYMBaAFLWs915Nmi3TwLfmbzp2
+kWgxAgSzMA8GA1UdEwEB/wQFMAMBAf8wCgYIKoZIzj0EAwIDSQAwRgIhALDNptBe
+4idYv7X0TncjdzxglnYHZpuzGLkaUyNkN/ehAiEA6qmj0FNY9Z5WmgjVS+62bTBe
+t+oMnn0UmFCGzzjVPFE=
+-----END CERTIFICATE-----
+";

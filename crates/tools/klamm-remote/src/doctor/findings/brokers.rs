@@ -1,0 +1,112 @@
+//! Findings about unreachable or offline brokers.
+
+use super::reassignment::reassignment_commands;
+use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list};
+use crate::doctor::observed::Topic;
+use crate::doctor::shell::ToolCommand;
+
+/// Detects the most common problem: clients can reach the bootstrap broker, but not the advertised
+/// addresses.
+pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
+    let subject = |broker: &crate::doctor::observed::Broker| {
+        let reason = broker.unreachable.as_ref()?;
+        Some(Subject::new(format!("broker {}", broker.id), format!("{}: {reason}", broker.address)))
+    };
+    let subjects: Vec<_> = context.observed.brokers.iter().filter_map(subject).collect();
+    if subjects.is_empty() {
+        return None;
+    }
+    let refused = context.observed.brokers.iter().filter(|broker| broker.is_refused);
+    let refused: Vec<_> = refused.map(|broker| broker.id).collect();
+    let fix_address = "advertised.listeners in the broker's server.properties to an address that clients can \
+         reach, and restart the broker. If the address is correct, check whether the broker is hung or a \
+         firewall blocks the connection.";
+    let advice = match refused[..] {
+        [] => format!("Set {fix_address}"),
+        _ => format!(
+            "Broker {} is probably down, because nothing listens at its address: start it on its host. If \
+             it is running, set {fix_address}",
+            list(refused)
+        ),
+    };
+    Some(Finding {
+        kind: "unreachable",
+        severity: Severity::Critical,
+        area: Area::Brokers,
+        title: format!("{} unreachable at the advertised address", count(subjects.len(), "broker")),
+        impact: "After bootstrapping, clients connect to each broker's advertised address. Partitions led \
+             by these brokers cannot be read or written from this host.",
+        since: None,
+        subjects,
+        advice,
+        commands: vec![START_BROKER.to_owned()],
+        fallback: None,
+    })
+}
+
+/// The command that starts a broker. Run it on the broker's host, in the Kafka installation
+/// directory.
+pub(super) const START_BROKER: &str = "bin/kafka-server-start.sh -daemon config/server.properties";
+
+pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
+    let offline = &context.observed.offline_brokers;
+    let first_offline = offline.first()?;
+    let affected = |id: &i32| {
+        let partitions =
+            context.observed.partitions().filter(|(_, partition)| partition.replicas.contains(id));
+        let at_least = if context.observed.has_hidden_topics { "at least " } else { "" };
+        Subject::new(format!("broker {id}"), format!("{at_least}{}", count(partitions.count(), "replica")))
+    };
+    Some(Finding {
+        kind: "broker-away",
+        severity: Severity::Warning,
+        area: Area::Brokers,
+        title: format!(
+            "{} offline",
+            match offline.len() {
+                1 => format!("Broker {first_offline} is"),
+                _ => format!("Brokers {} are", list(offline)),
+            }
+        ),
+        impact: "The broker has stopped, or its heartbeats no longer reach the controller. Its replicas \
+             are falling behind.",
+        since: None,
+        subjects: offline.iter().map(affected).collect(),
+        advice: "Start the broker on its host. If the host is permanently lost, start a replacement with \
+             the same node.id."
+            .to_owned(),
+        commands: vec![START_BROKER.to_owned()],
+        fallback: decommission(context),
+    })
+}
+
+/// Returns the commands that move replicas off the offline brokers and unregister them, if enough
+/// brokers remain and no partition may need them.
+fn decommission(context: RuleContext<'_>) -> Option<Fallback> {
+    let has_offline_partitions =
+        context.observed.partitions().any(|(_, partition)| partition.leader.is_none());
+    if has_offline_partitions || context.observed.has_hidden_topics {
+        return None;
+    }
+    let offline = &context.observed.offline_brokers;
+    let is_affected = |topic: &&Topic| {
+        topic.partitions.iter().any(|partition| partition.replicas.iter().any(|id| offline.contains(id)))
+    };
+    let affected: Vec<_> = context.observed.topics.iter().filter(is_affected).collect();
+    let replicas =
+        affected.iter().flat_map(|topic| &topic.partitions).map(|partition| partition.replicas.len());
+    if replicas.max().unwrap_or(0) > context.observed.brokers.len() {
+        return None;
+    }
+    let mut commands = Vec::new();
+    if !affected.is_empty() {
+        commands.extend(reassignment_commands(context, affected.into_iter()));
+    }
+    let unregister =
+        |id| ToolCommand::with_subcommand("kafka-cluster", "unregister", context.observed).option("--id", id);
+    commands.extend(offline.iter().map(|id| unregister(id).text()));
+    Some(Fallback {
+        when: "If the broker will not return, reassign its replicas and unregister it".to_owned(),
+        command: commands.join(" && "),
+    })
+}

@@ -1,0 +1,4 @@
+//! Works with a running Kafka cluster of any kind, over the network.
+
+pub mod doctor;
+pub mod proxy;

@@ -16,7 +16,6 @@
 //!
 //! This crate starts no process and prints nothing.
 
-mod application;
 mod attribution;
 mod backlog;
 mod baseline;
@@ -55,7 +54,6 @@ mod trial;
 mod verdict;
 mod workspace;
 
-pub use application::{ApplicationRun, Judgement, judge_application};
 pub use baseline::Baseline;
 pub use class::{Allowance, Class};
 pub use coverage::Coverage;

@@ -3,6 +3,7 @@
 use klamm_sorted::SortedMap;
 
 use super::{PartitionState, ServiceState};
+use crate::verdict::FailedCommit;
 
 /// How a service reads each topic that has records without faults.
 #[derive(Debug, Clone, Default)]
@@ -43,9 +44,6 @@ impl Reading {
     }
 
     /// Returns whether the service has records left in a partition.
-    ///
-    /// A commit that failed during the fault is repeated only with a later record. It is therefore
-    /// required only if the partition has one, or if it could explain `is_output_missing`.
     pub(super) fn lag<'a>(&self, partition: &'a PartitionState, is_output_missing: bool) -> Option<Lag<'a>> {
         // A topic that is empty without faults, such as one for retries, is read if it is assigned.
         let assigned = TopicReading {
@@ -57,7 +55,12 @@ impl Reading {
             return Some(Lag::Unfetched(partition));
         }
         let has_records_to_commit = partition.end > 0 && !partition.is_skipped;
-        let must_commit = has_records_to_commit && (partition.has_late_records || is_output_missing);
+        let commit = FailedCommit {
+            is_by_fault: true,
+            has_later_record: partition.has_late_records,
+            may_hide_output: is_output_missing,
+        };
+        let must_commit = has_records_to_commit && !commit.is_excused();
         (must_commit && partition.finished_groups() < topic.groups).then_some(Lag::Uncommitted(partition))
     }
 }

@@ -171,6 +171,25 @@ pub(crate) struct Conclusion {
     pub(crate) run: usize,
 }
 
+/// A commit that the coordinator does not have, because it has failed or was replaced.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FailedCommit {
+    /// Whether a fault or a step is why, and not the application.
+    pub(crate) is_by_fault: bool,
+    /// Whether a record has followed it in its partition.
+    pub(crate) has_later_record: bool,
+    /// Whether output can be missing without it, as for the commit of a transaction.
+    pub(crate) may_hide_output: bool,
+}
+
+impl FailedCommit {
+    /// Returns whether the application need not commit these records. Clients repeat a failed
+    /// commit only with a later record.
+    pub(crate) const fn is_excused(self) -> bool {
+        self.is_by_fault && !self.has_later_record && !self.may_hide_output
+    }
+}
+
 /// A run that failed.
 #[derive(Debug, Clone, Copy)]
 struct FailedRun<'a> {

@@ -14,7 +14,7 @@ pub mod thresholds;
 
 pub use collect::{CollectOptions, collect, collect_availability, collect_groups};
 pub use findings::{Finding, Severity, findings};
-pub use klamm_net::client::blocking;
+pub use klamm_net::client::blocking as client;
 pub use observed::Observed;
 pub use report::report;
 pub use score::{Level, Score, score};

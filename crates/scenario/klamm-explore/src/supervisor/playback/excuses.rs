@@ -1,7 +1,4 @@
-//! Decides whether the scenario, and not the application, is why a commit has failed.
-//!
-//! Clients repeat a failed commit only with a later record. So an application cannot be required to
-//! commit a record if none has followed it.
+//! Finds the commit that an application may be excused from, and the reason why it has failed.
 
 use klamm_common::TopicPartition;
 use klamm_diagnosis::activity::{Activity, Interference};
@@ -36,16 +33,12 @@ pub(super) fn latest_commit<'a>(
 }
 
 /// Returns whether a fault or a step is why the coordinator does not have a commit's offset.
-pub(super) fn is_excused(
+pub(super) fn is_by_fault(
     commit: &Commit,
     partition: &TopicPartition,
     activity: &Activity,
     steps: &Steps,
 ) -> bool {
-    // The application must repeat a transaction that has not committed, or its output is lost.
-    if commit.producer_id.is_some() {
-        return false;
-    }
     match activity.interference(&commit.group, partition) {
         Some(Interference::Cluster | Interference::SimulatedMember) => true,
         Some(Interference::Client(client_id)) => steps.own_requests.has_client(&client_id),

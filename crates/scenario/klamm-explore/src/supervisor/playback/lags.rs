@@ -16,8 +16,9 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 use klamm_world::{GroupLookup, World};
 
-use super::excuses::{is_excused, latest_commit};
+use super::excuses::{is_by_fault, latest_commit};
 use crate::supervisor::application::Steps;
+use crate::verdict::FailedCommit;
 
 /// The time without a request after which a consumer has stopped fetching.
 const FETCH_SILENCE: Duration = Duration::from_secs(10);
@@ -221,9 +222,12 @@ impl Requirements<'_> {
         }
         let records_from = |offset: i64| self.ends.records_from(self.world, &left.log, offset);
         let attempt = latest_commit(self.world, self.steps, group, &left.log);
-        let excused =
-            attempt.filter(|commit| is_excused(commit, &left.log.partition, self.activity, self.steps));
-        if excused.is_some_and(|commit| matches!(records_from(commit.offset), Ok(0))) {
+        let failed = attempt.map(|commit| FailedCommit {
+            is_by_fault: is_by_fault(commit, &left.log.partition, self.activity, self.steps),
+            has_later_record: !matches!(records_from(commit.offset), Ok(0)),
+            may_hide_output: commit.producer_id.is_some(),
+        });
+        if failed.is_some_and(FailedCommit::is_excused) {
             return Ok(unfetched(left, 0));
         }
         // The findings judge a consumer that starts after some records.

@@ -3,7 +3,10 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::{ApplicationRun, Class, Judgement, judge_application};
+use crate::Class;
+use crate::evidence::Evidence as RunEvidence;
+use crate::service::ServiceEvidence;
+use crate::verdict::{self, Conclusion, Declarations, decide_alone};
 use klamm_common::trace::phrases::{List, count};
 use klamm_diagnosis::activity::{Consumption, PendingRecord};
 use klamm_diagnosis::{Finding, Guarantee, Severity};
@@ -90,24 +93,23 @@ impl Verdict {
         let (mut reasons, guarantee) = (Reasons::default(), player.settings.guarantee);
         let evidence = reasons.add_progress(player, progress, end);
         let Reasons { mut failures, gaps, checks, has_work_left, details } = reasons;
-        let run = ApplicationRun {
-            findings: evidence.as_ref().map_or(&[], |evidence| &evidence.findings),
-            has_work_left,
-            has_failed: !failures.is_empty(),
-            has_gap: !gaps.is_empty(),
-        };
-        let judgement = judge_application(run, guarantee);
-        if let (Judgement::Failed(class), Some(evidence)) = (judgement, &evidence) {
+        let mut run = run_with(evidence.as_ref().map_or(&[], |evidence| &evidence.findings), has_work_left);
+        (run.has_failed, run.is_unfinished) = (!failures.is_empty(), !gaps.is_empty());
+        let conclusion = decide(&run, guarantee);
+        let class = failure(conclusion);
+        if let (Some(class), Some(evidence)) = (class, &evidence) {
             failures.splice(..0, describe_damage(class, evidence, guarantee));
         }
-        let (exit_code, word, mut clauses) = match judgement {
-            _ if end.is_interrupted() => (end.exit.code(), "INTERRUPTED", failures),
-            Judgement::Failed(_) => (1, "FAILED", failures),
-            Judgement::Incomplete => (2, "INCOMPLETE", gaps),
-            Judgement::Passed => match evidence.as_ref().and_then(describe_missing_writes) {
-                Some(doubt) => (2, "UNVERIFIED", vec![doubt]),
-                None => (0, "PASSED", checks),
-            },
+        let (exit_code, word, mut clauses) = if end.is_interrupted() {
+            (end.exit.code(), "INTERRUPTED", failures)
+        } else if class.is_some() {
+            (1, "FAILED", failures)
+        } else if conclusion.verdict == verdict::Verdict::NeverFired {
+            (2, "INCOMPLETE", gaps)
+        } else if let Some(doubt) = evidence.as_ref().and_then(describe_missing_writes) {
+            (2, "UNVERIFIED", vec![doubt])
+        } else {
+            (0, "PASSED", checks)
         };
         clauses.extend(evidence.as_ref().map(describe_counts));
         let headline = format!("{word}: {}", clauses.join("; "));
@@ -115,13 +117,28 @@ impl Verdict {
     }
 }
 
+/// Returns the facts about an exploration's run of a service whose output is not compared.
+fn run_with(findings: &[Finding], has_input_left: bool) -> RunEvidence {
+    let service = Some(ServiceEvidence { has_input_left, ..ServiceEvidence::default() });
+    let mut run = RunEvidence { has_fired: true, service, ..RunEvidence::default() };
+    for finding in findings {
+        run.add(finding);
+    }
+    run
+}
+
+fn decide(run: &RunEvidence, guarantee: Guarantee) -> Conclusion {
+    decide_alone(run, &Declarations { guarantee: Some(guarantee), ..Declarations::default() })
+}
+
+/// Returns the class of a failure that is not accepted.
+fn failure(conclusion: Conclusion) -> Option<Class> {
+    conclusion.class.filter(|_| conclusion.verdict.exit_code() != 0)
+}
+
 /// Returns whether a finding would fail a run by itself.
 fn would_fail(finding: &Finding, guarantee: Guarantee) -> Option<Class> {
-    let run = ApplicationRun { findings: std::slice::from_ref(finding), ..ApplicationRun::default() };
-    match judge_application(run, guarantee) {
-        Judgement::Failed(class) => Some(class),
-        Judgement::Passed | Judgement::Incomplete => None,
-    }
+    failure(decide(&run_with(std::slice::from_ref(finding), false), guarantee))
 }
 
 /// Returns a clause about the worst that has happened to the application's records.

@@ -5,9 +5,9 @@
 //! found.
 
 use std::io;
-use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::os::unix::process::CommandExt as _;
 use std::pin::pin;
-use std::process::{Command, ExitStatus};
+use std::process::Command;
 use std::sync::OnceLock;
 use std::task::Poll;
 use std::time::Duration;
@@ -16,8 +16,8 @@ use libc::{SIGCONT, SIGHUP, SIGINT, SIGKILL, SIGQUIT, SIGTERM, SIGTSTP, c_int};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
-use super::descendants::Descendants;
-use super::system::{self, FileLimit, ProcessGroup};
+use super::ProcessTree;
+use super::system::{self, FileLimit};
 use super::terminal::Terminal;
 use crate::supervisor::Exit;
 
@@ -74,26 +74,23 @@ impl Supervisor {
         let mut terminal = Terminal::open();
         let foreground = terminal.as_mut().and_then(Terminal::lend_at_start);
         system::prepare(command.process_group(0), self.file_limit, foreground);
-        let descendants = service_shutdown.map(|_| Descendants::of(&mut command));
-        let group = match command.spawn() {
-            Ok(child) => {
-                on_start(child.id());
-                ProcessGroup::led_by(&child)
-            }
+        let spawn = if service_shutdown.is_some() { ProcessTree::spawn_service } else { ProcessTree::spawn };
+        let tree = match spawn(&mut command) {
+            Ok(tree) => tree,
             Err(error) => return Ok(Exit::NotStarted(error)),
         };
+        on_start(tree.leader().id());
         let mut cancelled = pin!(cancelled);
         let (mut is_cancelled, mut is_signalled) = (false, false);
         let mut kill_at: Option<Instant> = None;
-        let status = loop {
-            match group.leader_status()?.map(|status| (status, status.stopped_signal())) {
-                Some((status, None)) => break status,
-                Some((_, Some(stop))) => {
-                    if let Some(terminal) = &mut terminal {
-                        terminal.handle_stop(group, stop);
-                    }
-                }
-                None => {}
+        let exit = loop {
+            if let Some(stop) = tree.reap()?
+                && let Some(terminal) = &mut terminal
+            {
+                terminal.handle_stop(tree.group(), stop);
+            }
+            if let Some(exit) = tree.exit()? {
+                break exit;
             }
             let number = tokio::select! {
                 _ = child_changed.recv() => continue,
@@ -108,61 +105,47 @@ impl Supervisor {
                     SIGKILL
                 }
             };
-            group.signal(number);
+            tree.signal_group(number);
             if number != SIGTSTP {
                 is_signalled = true;
                 // A stopped process handles the signal only after it continues.
-                group.signal(SIGCONT);
+                tree.signal_group(SIGCONT);
             }
         };
         // Take the terminal back, so that another Ctrl-C shortens the cleanup.
         drop(terminal);
         // The terminal sends Ctrl-C directly to a command in the foreground.
-        is_signalled |= status.signal() == Some(SIGINT);
-        self.end_leftovers(group, descendants, is_signalled).await;
-        Ok(exit(status))
+        is_signalled |= matches!(exit, Exit::Signal(SIGINT));
+        self.end_leftovers(&tree, is_signalled).await?;
+        Ok(exit)
     }
 
     /// Ends the processes that outlive the command. If they have received a signal, they may be
     /// shutting down, and get time to finish first.
-    async fn end_leftovers(
-        &mut self,
-        group: ProcessGroup,
-        descendants: Option<Descendants>,
-        is_signalled: bool,
-    ) {
+    async fn end_leftovers(&mut self, tree: &ProcessTree, is_signalled: bool) -> io::Result<()> {
         if is_signalled {
-            self.wait_until(|| group.is_empty()).await;
+            self.wait_until(|| tree.has_group_ended()).await?;
         }
-        let is_empty =
-            || group.is_empty() && descendants.is_none_or(|descendants| descendants.find().is_empty());
-        for number in [SIGTERM, SIGKILL] {
-            if is_empty() {
-                return;
+        for end in [ProcessTree::terminate, ProcessTree::kill] {
+            if !tree.is_empty()? {
+                end(tree);
+                self.wait_until(|| tree.is_empty()).await?;
             }
-            match descendants {
-                Some(descendants) if number == SIGKILL => descendants.kill(),
-                Some(descendants) => descendants.signal_outside(group.id(), number),
-                None => {}
-            }
-            // The id of an empty group can be reused.
-            if !group.is_empty() {
-                group.signal(number);
-            }
-            self.wait_until(is_empty).await;
         }
+        Ok(())
     }
 
     /// Waits until no process is left, the grace period ends, or a signal arrives.
-    async fn wait_until(&mut self, is_empty: impl Fn() -> bool) {
+    async fn wait_until(&mut self, is_empty: impl Fn() -> io::Result<bool>) -> io::Result<()> {
         let emptied = async {
-            while !is_empty() {
+            while !is_empty()? {
                 sleep(POLL_INTERVAL).await;
             }
+            Ok(())
         };
         tokio::select! {
-            _ = timeout(GRACE_PERIOD, emptied) => {}
-            _ = self.next_signal() => {}
+            result = timeout(GRACE_PERIOD, emptied) => result.unwrap_or(Ok(())),
+            _ = self.next_signal() => Ok(()),
         }
     }
 
@@ -175,8 +158,4 @@ impl Supervisor {
         })
         .await
     }
-}
-
-fn exit(status: ExitStatus) -> Exit {
-    status.signal().map_or_else(|| Exit::Code(libc::WEXITSTATUS(status.into_raw())), Exit::Signal)
 }

@@ -5,9 +5,9 @@ use std::io::{self, Read, Write};
 use std::os::fd::{AsFd as _, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
-use std::process::Command;
-use std::sync::Arc;
+use std::process::{Command, ExitStatus};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use shared_child::SharedChild;
@@ -20,6 +20,8 @@ use crate::supervisor::Exit;
 /// A process group and, for a service, its descendants in other groups. Dropping it kills them.
 pub struct ProcessTree {
     leader: Arc<SharedChild>,
+    /// The status of a leader that [`Self::reap`] has reaped, which `leader` does not know of.
+    reaped: OnceLock<ExitStatus>,
     group: ProcessGroup,
     /// Whether the group was empty, so that its id may now be another group's.
     has_group_ended: AtomicBool,
@@ -37,6 +39,7 @@ impl ProcessTree {
         Ok(Self {
             group: ProcessGroup::led_by(&leader),
             leader: Arc::new(SharedChild::new(leader)?),
+            reaped: OnceLock::new(),
             has_group_ended: AtomicBool::new(false),
             descendants: None,
         })
@@ -69,7 +72,34 @@ impl ProcessTree {
         }
     }
 
-    fn signal_group(&self, signal: libc::c_int) {
+    pub(super) const fn group(&self) -> ProcessGroup {
+        self.group
+    }
+
+    /// Reaps the leader and the orphans that this process has inherited. Returns the signal if the
+    /// leader has stopped instead. No thread may be waiting for [`Self::leader`].
+    pub(super) fn reap(&self) -> io::Result<Option<libc::c_int>> {
+        let Some(status) = self.group.leader_status()? else { return Ok(None) };
+        if status.stopped_signal().is_none() {
+            self.reaped.get_or_init(|| status);
+        }
+        Ok(status.stopped_signal())
+    }
+
+    /// Returns whether the leader has been reaped, and its group has no other process.
+    pub(super) fn has_group_ended(&self) -> io::Result<bool> {
+        // Process 1 reaps the orphans in real time, and in some containers never.
+        let has_only_zombies = || {
+            proc::members(self.group.id())
+                .is_some_and(|members| members.iter().all(|member| member.is_zombie))
+        };
+        let has_ended = self.has_group_ended.load(Ordering::Relaxed)
+            || (self.exit()?.is_some() && (self.group.is_empty() || has_only_zombies()));
+        self.has_group_ended.store(has_ended, Ordering::Relaxed);
+        Ok(has_ended)
+    }
+
+    pub(super) fn signal_group(&self, signal: libc::c_int) {
         if !self.has_group_ended.load(Ordering::Relaxed) {
             self.group.signal(signal);
         }
@@ -84,7 +114,10 @@ impl ProcessTree {
 
     /// Returns how the command ended, if it has.
     pub fn exit(&self) -> io::Result<Option<Exit>> {
-        let status = self.leader.try_wait()?;
+        let status = match self.reaped.get() {
+            Some(status) => Some(*status),
+            None => self.leader.try_wait()?,
+        };
         Ok(status
             .and_then(|status| status.code().map(Exit::Code).or_else(|| status.signal().map(Exit::Signal))))
     }
@@ -121,29 +154,28 @@ impl ProcessTree {
 
     /// Returns whether all processes have exited.
     pub fn is_empty(&self) -> io::Result<bool> {
-        // Process 1 reaps the orphans in real time, and in some containers never.
-        let has_only_zombies = || {
-            proc::members(self.group.id())
-                .is_some_and(|members| members.iter().all(|member| member.is_zombie))
-        };
         let has_descendants = || self.descendants.is_some_and(|descendants| !descendants.find().is_empty());
-        let has_group_ended = self.has_group_ended.load(Ordering::Relaxed)
-            || (self.exit()?.is_some() && (self.group.is_empty() || has_only_zombies()));
-        self.has_group_ended.store(has_group_ended, Ordering::Relaxed);
-        Ok(has_group_ended && !has_descendants())
+        Ok(self.has_group_ended()? && !has_descendants())
     }
-}
 
-impl Drop for ProcessTree {
-    fn drop(&mut self) {
+    /// Kills all processes.
+    pub(super) fn kill(&self) {
         if let Some(descendants) = self.descendants {
             // The group must not continue its work during the search for the other processes.
             self.signal_group(libc::SIGSTOP);
             descendants.kill();
         }
         self.signal_group(libc::SIGKILL);
-        // The leader may have left its group. An error means that it has been reaped.
-        let _ = self.leader.kill().and_then(|()| self.leader.wait());
+    }
+}
+
+impl Drop for ProcessTree {
+    fn drop(&mut self) {
+        self.kill();
+        if self.reaped.get().is_none() {
+            // The leader may have left its group. An error means that it has been reaped.
+            let _ = self.leader.kill().and_then(|()| self.leader.wait());
+        }
     }
 }
 

@@ -9,8 +9,7 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 
-use super::system::JobObject;
-use super::{SIGTERM, StopSignals};
+use super::{ProcessTree, SIGTERM, StopSignals};
 use crate::supervisor::Exit;
 
 /// Time that the processes which outlive the command have to exit after Ctrl-C.
@@ -45,18 +44,17 @@ impl Supervisor {
         _service_shutdown: Option<Duration>,
         on_start: impl FnOnce(u32),
     ) -> io::Result<Exit> {
-        let job = JobObject::new()?;
-        let mut child = match job.spawn(&mut command) {
-            Ok(child) => child,
+        let tree = match ProcessTree::spawn(&mut command) {
+            Ok(tree) => tree,
             Err(error) => return Ok(Exit::NotStarted(error)),
         };
-        on_start(child.id());
+        on_start(tree.leader().id());
         let mut cancelled = pin!(cancelled);
         let mut received = None;
         let exit = loop {
-            match (child.try_wait()?.and_then(|status| status.code()), received) {
-                (Some(INTERRUPTED), Some(signal)) => break Exit::Signal(signal),
-                (Some(code), _) => break Exit::Code(code),
+            match (tree.exit()?, received) {
+                (Some(Exit::Code(INTERRUPTED)), Some(signal)) => break Exit::Signal(signal),
+                (Some(exit), _) => break exit,
                 (None, _) => {}
             }
             tokio::select! {
@@ -72,17 +70,17 @@ impl Supervisor {
         };
         if received.is_some() {
             // The other processes received the event too, and may be shutting down.
-            self.wait_until_empty(&job).await;
+            self.wait_until_empty(&tree).await;
         }
-        job.terminate();
-        self.wait_until_empty(&job).await;
+        tree.terminate();
+        self.wait_until_empty(&tree).await;
         Ok(exit)
     }
 
     /// Waits until the job is empty, the grace period ends, or a console event arrives.
-    async fn wait_until_empty(&mut self, job: &JobObject) {
+    async fn wait_until_empty(&mut self, tree: &ProcessTree) {
         let emptied = async {
-            while !job.is_empty() {
+            while matches!(tree.is_empty(), Ok(false)) {
                 sleep(POLL_INTERVAL).await;
             }
         };

@@ -1,13 +1,13 @@
 //! The history agrees with what the simulated clients themselves know.
 //!
-//! The table sees only what a real client would show: its `client.id` and its requests. The truth
+//! The history sees only what a real client would show: its `client.id` and its requests. The truth
 //! comes from the clients' own histories and positions, and from the owner of each connection.
 
 use std::time::Duration;
 
 use klamm_common::{ConnectionId, NodeId, Rng, TopicPartition};
 use klamm_history::wait::{LogEnds, RecordCounter, group_progress};
-use klamm_history::{MemberKey, Outcome, PartitionId, Reader, ReaderOf};
+use klamm_history::{Clients, Event, History, MemberKey, Outcome, PartitionId, Reader, ReaderOf, Retention};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::fetch_request::{FetchPartition, FetchTopic};
 use klamm_wire::messages::{FetchRequest, GroupId, HeartbeatRequest, TopicName};
@@ -59,7 +59,7 @@ struct Knowledge {
     acknowledged: Vec<Option<i64>>,
 }
 
-/// How often the table has given each kind of result. `--nocapture` shows it.
+/// How often the history has given each kind of result. `--nocapture` shows it.
 #[derive(Debug, Default)]
 struct Counts {
     certain: usize,
@@ -71,6 +71,8 @@ struct Counts {
 
 struct Run<'a> {
     harness: Harness,
+    /// The history that the reader of a replay would have.
+    complete: History,
     rng: Rng,
     seed: u64,
     /// The `client.id` that most clients share, if any.
@@ -99,6 +101,7 @@ impl<'a> Run<'a> {
             ("group.consumer.heartbeat.interval.ms", "1000"),
         ];
         let mut harness = Harness::new(seed, &config);
+        harness.world.subscribe(Clients::All);
         harness.create_topic(TOPIC, &[&[1, 2, 3], &[2, 3, 1]]);
         harness.create_topic("copies", &[&[3, 1, 2]]);
         let mut rng = Rng::stream(seed, "client table");
@@ -122,6 +125,7 @@ impl<'a> Run<'a> {
         let (consumers, producers, sends, knowledge) = Default::default();
         let mut run = Self {
             harness,
+            complete: History::new(Retention::Complete),
             rng,
             seed,
             shared_id,
@@ -268,7 +272,7 @@ impl<'a> Run<'a> {
         self.sends.entry((producer, partition)).or_default().push(op);
     }
 
-    /// Runs the world and checks the table. The consumers that are not `paused` keep polling.
+    /// Runs the world and checks the history. The consumers that are not `paused` keep polling.
     fn advance_except(&mut self, time: Duration, paused: &[Reader], may_commit: bool) {
         let end = self.harness.world.now() + time;
         while self.harness.world.now() < end {
@@ -291,6 +295,7 @@ impl<'a> Run<'a> {
                 self.consumers[index].last_op = self.harness.start_op(id, op.into());
             }
             self.harness.run(SECOND / 4);
+            self.follow_events();
             self.read_history();
             self.check_fetches();
             self.check_commits_and_writes();
@@ -300,6 +305,17 @@ impl<'a> Run<'a> {
 
     fn advance(&mut self, time: Duration) {
         self.advance_except(time, &[], true);
+    }
+
+    fn follow_events(&mut self) {
+        for event in self.harness.world.take_instant().events() {
+            match event {
+                Event::Trace(event) => drop(self.complete.follow_trace(event, None)),
+                Event::Client(id, event) => {
+                    drop(self.complete.follow_client(&self.harness.world, id, event, None))
+                }
+            }
+        }
     }
 
     fn read_history(&mut self) {
@@ -451,6 +467,14 @@ impl<'a> Run<'a> {
                 (&consumer.name, consumer.id)
             );
             assert!(if is_settled { owned == assigned } else { assigned.is_subset(&owned) }, "{context}");
+            if is_settled {
+                let mut current = self.complete.group(group).expect(&context).current();
+                let membership = current.find(|membership| membership.id == key.id).expect(&context);
+                let (_, partitions) = membership.assignments.last().expect(&context);
+                assert_eq!(SortedSet::from_iter(partitions.iter().cloned()), assigned, "{context}");
+                assert_eq!((owner(membership.connection), membership.left), (consumer.id, None), "{context}");
+                assert_eq!(Vec::from_iter(&membership.topics), [TOPIC], "{context}");
+            }
         }
     }
 
@@ -520,7 +544,7 @@ fn copier_group() -> Reader {
 }
 
 #[test]
-fn table_agrees_with_the_simulated_clients_or_reports_an_ambiguity() {
+fn history_agrees_with_the_simulated_clients_or_reports_an_ambiguity() {
     let mut counts = Counts::default();
     for seed in seeds(0..24) {
         let mut run = Run::new(seed, &mut counts);
@@ -553,7 +577,7 @@ fn table_agrees_with_the_simulated_clients_or_reports_an_ambiguity() {
 }
 
 #[test]
-fn table_is_bounded_however_many_clients_come_and_go() {
+fn history_is_bounded_however_many_clients_come_and_go() {
     let mut harness = Harness::with_topic(1, &[]);
     let (mut largest, mut sizes) = (0, Vec::new());
     for number in 1..=12_000 {

@@ -7,16 +7,13 @@ use klamm_common::trace::cause::DeletionCause;
 use klamm_common::{NodeId, TopicPartition};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
-use klamm_world::World;
+use klamm_world::{World, is_internal_topic};
 
 use crate::fix::Fix;
 use crate::schemas::{Encoded, Schemas, VALUE_ID_HEADER, has_schema_id};
 use crate::text::Excerpt;
 use klamm_history::FaultRef;
 use klamm_history::{ElectedLog, Fate, Moment};
-
-/// The topics that coordinators write.
-const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// Parts of the names of the headers that get a new value each time that a record is sent.
 const PER_SEND_HEADERS: [&str; 11] = [
@@ -309,7 +306,7 @@ impl Logs {
         election: Election,
         end: i64,
     ) -> Option<(LogId, i64)> {
-        if INTERNAL_TOPICS.contains(&&*partition.topic) {
+        if is_internal_topic(&partition.topic) {
             return None;
         }
         let id = self.find(partition).unwrap_or_else(|| {

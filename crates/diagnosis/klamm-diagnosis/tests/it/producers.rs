@@ -45,6 +45,23 @@ fn retry_after_lost_response_is_a_duplicate() {
 }
 
 #[test]
+fn fault_belongs_to_the_pipelined_request_at_which_it_fired() {
+    let mut cluster = Harness::new();
+    let shop = cluster.connect("shop", 1);
+    cluster.on_next(ApiKey::Produce, RequestAction::DelayResponse(std::time::Duration::from_secs(1)));
+    assert!(cluster.produce(shop, -1, &["a"]).is_none());
+    // The broker handles this request in the instant in which it responds to the first one.
+    cluster.on_next(ApiKey::Produce, RequestAction::Error(ErrorCode::InvalidRecord));
+    assert!(cluster.produce(shop, -1, &["b"]).is_none());
+    cluster.advance(2_000);
+    cluster.disconnect(shop);
+    let [finding] = cluster.expect([(RecordNotRetried, Warning)]);
+    #[allow(clippy::disallowed_methods)] // TEMP
+    std::fs::write("/tmp/k/pipelined.rec", cluster.recording()).unwrap(); // TEMP
+    assert_eq!((finding.record.as_deref(), finding.fault.unwrap().id), (Some("value=b"), Some(1)));
+}
+
+#[test]
 fn retry_that_idempotence_deduplicates_is_no_finding() {
     let mut cluster = Harness::new();
     let shop = cluster.connect("shop", 1);

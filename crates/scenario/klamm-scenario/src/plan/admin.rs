@@ -1,6 +1,7 @@
 //! Plans admin steps.
 
 use klamm_common::TopicPartition;
+use klamm_world::is_internal_topic;
 
 use super::Planner;
 use super::steps::error;
@@ -10,13 +11,10 @@ use crate::line::Line;
 use crate::step::{AdminOp, Resource, Step};
 use crate::syntax::validate::parse_partition;
 
-/// The topics that the brokers create, so that a scenario does not declare them.
-const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
-
 /// Parses a partition of an internal topic. Only the run can show whether it exists.
 fn internal_partition(text: &str) -> Option<TopicPartition> {
     let (topic, index) = parse_partition(text)?;
-    INTERNAL_TOPICS.contains(&topic).then(|| TopicPartition::new(topic.to_owned(), index))
+    is_internal_topic(topic).then(|| TopicPartition::new(topic.to_owned(), index))
 }
 
 impl Planner<'_> {

@@ -11,12 +11,10 @@ use klamm_server::Server;
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{BatchIter, StrBytes};
-use klamm_world::{GroupStatus, World};
+use klamm_world::{GroupStatus, World, is_internal_topic};
 
 /// The limit for reading a partition, and for decompressing a batch, in bytes.
 const MAX_READ: usize = 1 << 30;
-/// Kafka's internal topics (`Topic.isInternal`).
-const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 /// The ends of the names of the topics in which Kafka Streams keeps its state.
 const STREAMS_SUFFIXES: [&str; 2] = ["-changelog", "-repartition"];
 
@@ -49,8 +47,7 @@ pub(super) struct StoredRecord {
 /// Returns the logs of all topics but Kafka's own, or `None` if a partition has no leader.
 pub(super) fn logs(world: &World) -> Option<Vec<Log>> {
     let mut logs = Vec::new();
-    for (topic, count) in world.topics().into_iter().filter(|(topic, _)| !INTERNAL_TOPICS.contains(&&**topic))
-    {
+    for (topic, count) in world.topics().into_iter().filter(|(topic, _)| !is_internal_topic(topic)) {
         for index in 0..count {
             logs.push(log(world, &TopicPartition::new(topic.clone(), index))?);
         }

@@ -89,6 +89,8 @@ pub struct Group {
     all: Vec<Membership>,
     /// The indexes of those that have not been removed, by member id, oldest first.
     by_id: SortedMap<StrBytes, Vec<usize>>,
+    /// The index of the latest one that has been removed, by member id.
+    removed: SortedMap<StrBytes, usize>,
     /// The index of the latest one that has started on each connection.
     by_connection: SortedMap<ConnectionId, usize>,
     /// The moments at which rebalances have started since the first member was admitted.
@@ -274,7 +276,20 @@ impl Group {
             self.by_id.remove(id);
         }
         self.all[index].removed = Some(now);
+        self.removed.insert(id.clone(), index);
         Some(index)
+    }
+
+    /// Continues the membership of a removed member whose later request has succeeded. A new
+    /// coordinator has loaded the group without the removal.
+    fn restore(&mut self, id: &StrBytes, sent: &Sent) {
+        let Some(&index) = self.removed.get(id).filter(|_| !self.by_id.contains_key(id)) else { return };
+        let membership = &mut self.all[index];
+        if membership.left.is_none() && membership.removed.take_if(|removed| *removed < sent.at).is_some() {
+            (membership.connection, membership.last_heartbeat) = (sent.connection, sent.at);
+            self.by_id.insert(id.clone(), vec![index]);
+            self.emptied = None;
+        }
     }
 }
 
@@ -433,6 +448,12 @@ impl History {
         let assignment = response.filter(|response| response.has_assignment).map(|_| {
             self.members.get(&key).into_iter().flat_map(|member| member.assignment()).cloned().collect()
         });
+        if let Some(group) = self.groups.get_mut(&key.group)
+            && outcome == Outcome::Succeeded
+            && matches!(sent.request, Request::Heartbeat(_) | Request::ConsumerGroupHeartbeat(_))
+        {
+            group.restore(&key.id, sent);
+        }
         // The coordinator can remove a member and admit it again for one request.
         let Some((group, index)) = self.sender_of(sent, is_admitted) else { return };
         group.set_id(index, &key.id);

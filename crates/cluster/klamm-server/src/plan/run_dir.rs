@@ -7,7 +7,7 @@ use std::time::Duration;
 /// The environment variable with the directory's path. Every cluster that starts with it is
 /// explored.
 pub const VARIABLE: &str = "KLAMM_EXPLORE_DIR";
-/// The file with the token of the [`Plan`](crate::plan::Plan). It is empty for a run without faults.
+/// The file with the token of the [`Plan`](crate::plan::Plan). It is empty without faults.
 pub const PLAN: &str = "plan";
 /// The file with the run's [`Traffic`](crate::plan::Traffic), if it has one.
 pub const TRAFFIC: &str = "traffic";
@@ -39,7 +39,8 @@ pub const DURATIONS: &str = "durations";
 /// The duration of a lasting fault, unless a run has another.
 pub const DEFAULT_FAULT_DURATION: Duration = Duration::from_secs(15);
 
-/// Returns the file name of a cluster's [`Journal`](crate::plan::Journal). Clusters are numbered from 0.
+/// Returns the file name of a cluster's [`Journal`](crate::plan::Journal). Clusters are numbered
+/// from 0.
 pub fn journal(cluster: usize) -> String {
     format!("cluster-{cluster}.journal")
 }

@@ -56,8 +56,6 @@ fn fault_belongs_to_the_pipelined_request_at_which_it_fired() {
     cluster.advance(2_000);
     cluster.disconnect(shop);
     let [finding] = cluster.expect([(RecordNotRetried, Warning)]);
-    #[allow(clippy::disallowed_methods)] // TEMP
-    std::fs::write("/tmp/k/pipelined.rec", cluster.recording()).unwrap(); // TEMP
     assert_eq!((finding.record.as_deref(), finding.fault.unwrap().id), (Some("value=b"), Some(1)));
 }
 

@@ -137,9 +137,8 @@ impl History {
         ended: &Ended,
     ) -> Vec<Claim> {
         let mut claims = Vec::new();
-        for (other_key, other) in self.owners(partition) {
+        for (other_key, other) in self.owners(partition, &member.identity) {
             if other_key != key
-                && other.identity == member.identity
                 && let Some(ownership) = other.partitions.get(partition)
             {
                 let end = ownership.released.or_else(|| disconnected(other, ended)).unwrap_or(Sequence::MAX);

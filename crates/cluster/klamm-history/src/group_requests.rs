@@ -179,7 +179,7 @@ impl History {
         member.assigned = Some(self.now.time);
         member.assign(assignment, connection.keeps_positions, self.now.sequence);
         for partition in member.partitions.keys() {
-            let owners = self.owners.entry(partition.clone()).or_default();
+            let owners = self.owners.entry((partition.clone(), member.identity.clone())).or_default();
             if !owners.contains(key) {
                 owners.insert(key.copy());
             }

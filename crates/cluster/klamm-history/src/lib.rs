@@ -159,8 +159,8 @@ pub struct History {
     /// The open connections, and the latest closed ones.
     connections: Connections,
     members: SortedMap<MemberKey, Member>,
-    /// The members that own or have owned each partition.
-    owners: SortedMap<TopicPartition, SortedSet<MemberKey>>,
+    /// The members that own or have owned each partition, by their identity.
+    owners: SortedMap<(TopicPartition, Identity), SortedSet<MemberKey>>,
     groups: SortedMap<StrBytes, Group>,
     partitions: Partitions,
     /// The topics that each group's external members have been assigned. A coordinator forgets them
@@ -211,9 +211,13 @@ impl History {
         self.members.iter()
     }
 
-    /// Iterates over the members that own or have owned a partition.
-    fn owners(&self, partition: &TopicPartition) -> impl Iterator<Item = (&MemberKey, &Member)> {
-        let keys = self.owners.get(partition).into_iter().flatten();
+    /// Iterates over a client's members that own or have owned a partition.
+    fn owners(
+        &self,
+        partition: &TopicPartition,
+        client: &Identity,
+    ) -> impl Iterator<Item = (&MemberKey, &Member)> {
+        let keys = self.owners.get(&(partition.clone(), client.clone())).into_iter().flatten();
         keys.filter_map(|key| Some((key, self.members.get(key)?)))
     }
 
@@ -225,6 +229,12 @@ impl History {
     /// Iterates over the consumers that have used a partition.
     pub fn activities(&self, partition: PartitionId) -> impl Iterator<Item = (&Identity, &Activity)> {
         self.partitions.clients(partition)
+    }
+
+    /// Returns a connection's latest fetch of a partition.
+    pub fn fetch(&self, id: ConnectionId, partition: PartitionId) -> Option<&Fetch> {
+        let activity = self.partitions.get(partition, &self.connections.get(&id)?.identity)?;
+        activity.fetches.iter().find(|fetch| fetch.connection == id)
     }
 
     /// Iterates over the topics of which a group's external members have ever been assigned a

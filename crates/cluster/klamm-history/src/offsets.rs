@@ -189,9 +189,9 @@ impl History {
                     _ => {}
                 }
                 let name = TopicPartition::new(topic.name.clone(), data.partition_index);
-                for key in self.owners.get(&name).into_iter().flatten() {
+                for key in self.owners.get(&(name.clone(), connection.identity.clone())).into_iter().flatten()
+                {
                     if let Some(member) = self.members.get_mut(key)
-                        && member.identity == connection.identity
                         && let Some(ownership) = member.owned_mut(&name)
                         && ownership.offset_fetched.is_some_and(|offset_fetched| offset_fetched < sent)
                     {

@@ -13,9 +13,7 @@ use klamm_wire::StrBytes;
 use crate::event::ClientRequest;
 use crate::nodes::Nodes;
 use crate::offsets::Lookup;
-use crate::{
-    Activity, ClosedBy, Connections, Fetch, History, Outcome, PartitionId, Reader, ReaderOf, Retention,
-};
+use crate::{Activity, ClosedBy, Connections, Fetch, History, Outcome, PartitionId, Retention};
 
 /// The fetch of one partition in a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -195,11 +193,8 @@ impl History {
         if self.retention == Retention::Bounded {
             return;
         }
-        if let FetchOrigin::Unknown { group } = &mut origin
-            && let Some(ReaderOf::Certain(Reader::Group(id))) =
-                self.readers_in(nodes, partition).reader_of(new.connection)
-        {
-            *group = Some(id);
+        if let FetchOrigin::Unknown { group } = &mut origin {
+            *group = self.certain_group(nodes, new.connection, partition);
         }
         self.derived.fetch_starts.push(FetchStart { partition, offset, group, origin });
     }

@@ -114,19 +114,14 @@ pub struct PartitionReaders<'a> {
 impl History {
     /// Returns the consumers that have fetched a partition.
     pub fn readers_of(&self, nodes: &dyn Nodes, partition: &TopicPartition) -> PartitionReaders<'_> {
-        let Some(id) = Topics::of(nodes).id(partition) else { return PartitionReaders::default() };
-        self.readers_in(nodes, id)
-    }
-
-    pub(crate) fn readers_in(&self, nodes: &dyn Nodes, partition: PartitionId) -> PartitionReaders<'_> {
         let mut readers = PartitionReaders::default();
-        let Some(name) = Topics::of(nodes).name(partition) else { return readers };
-        let log = partition.leader_log(nodes);
-        for (identity, activity) in self.partitions.clients(partition) {
+        let Some(id) = Topics::of(nodes).id(partition) else { return readers };
+        let log = id.leader_log(nodes);
+        for (identity, activity) in self.partitions.clients(id) {
             if activity.fetches.is_empty() {
                 continue;
             }
-            let mut claimants = self.group_claimants(nodes, &name, identity, activity);
+            let mut claimants = self.group_claimants(nodes, partition, identity, activity);
             add_standalone_claimant(&mut claimants, identity, &activity.fetches);
             for fetch in &activity.fetches {
                 readers.connections.push(Reach {
@@ -142,6 +137,26 @@ impl History {
         readers
     }
 
+    /// Returns the group to which a connection's fetches of a partition belong for certain.
+    pub(crate) fn certain_group(
+        &self,
+        nodes: &dyn Nodes,
+        id: ConnectionId,
+        partition: PartitionId,
+    ) -> Option<StrBytes> {
+        let identity = &self.connections.get(&id)?.identity;
+        let activity = self.partitions.get(partition, identity)?;
+        let mut claimants = self.group_claimants(nodes, &partition.name(nodes)?, identity, activity);
+        if claimants.is_empty() {
+            return None;
+        }
+        add_standalone_claimant(&mut claimants, identity, &activity.fetches);
+        match &possible_readers(&claimants, self.fetch(id, partition)?)[..] {
+            [Reader::Group(group)] => Some(group.clone()),
+            _ => None,
+        }
+    }
+
     /// Returns the consumers with an identity that belong to a group.
     fn group_claimants(
         &self,
@@ -151,7 +166,7 @@ impl History {
         activity: &Activity,
     ) -> Vec<Claimant> {
         let mut claimants = Vec::new();
-        for (key, member) in self.owners(partition).filter(|(_, member)| member.identity == *identity) {
+        for (key, member) in self.owners(partition, identity) {
             let Some(ownership) = member.partitions.get(partition) else { continue };
             let departure = member
                 .disconnected

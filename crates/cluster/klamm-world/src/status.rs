@@ -266,7 +266,15 @@ impl World {
     /// Returns a group as seen by its most recent coordinator, or `None` if no running broker has
     /// loaded it.
     pub fn group(&self, group: &str) -> Option<GroupStatus> {
-        self.groups().remove(group.as_bytes())
+        let (id, mut latest) = (StrBytes::from(group.to_owned()), None::<GroupStatus>);
+        for (coordinator, broker) in self.running_brokers() {
+            if let Some(group) = broker.group(&id)
+                && latest.as_ref().is_none_or(|other| other.group.coordinator_epoch < group.coordinator_epoch)
+            {
+                latest = Some(GroupStatus { coordinator, group });
+            }
+        }
+        latest
     }
 
     /// Returns the status of the whole cluster. A recorded run and its replay must agree on all of

@@ -244,9 +244,8 @@ impl Attempts {
             }
         }
         for fetches in known.values_mut() {
-            let mut all = history.activities(fetches.partition).flat_map(|(_, activity)| &activity.fetches);
-            if let Some(own) =
-                all.find(|fetch| fetch.connection == sent.connection && fetch.last > fetches.last)
+            if let Some(own) = history.fetch(sent.connection, fetches.partition)
+                && own.last > fetches.last
             {
                 fetches.last = own.last;
                 fetches.attempt.on_request(sent);

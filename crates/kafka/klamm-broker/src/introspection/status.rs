@@ -74,6 +74,14 @@ impl Broker {
         self.components.replica_manager.replicas.iter().map(|(_, p)| (p.name.clone(), view(p))).collect()
     }
 
+    /// Returns a group that this broker coordinates.
+    pub fn group(&self, id: &StrBytes) -> Option<GroupView> {
+        self.components
+            .coordinators
+            .groups
+            .view(id, |topic| self.components.services.metadata().topic_name(topic))
+    }
+
     /// Returns all groups that this broker coordinates, by group ID.
     pub fn groups(&self) -> BTreeMap<StrBytes, GroupView> {
         self.components

@@ -75,6 +75,14 @@ impl GroupCoordinator {
         }
     }
 
+    /// Returns one of [`Self::views`], without visiting the other groups.
+    pub fn view(&self, id: &StrBytes, name: impl Fn(Uuid) -> Option<StrBytes>) -> Option<GroupView> {
+        let mut shards = self.shards.iter();
+        let owned = shards
+            .find(|owned| owned.state.groups.group(id).is_some() || owned.state.offsets.has_group(id))?;
+        Some(owned.state.view(owned.log.epoch(), id, name))
+    }
+
     /// Returns a view of every group on this broker, by group id. `name` resolves topic ids to
     /// names.
     pub fn views(&self, name: impl Fn(Uuid) -> Option<StrBytes>) -> BTreeMap<StrBytes, GroupView> {

@@ -76,13 +76,10 @@ impl World {
     }
 
     pub fn check_group(&self, group: &StrBytes) -> Result<GroupStatus, FaultError> {
-        let mut groups = self.groups();
-        match groups.remove(group) {
-            Some(status) => Ok(status),
-            None => {
-                Err(FaultError::NoGroup { group: group.clone(), known: list_known("groups", groups.keys()) })
-            }
-        }
+        self.group(group).ok_or_else(|| FaultError::NoGroup {
+            group: group.clone(),
+            known: list_known("groups", self.groups().keys()),
+        })
     }
 
     /// Resolves a member id or `client.id` to a member id.
@@ -113,7 +110,7 @@ impl World {
 
     /// Returns whether a group has a member with this id and without a `group.instance.id`.
     pub fn has_dynamic_member(&self, group: &StrBytes, member: &StrBytes) -> bool {
-        let (Ok(status), Ok(stored_in)) = (self.check_group(group), self.partition_of_group(group)) else {
+        let (Some(status), Ok(stored_in)) = (self.group(group), self.partition_of_group(group)) else {
             return false;
         };
         let instance = || {
@@ -132,7 +129,7 @@ impl World {
         member: &StrBytes,
         out: &mut Vec<Output>,
     ) {
-        let Ok(GroupStatus { coordinator, .. }) = self.check_group(group) else { return };
+        let Some(GroupStatus { coordinator, .. }) = self.group(group) else { return };
         let can_step =
             self.slot(coordinator).is_some_and(|slot| !self.slots[slot].inbox.is_blocked(self.now()));
         if can_step && self.has_dynamic_member(group, member) {

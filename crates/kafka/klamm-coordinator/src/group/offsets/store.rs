@@ -168,6 +168,11 @@ impl Offsets {
         self.groups.keys()
     }
 
+    /// Returns whether a group is among [`Self::groups`].
+    pub(crate) fn has_group(&self, group: &StrBytes) -> bool {
+        self.groups.contains_key(group)
+    }
+
     /// Returns the number of stored offsets.
     pub(crate) fn len(&self) -> usize {
         self.groups.values().flat_map(SortedMap::values).map(SortedMap::len).sum()

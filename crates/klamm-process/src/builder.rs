@@ -312,7 +312,7 @@ impl Builder {
     ///
     /// The faults are checked when the cluster is dropped, reset or restored. The message has the
     /// source line that injected each of them, and never replaces the test's own panic or error.
-    /// Faults marked with [`may_not_fire`](crate::FaultHandle::may_not_fire) are exempt.
+    /// Faults marked with [`may_not_fire`](crate::fault::FaultHandle::may_not_fire) are exempt.
     pub const fn faults_must_fire(mut self) -> Self {
         self.faults_may_not_fire = false;
         self

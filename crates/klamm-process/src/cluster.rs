@@ -73,7 +73,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the user does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
         let no_user = || unknown_user(user);
         let stem = self.handle.startup_info.at("client_files").at(user).as_text().ok_or_else(no_user)?;
@@ -92,7 +92,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the cluster is secured and
+    /// Returns [`ErrorKind::NotFound`] if the cluster is secured and
     /// has no user.
     pub fn default_client_config(&self) -> Result<BTreeMap<String, String>, Error> {
         let info = &self.handle.startup_info;
@@ -112,7 +112,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the broker does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let NodeId(id) = id.into().node();
         let brokers = self.handle.brokers();
@@ -132,7 +132,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the controller does not
+    /// Returns [`ErrorKind::NotFound`] if the controller does not
     /// exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         let NodeId(id) = id.into().node();

@@ -15,7 +15,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the partition does not exist.
     /// Returns an error, without crashing a broker, if there is no active controller, the partition
     /// has no leader or no running replica can take over. Also returns an error if no replica has
     /// taken over after 30 seconds.

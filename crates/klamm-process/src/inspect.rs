@@ -33,7 +33,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
         let found = self.handle().api.get(&partition_path(topic, partition));
         Ok(crate::status::partition(&found?))

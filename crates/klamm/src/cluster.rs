@@ -85,7 +85,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the user does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the user does not exist.
     pub fn client_config(&self, user: &str) -> Result<BTreeMap<String, String>, Error> {
         let client = self.handle.clients.iter().find(|client| client.user.name == user);
         let client = client.ok_or_else(|| unknown_user(user))?;
@@ -97,7 +97,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the cluster is secured and
+    /// Returns [`ErrorKind::NotFound`] if the cluster is secured and
     /// has no user.
     pub fn default_client_config(&self) -> Result<BTreeMap<String, String>, Error> {
         if self.handle.protocol() == "PLAINTEXT" {
@@ -126,7 +126,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the broker does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the broker does not exist.
     pub fn broker(&self, id: impl Into<BrokerId>) -> Result<Broker<'_>, Error> {
         let NodeId(id) = id.into().node();
         let brokers = self.brokers();
@@ -148,7 +148,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the controller does not
+    /// Returns [`ErrorKind::NotFound`] if the controller does not
     /// exist.
     pub fn controller(&self, id: impl Into<BrokerId>) -> Result<Controller<'_>, Error> {
         let NodeId(id) = id.into().node();
@@ -183,7 +183,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the partition does not exist.
     pub fn partition(&self, topic: &str, partition: i32) -> Result<PartitionStatus, Error> {
         self.server().partition(topic, partition).ok_or_else(|| self.no_partition(topic, partition))
     }
@@ -202,7 +202,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the name or a tag is unknown.
+    /// Returns [`ErrorKind::NotFound`] if the name or a tag is unknown.
     /// The message suggests a similar name or lists the valid tags.
     pub fn metric(&self, name: &str) -> Result<f64, Error> {
         let metric = self.handle.inspect(|world| world.metric(name, None));

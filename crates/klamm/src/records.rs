@@ -38,7 +38,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist.
+    /// Returns [`ErrorKind::NotFound`] if the partition does not exist.
     /// Returns an error if the leader rejects the record, or has not accepted it after 30 seconds.
     pub async fn produce(
         &self,
@@ -130,7 +130,7 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Returns [`ErrorKind::NotFound`](crate::ErrorKind::NotFound) if the partition does not exist,
+    /// Returns [`ErrorKind::NotFound`] if the partition does not exist,
     /// or an error if it has no running leader.
     pub fn records(&self, topic: &str, partition: i32) -> Result<Vec<LogRecord>, Error> {
         self.read_leader(topic, partition, |world, leader| {

@@ -52,7 +52,7 @@ impl Cluster {
     ///
     /// Unlike [`Cluster::reset`], this keeps the topics, groups and connections. If the cluster has
     /// to recover, its clock is advanced, typically by a few seconds. Faults that were injected
-    /// before no longer count as [unfired](crate::Faults::unfired).
+    /// before no longer count as [unfired](crate::fault::Faults::unfired).
     ///
     /// # Errors
     ///

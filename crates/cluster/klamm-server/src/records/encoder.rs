@@ -45,7 +45,6 @@ impl Encoder {
 #[cfg(not(feature = "schema-registry"))]
 impl Encoders {
     /// Returns no encoders, because no cluster can have a Schema Registry.
-    #[expect(clippy::unnecessary_wraps, reason = "the signature must not depend on the feature")]
     pub fn of_topic(_: &Server, _: &str) -> Result<Self, String> {
         Ok(Self::default())
     }

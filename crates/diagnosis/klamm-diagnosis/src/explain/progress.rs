@@ -36,7 +36,7 @@ pub fn blockers(world: &World, at: &TopicPartition) -> Option<Explanation> {
     blockers_within(world, at, Scope::default())
 }
 
-/// Like [`World::blockers`], with the limits of a scope.
+/// Like [`blockers`], with the limits of a scope.
 pub fn blockers_within(world: &World, at: &TopicPartition, scope: Scope<'_>) -> Option<Explanation> {
     let mut explainer = Explainer::new(world, scope);
     explainer.progress(at)?;

@@ -93,7 +93,7 @@ struct Pass<'a> {
 }
 
 impl ChangeReader {
-    /// Like [`changes_after`], but returns no change twice.
+    /// Returns the changes after an event, without those that it has returned before.
     pub fn read(&mut self, world: &World, after: EventId) -> Vec<ExplainedChange> {
         let latest_events =
             |after: u64| world.trace().events().rev().take_while(move |event| event.id.0 > after);

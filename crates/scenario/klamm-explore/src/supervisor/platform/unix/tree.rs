@@ -79,6 +79,10 @@ impl ProcessTree {
     /// Reaps the leader and the orphans that this process has inherited. Returns the signal if the
     /// leader has stopped instead. No thread may be waiting for [`Self::leader`].
     pub(super) fn reap(&self) -> io::Result<Option<libc::c_int>> {
+        // `leader` reaps its process as soon as it sees the exit, even when it is created.
+        if self.exit()?.is_some() {
+            return Ok(None);
+        }
         let Some(status) = self.group.leader_status()? else { return Ok(None) };
         if status.stopped_signal().is_none() {
             self.reaped.get_or_init(|| status);

@@ -51,7 +51,7 @@ mod tests {
         cp "$1" .github/publish
         echo 'version = "1.0.0"' >Cargo.toml
         touch crates/engine.html.gz published/klamm-a
-        for name in a b report; do tar -cf "dist/crates/klamm-$name-1.0.0.crate" crates/engine.html.gz; done
+        for name in a b diagnosis; do tar -cf "dist/crates/klamm-$name-1.0.0.crate" crates/engine.html.gz; done
         (cd dist && sha256sum crates/* >SHA256SUMS)
 
         curl() {

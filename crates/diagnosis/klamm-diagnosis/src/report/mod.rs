@@ -5,6 +5,7 @@
 //! page uses the binary's. A file needs the WebAssembly engine, which `cargo xtask install` and
 //! `cargo xtask release` add.
 
+#[cfg(feature = "page")]
 mod extract;
 pub mod history;
 #[cfg(feature = "page")]
@@ -17,7 +18,6 @@ mod rerun;
 mod start;
 #[cfg(feature = "page")]
 mod test_report;
-#[cfg(feature = "page")]
 #[cfg(feature = "views")]
 pub mod views;
 mod wait;

@@ -308,7 +308,7 @@ fn subscribed_topics(request: &Request) -> Option<SortedSet<StrBytes>> {
     }
 }
 
-/// What the response to a member's request says.
+/// The result of a member's request, according to its response.
 struct MemberResponse<'a> {
     outcome: Outcome,
     member_id: Option<&'a StrBytes>,

@@ -50,7 +50,7 @@ impl World {
             Output::Damaged { connection, correlation_id, ref response, ref damage, .. } => {
                 let response = Cow::Borrowed(response);
                 self.emit(connection, ClientEvent::Response { correlation_id, response, is_damaged: true });
-                // The broker closes the connection after a truncated response, and says no more.
+                // The broker closes the connection after a truncated response, without an output.
                 if let ResponseCorruption::Truncate { .. } = damage {
                     self.emit(connection, ClientEvent::Closed(ClosedBy::Broker));
                 }

@@ -33,6 +33,7 @@ impl Driver {
             effects: &mut self.effects,
             next_call: &mut self.calls,
             wait_reason: None,
+            reasons: &mut Vec::new(),
         };
         step(&mut ctx)
     }

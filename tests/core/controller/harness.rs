@@ -91,6 +91,7 @@ impl Harness {
             effects: &mut effects,
             next_call: &mut next_call,
             wait_reason: None,
+            reasons: &mut Vec::new(),
         };
         let disk = Box::new(MemoryDisk::default());
         let controller = Controller::boot(settings.clone(), disk, &mut ctx).unwrap();
@@ -149,6 +150,7 @@ impl Harness {
             effects: &mut self.effects,
             next_call: &mut self.next_call,
             wait_reason: None,
+            reasons: &mut Vec::new(),
         };
         step(&mut self.controller, &mut ctx)
     }
@@ -170,6 +172,7 @@ impl Harness {
             effects: &mut old.effects,
             next_call: &mut old.next_call,
             wait_reason: None,
+            reasons: &mut Vec::new(),
         };
         let controller = Controller::boot(old.settings.clone(), disk, &mut ctx).unwrap();
         Self { controller, ..old }

@@ -10,6 +10,7 @@ use klamm_wire::{ApiKey, Request, StrBytes};
 
 use crate::commits::Commits;
 use crate::event::ClientRequest;
+use crate::reasons::PendingRejections;
 use crate::requests::Sent;
 use crate::setbacks::{Setback, Setbacks, Wait};
 use crate::writes::Writes;
@@ -124,6 +125,7 @@ pub struct Connection {
     pub(crate) writes: Writes,
     pub(crate) commits: Commits,
     pub(crate) setbacks: Setbacks,
+    pub(crate) rejections: PendingRejections,
     /// The latest request with a `max_wait`.
     last_wait: Sequence,
     /// Whether its client keeps the positions of the partitions that an eager rebalance returns to
@@ -161,6 +163,7 @@ impl Connection {
             writes: Writes::default(),
             commits: Commits::default(),
             setbacks: Setbacks::default(),
+            rejections: PendingRejections::default(),
             last_wait: 0,
             keeps_positions: false,
             session_timeout: None,
@@ -284,6 +287,7 @@ impl Connection {
         self.latest.shrink_to_fit();
         self.awaited_assignments.clear();
         self.session.clear();
+        self.rejections = PendingRejections::default();
     }
 
     /// Iterates over the first groups that its requests have named.

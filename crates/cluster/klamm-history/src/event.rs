@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, NodeId, TraceEvent, WaitReason};
+use klamm_common::{ConnectionId, NodeId, Rejection, TraceEvent, WaitReason};
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ApiKey, Request, Response, StrBytes};
 
@@ -56,6 +56,11 @@ pub enum ClientEvent<'a> {
         /// The delay, or zero if it is not known in advance.
         delay: Duration,
     },
+    /// A node has given the reason for an error in the response that it is preparing.
+    Rejecting {
+        correlation_id: i32,
+        rejection: Rejection,
+    },
     /// The client closes the connection, or learns that its broker has.
     Closed(ClosedBy),
 }
@@ -81,6 +86,9 @@ impl ClientEvent<'_> {
             }
             Self::NoResponse { correlation_id } => ClientEvent::NoResponse { correlation_id },
             Self::Waiting { reason, delay } => ClientEvent::Waiting { reason, delay },
+            Self::Rejecting { correlation_id, rejection } => {
+                ClientEvent::Rejecting { correlation_id, rejection }
+            }
             Self::Closed(by) => ClientEvent::Closed(by),
         }
     }

@@ -8,6 +8,7 @@
 //!
 //! - `connections.rs`, `group_requests.rs`, `fetches.rs`, `offsets.rs`, `commits.rs`, `writes.rs`
 //!   and `setbacks.rs` record the latest facts, and `prune.rs` bounds them.
+//! - `reasons.rs` pairs each error with the reason that its node has given.
 //! - `requests.rs` and `memberships.rs` record what only a complete history keeps.
 //! - A Fetch request names no group, and clients send it on another connection than their
 //!   heartbeats. `origin.rs` finds the request that a fetch follows from, `readers.rs` the groups
@@ -31,6 +32,7 @@ mod origin;
 mod partitions;
 mod prune;
 mod readers;
+mod reasons;
 mod requests;
 mod setbacks;
 pub mod wait;
@@ -59,8 +61,11 @@ pub use self::partitions::{Activity, PartitionId};
 use self::partitions::{Partitions, Topics};
 use self::prune::Growth;
 pub use self::readers::{PartitionReaders, Reach, Reader, ReaderOf};
+use self::reasons::Reasons;
+pub use self::reasons::Removal;
 use self::requests::Derived;
 pub use self::requests::{Ending, FaultRef, RequestChanges, Sent};
+use self::setbacks::first_error;
 pub use self::setbacks::{Setback, Wait};
 pub use self::writes::Write;
 
@@ -169,6 +174,7 @@ pub struct History {
     /// The latest response with the result of an OffsetFetch.
     last_lookup_result: Sequence,
     unexplained_waits: SortedSet<i16>,
+    reasons: Reasons,
     growth: Growth,
     derived: Derived,
 }
@@ -258,6 +264,7 @@ impl History {
             assigned_topics: SortedMap::new(),
             last_lookup_result: 0,
             unexplained_waits: SortedSet::new(),
+            reasons: Reasons::default(),
             growth: Growth::default(),
             derived: Derived::default(),
         }
@@ -283,6 +290,9 @@ impl History {
             }
             ClientEvent::NoResponse { .. } => self.advance(time),
             ClientEvent::Waiting { reason, delay } => self.on_wait(time, id, reason.clone(), *delay),
+            ClientEvent::Rejecting { correlation_id, rejection } => {
+                self.on_rejecting(id, *correlation_id, rejection);
+            }
             ClientEvent::Closed(by) => self.on_close(time, id, *by),
         }
     }
@@ -323,8 +333,13 @@ impl History {
             return;
         };
         let Some(Finished { api, sent }) = connection.finish(correlation_id, time) else { return };
+        let rejections = connection.rejections.take(correlation_id);
         if let Some(response) = response {
-            connection.setbacks.on_response(time, api, response);
+            let code = first_error(response);
+            if code != 0 {
+                self.reasons.check(api, response, &rejections);
+            }
+            connection.setbacks.on_response(time, api, code, rejections);
         }
         let response = match response {
             Some(Response::Other(response)) => &**response,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use klamm_common::{ConnectionId, EventId, NodeId, TopicPartition};
+use klamm_common::{ConnectionId, EventId, NodeId, Rejection, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, StrBytes};
 
@@ -30,6 +30,8 @@ pub struct Sent {
     pub at: Moment,
     /// The fault that affected the request or its response.
     pub fault: Option<FaultRef>,
+    /// The reasons that nodes have given for the errors in its response.
+    pub rejections: Vec<Rejection>,
     /// The partitions that it fetches from a new offset.
     pub fetch_starts: Vec<FetchStart>,
     /// The offsets that it commits. They have their outcomes once it has ended.
@@ -93,6 +95,11 @@ impl History {
             _ => None,
         };
         let in_flight = &mut connection.in_flight;
+        if let ClientEvent::Rejecting { correlation_id, rejection } = event
+            && let Some(sent) = in_flight.iter_mut().find(|sent| sent.correlation_id == *correlation_id)
+        {
+            Arc::make_mut(sent).rejections.push(rejection.clone());
+        }
         if let Some((correlation_id, ending)) = completion
             && let Some(index) = in_flight.iter().position(|sent| sent.correlation_id == correlation_id)
         {
@@ -129,6 +136,7 @@ impl History {
             version: request.api_version,
             at: self.now,
             fault: None,
+            rejections: Vec::new(),
             fetch_starts,
             commits,
         });

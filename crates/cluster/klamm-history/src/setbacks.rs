@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{ConnectionId, Timestamp, WaitReason};
+use klamm_common::{ConnectionId, Rejection, Timestamp, WaitReason};
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ApiKey, ErrorCode, Response};
 
@@ -17,6 +17,8 @@ const QUOTA_PAUSE: Duration = Duration::from_secs(30);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setback {
     pub reason: WaitReason,
+    /// The reason that the node has given for the latest error.
+    pub rejection: Option<Rejection>,
     pub requests: usize,
     pub first: Timestamp,
     pub last: Timestamp,
@@ -37,13 +39,21 @@ pub struct Wait {
 pub(crate) struct Setbacks(pub(crate) Vec<Setback>);
 
 impl Setbacks {
-    fn add(&mut self, now: Timestamp, reason: WaitReason, delay: Duration) {
+    fn add(&mut self, now: Timestamp, reason: WaitReason, delay: Duration) -> &mut Setback {
         let index = self.0.iter().position(|setback| setback.reason == reason);
         let is_quota = matches!(reason, WaitReason::Quota(_));
         let earlier = index.map(|index| self.0.remove(index));
         let mut setback = match earlier {
             Some(earlier) if !is_quota || now.since(earlier.until) <= QUOTA_PAUSE => earlier,
-            _ => Setback { reason, requests: 0, first: now, last: now, delay: Duration::ZERO, until: now },
+            _ => Setback {
+                reason,
+                rejection: None,
+                requests: 0,
+                first: now,
+                last: now,
+                delay: Duration::ZERO,
+                until: now,
+            },
         };
         setback.requests += 1;
         setback.delay += delay;
@@ -51,20 +61,19 @@ impl Setbacks {
         if self.0.len() == SETBACKS_KEPT {
             self.0.remove(0);
         }
-        self.0.push(setback);
+        self.0.push_mut(setback)
     }
 
     /// Records a response's first error, which replaces the earlier result of its API.
     #[inline]
-    pub(crate) fn on_response(&mut self, now: Timestamp, api: ApiKey, response: &Response) {
-        let code = first_error(response);
+    pub(crate) fn on_response(&mut self, now: Timestamp, api: ApiKey, code: i16, rejections: Vec<Rejection>) {
         if code != 0 || !self.0.is_empty() {
-            self.set_outcome(now, api, Outcome::of(code));
+            self.set_outcome(now, api, Outcome::of(code), rejections);
         }
     }
 
     #[cold]
-    fn set_outcome(&mut self, now: Timestamp, api: ApiKey, outcome: Outcome) {
+    fn set_outcome(&mut self, now: Timestamp, api: ApiKey, outcome: Outcome, rejections: Vec<Rejection>) {
         let has_rejoined = api == ApiKey::SyncGroup && outcome == Outcome::Succeeded;
         self.0.retain(|setback| match setback.reason {
             WaitReason::Rejected { api: own, error } if own == api => outcome == Outcome::Failed(error),
@@ -74,7 +83,8 @@ impl Setbacks {
         if let Outcome::Failed(error) = outcome
             && !is_part_of_protocol(api, error)
         {
-            self.add(now, WaitReason::Rejected { api, error }, Duration::ZERO);
+            let setback = self.add(now, WaitReason::Rejected { api, error }, Duration::ZERO);
+            setback.rejection = rejections.into_iter().find(|rejection| rejection.code == error);
         }
     }
 }
@@ -91,7 +101,7 @@ const fn is_part_of_protocol(api: ApiKey, error: ErrorCode) -> bool {
 
 /// Returns the first error code of a response, or 0. It allocates nothing for records.
 #[inline]
-fn first_error(response: &Response) -> i16 {
+pub(crate) fn first_error(response: &Response) -> i16 {
     let error = match response {
         Response::Fetch(response) if response.error_code != ErrorCode::None => {
             Some(response.error_code.code())

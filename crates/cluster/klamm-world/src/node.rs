@@ -6,8 +6,8 @@ use std::fmt;
 use klamm_broker::Broker;
 use klamm_common::idle::{IdleClock, IdlePeers, IdleTraffic};
 use klamm_common::{
-    CallId, ConnectionId, Ctx, Effect, EventId, Incoming, NodeId, Rng, SendError, Timestamp, Trace,
-    opaque_box,
+    CallId, ConnectionId, Ctx, Effect, EventId, Incoming, NodeId, Rng, SendError, StatedReason, Timestamp,
+    Trace, opaque_box,
 };
 use klamm_controller::Controller;
 use klamm_log::Disk;
@@ -242,6 +242,8 @@ pub(crate) struct Slot {
     pub(crate) requests: RequestMetrics,
     rng: Rng,
     next_call: u64,
+    /// The reasons that the node has stated, until the world passes them to the history.
+    pub(crate) reasons: Vec<StatedReason>,
 }
 
 impl Slot {
@@ -260,6 +262,7 @@ impl Slot {
             requests: RequestMetrics::default(),
             rng: Rng::stream(seed, &format!("node {id}")),
             next_call: 0,
+            reasons: Vec::new(),
         }
     }
 
@@ -281,6 +284,7 @@ impl Slot {
             effects,
             next_call: &mut self.next_call,
             wait_reason: None,
+            reasons: &mut self.reasons,
         };
         if !self.clocks.matches_world_time() {
             ctx.trace.set_clock(Some(now));
@@ -355,6 +359,7 @@ impl Slot {
             effects,
             next_call: &mut self.next_call,
             wait_reason: None,
+            reasons: &mut self.reasons,
         };
         if !self.clocks.matches_world_time() {
             ctx.trace.set_clock(Some(now));

@@ -2,6 +2,7 @@
 
 use klamm_wire::StrBytes;
 
+use crate::effect::ReplyTo;
 use crate::principal::Principal;
 
 /// The client host of in-process requests, which are made on behalf of the code that started the
@@ -18,4 +19,6 @@ pub struct ClientIdentity {
     pub host: StrBytes,
     /// The `client.id` from the request header.
     pub client_id: Option<StrBytes>,
+    /// The client's own request, for which the receiver states its reasons.
+    pub request: ReplyTo,
 }

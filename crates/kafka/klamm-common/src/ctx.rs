@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
-use klamm_wire::{Request, Response};
+use klamm_wire::error_response::error_response;
+use klamm_wire::{ErrorCode, Request, Response};
 
 use crate::client_identity::ClientIdentity;
 use crate::effect::{CallId, Effect, ReplyTo};
 use crate::ids::{ConnectionId, NodeId};
+use crate::rejection::{Rejection, Removed, StatedReason};
+use crate::request::RequestContext;
 use crate::rng::Rng;
 use crate::time::{Timestamp, WallTime};
 use crate::trace::{EventId, Trace, TraceKind};
@@ -32,12 +35,40 @@ pub struct Ctx<'a> {
     pub next_call: &'a mut u64,
     /// The latest argument of [`Self::wait`]. A step starts without one.
     pub wait_reason: Option<WaitReason>,
+    /// The sink of [`Self::reject`] and [`Self::report_removal`].
+    pub reasons: &'a mut Vec<StatedReason>,
 }
 
 impl Ctx<'_> {
     /// Responds to a request.
     pub fn reply(&mut self, to: ReplyTo, response: impl Into<Response>) {
         self.effects.push(Effect::Reply { to, response: response.into() });
+    }
+
+    /// States why the response to a client's request will have an error code, and returns the code.
+    /// Call it in the step that responds, or in an earlier one. Another node gets no reason.
+    #[cold]
+    pub fn reject(&mut self, request: ReplyTo, rejection: &Rejection) -> ErrorCode {
+        if let ReplyTo::Client { .. } = request {
+            self.reasons.push(StatedReason::Rejection { request, rejection: rejection.clone() });
+        }
+        rejection.code
+    }
+
+    /// Rejects a whole request. Closes its connection if the API has no error response.
+    pub fn reply_with_error(&mut self, rc: &RequestContext, request: &Request, rejection: &Rejection) {
+        self.reject(rc.client_request(), rejection);
+        match error_response(request, rc.api_version, rejection) {
+            Some(response) => self.reply(rc.reply_to, response),
+            None => self.close(rc.reply_to),
+        }
+    }
+
+    /// States why the node evicts, expires or deletes something. The reason is a clause with the
+    /// values and the setting, such as `it sent no heartbeat for 45 s (session.timeout.ms)`.
+    #[cold]
+    pub fn report_removal(&mut self, removed: Removed, reason: impl Into<String>) {
+        self.reasons.push(StatedReason::Removal { removed, reason: reason.into() });
     }
 
     /// Closes a request's connection without responding.

@@ -29,6 +29,15 @@ impl RequestContext {
         self.origin.principal()
     }
 
+    /// Returns the request to pass to [`Ctx::reject`](crate::Ctx::reject). For a forwarded request,
+    /// that is the one which the client has sent.
+    pub fn client_request(&self) -> ReplyTo {
+        match &self.origin {
+            Origin::Forwarded { client, .. } => client.request,
+            Origin::Client { .. } | Origin::Node(_) => self.reply_to,
+        }
+    }
+
     /// Returns the client's identity for forwarding the request, or `None` for another node's own
     /// request.
     pub fn client_identity(&self) -> Option<Box<ClientIdentity>> {
@@ -37,6 +46,7 @@ impl RequestContext {
                 principal: principal.clone(),
                 host: host.clone(),
                 client_id: self.client_id.clone(),
+                request: self.reply_to,
             },
             Origin::Forwarded { client, .. } => return Some(client.clone()),
             Origin::Node(_) => return None,

@@ -14,7 +14,7 @@ pub enum WaitReason {
     ConnectionLimit,
     /// A share group has reached its limit of in-flight records.
     ShareLocks { group: StrBytes, partition: TopicPartition },
-    /// The response has an error code. The world derives this reason from the response.
+    /// The response has an error code, whose reason is a [`Rejection`](crate::Rejection).
     Rejected { api: ApiKey, error: ErrorCode },
     /// A fetch waits until this many bytes are available. At the end of a log, that is no stall.
     Records { min_bytes: i32 },

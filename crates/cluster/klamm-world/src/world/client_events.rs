@@ -3,8 +3,10 @@
 use std::borrow::Cow;
 
 use klamm_broker::Broker;
-use klamm_common::{ConnectionId, NodeId, Timestamp, TopicPartition};
-use klamm_history::{ClientEvent, Clients, ClosedBy, Cluster, History, Instant, Nodes, Subscription};
+use klamm_common::{ConnectionId, NodeId, Rejection, ReplyTo, StatedReason, Timestamp, TopicPartition};
+use klamm_history::{
+    ClientEvent, Clients, ClosedBy, Cluster, History, Instant, Nodes, Removal, Subscription,
+};
 use klamm_metadata::MetadataImage;
 use klamm_wire::StrBytes;
 
@@ -36,6 +38,35 @@ impl World {
         self.history.apply(&Slots(&self.slots), self.now, connection, &event);
         if let Some(subscription) = &mut self.subscription {
             subscription.push(self.trace.recorded(), connection, event);
+        }
+    }
+
+    /// Passes the reasons that a node has stated to the history.
+    #[inline(always)]
+    pub(super) fn emit_reasons(&mut self, slot: usize) {
+        if self.slots[slot].reasons.is_empty() {
+            return;
+        }
+        let node = self.slots[slot].id;
+        for reason in std::mem::take(&mut self.slots[slot].reasons) {
+            match reason {
+                StatedReason::Rejection { request, rejection } => self.emit_rejection(request, rejection),
+                StatedReason::Removal { removed, reason } => {
+                    self.history.on_removal(removed, Removal { node, at: self.now, reason });
+                }
+            }
+        }
+    }
+
+    /// Emits the reason for an error in the response to a client's request, unless that has ended.
+    #[cold]
+    pub(super) fn emit_rejection(&mut self, request: ReplyTo, rejection: Rejection) {
+        if let ReplyTo::Client { connection, ordinal } = request
+            && let Some(request) = self.connections.in_flight(connection)
+            && request.ordinal == ordinal
+        {
+            let correlation_id = request.correlation_id;
+            self.emit(connection, ClientEvent::Rejecting { correlation_id, rejection });
         }
     }
 

@@ -216,6 +216,7 @@ impl World {
         let mut effects = std::mem::take(&mut self.fast_path.effects);
         self.stepped = Some(self.slots[slot].id);
         let result = self.slots[slot].step(self.now, &mut self.trace, &mut effects, step);
+        self.emit_reasons(slot);
         let turns = self.trace.take_turns();
         debug_assert!(turns.is_empty(), "only timers create trace turns");
         self.schedule.set_cause(self.trace.effect());

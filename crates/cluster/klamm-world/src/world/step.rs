@@ -37,6 +37,7 @@ impl World {
         if use_fast_path {
             self.set_fast_path(slot, false);
         }
+        self.emit_reasons(slot);
         self.observe_step();
         let (turns, last) = (self.trace.take_turns(), self.trace.effect());
         self.schedule.set_cause(last);

@@ -63,6 +63,7 @@ impl Driver {
             effects: &mut effects,
             next_call: &mut next_call,
             wait_reason: None,
+            reasons: &mut Vec::new(),
         };
         let result = step(&mut self.broker, &mut ctx);
         let new = usize::try_from(self.trace.recorded() - recorded)

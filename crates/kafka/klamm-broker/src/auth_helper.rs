@@ -1,6 +1,7 @@
 //! Authorization helpers shared by several handlers (`AuthHelper`).
 //!
 //! Lists are not scanned if there is no authorizer or it cannot deny anything.
+//! [`Authorizer::rejection`] and [`Authorizer::check`] give the reason for an authorization error.
 
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 

@@ -8,7 +8,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use klamm_common::{IN_PROCESS_HOST, Origin, Principal};
+use klamm_common::{IN_PROCESS_HOST, Origin, Principal, Rejection};
 use klamm_wire::api::api_of;
 use klamm_wire::{ApiError, ErrorCode, Request, StrBytes};
 
@@ -88,6 +88,58 @@ impl Authorizer {
         self.allows(operation, ResourceType::Cluster, CLUSTER_NAME)
     }
 
+    /// Authorizes an operation on a resource.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Self::rejection`] if the operation is not allowed.
+    pub fn check(
+        &self,
+        operation: AclOperation,
+        resource: ResourceType,
+        name: &str,
+    ) -> Result<(), Rejection> {
+        match self.allows(operation, resource, name) {
+            true => Ok(()),
+            false => Err(self.rejection(operation, resource, name)),
+        }
+    }
+
+    /// Authorizes an operation on the cluster.
+    ///
+    /// # Errors
+    ///
+    /// Returns `CLUSTER_AUTHORIZATION_FAILED` if the operation is not allowed.
+    pub fn check_cluster(&self, operation: AclOperation) -> Result<(), Rejection> {
+        self.check(operation, ResourceType::Cluster, CLUSTER_NAME)
+    }
+
+    /// Returns the rejection for an operation that is not allowed. It has the authorization error
+    /// of the resource type, and no error message.
+    #[cold]
+    pub fn rejection(&self, operation: AclOperation, resource: ResourceType, name: &str) -> Rejection {
+        let (code, described) = match resource {
+            ResourceType::Topic => (ErrorCode::TopicAuthorizationFailed, format!("topic {name}")),
+            ResourceType::Group => (ErrorCode::GroupAuthorizationFailed, format!("group {name}")),
+            ResourceType::Cluster => (ErrorCode::ClusterAuthorizationFailed, "the cluster".to_owned()),
+            ResourceType::TransactionalId => {
+                (ErrorCode::TransactionalIdAuthorizationFailed, format!("transactional id {name}"))
+            }
+            ResourceType::DelegationToken => {
+                (ErrorCode::DelegationTokenAuthorizationFailed, format!("delegation token {name}"))
+            }
+            ResourceType::User => (ErrorCode::DelegationTokenAuthorizationFailed, format!("user {name}")),
+        };
+        let (principal, verb) = match &self.context {
+            Some(context) if context.is_denied(operation, resource, name) => {
+                (context.principal.as_str(), "an ACL denies")
+            }
+            Some(context) => (context.principal.as_str(), "no ACL allows"),
+            None => ("the client", "no ACL allows"),
+        };
+        Rejection::new(code, format!("{verb} {principal} the operation {} on {described}", operation.name()))
+    }
+
     /// Authorizes an operation on a config resource. Broker and client metrics configs require
     /// permission on the cluster (`ControllerApis.authorizeAlterResource`, `ConfigHelper`).
     ///
@@ -163,6 +215,12 @@ impl AclContext {
             }
         }
         allowed || (!has_acls && self.allow_if_no_acl)
+    }
+
+    /// Whether a DENY ACL matches the operation.
+    fn is_denied(&self, operation: AclOperation, resource: ResourceType, name: &str) -> bool {
+        let mut acls = self.acls.matching(resource, name).flat_map(|acls| self.matching_acls(acls));
+        acls.any(|acl| acl.permission == AclPermission::Deny && matches_operation(acl, operation))
     }
 
     fn allows_by_resource_type(&self, operation: AclOperation, resource: ResourceType) -> bool {

@@ -42,17 +42,23 @@ fn incorrect_max_timestamp_is_corrected() {
     assert_eq!(stored[0].header.max_timestamp, NOW);
 }
 
+fn record_errors(error: &AppendError) -> &[RecordError] {
+    error.invalid_records.as_ref().map_or(&[], |invalid| &invalid.errors)
+}
+
 #[test]
 fn out_of_range_timestamps_are_reported_as_record_errors() {
     let hour = 3_600_000;
     let sent = batch(&[(NOW, "a"), (NOW + hour + 1, "b"), (NOW + hour, "c")]);
     let error = append_and_read_back(&[], &sent).0.unwrap_err();
     assert_eq!(error.code, ErrorCode::InvalidTimestamp);
-    assert_eq!(error.record_errors.iter().map(|i| i.batch_index).collect::<Vec<_>>(), [1]);
+    assert_eq!(record_errors(&error).iter().map(|i| i.batch_index).collect::<Vec<_>>(), [1]);
+    let reason = "which is 3600001 ms after the broker's time, and message.timestamp.after.max.ms is 3600000";
+    assert!(error.message.ends_with(reason), "{error}");
     let before = [("message.timestamp.before.max.ms", "10")];
     assert_eq!(append_and_read_back(&before, &batch(&[(NOW - 10, "a")])).0.map(|i| i.records), Ok(1));
     let error = append_and_read_back(&before, &batch(&[(NOW, "a"), (NOW - 11, "b")])).0.unwrap_err();
-    assert_eq!((error.code, error.record_errors[0].batch_index), (ErrorCode::InvalidTimestamp, 1));
+    assert_eq!((error.code, record_errors(&error)[0].batch_index), (ErrorCode::InvalidTimestamp, 1));
     let any = [("message.timestamp.type", "LogAppendTime")];
     assert!(
         append_and_read_back(&any, &batch(&[(0, "a")])).0.is_ok(),
@@ -77,7 +83,7 @@ fn compacted_log_rejects_records_without_key() {
     builder.push(NOW, None, Some(b"b"), &[]);
     let sent = inspected(builder);
     let error = append_and_read_back(&[("cleanup.policy", "compact,delete")], &sent).0.unwrap_err();
-    assert_eq!((error.code, error.record_errors[0].batch_index), (ErrorCode::InvalidRecord, 1));
+    assert_eq!((error.code, record_errors(&error)[0].batch_index), (ErrorCode::InvalidRecord, 1));
     assert!(append_and_read_back(&[], &sent).0.is_ok());
 }
 
@@ -91,7 +97,7 @@ fn invalid_timestamp_takes_precedence_over_missing_key_and_both_are_reported() {
         }
         let error = append_and_read_back(&pairs, &inspected(builder)).0.unwrap_err();
         let summarize = |i: &RecordError| (i.batch_index, i.message.contains("without key"));
-        (error.code, error.record_errors.iter().map(summarize).collect::<Vec<_>>())
+        (error.code, record_errors(&error).iter().map(summarize).collect::<Vec<_>>())
     };
     let key: Option<&[u8]> = Some(b"k");
     let both = rejection(&[(NOW, None), (NOW, key), (NOW - 11, key)]);
@@ -120,7 +126,10 @@ fn compressed_record_is_limited_by_decompressed_size() {
         assert_eq!(larger.is_ok(), codec == Compression::None);
         if let Err(error) = larger {
             assert_eq!(error.code, ErrorCode::InvalidRecord);
-            assert!(error.message.contains("exceeds the configured maximum record size"), "{error}");
+            assert!(
+                error.message.ends_with(&format!("max.decompressed.message.bytes is {limit}")),
+                "{error}"
+            );
         }
     }
 }
@@ -136,8 +145,9 @@ fn number_of_record_errors_is_capped() {
         }
         let pairs = [("cleanup.policy", "compact"), ("max.message.bytes", "10000000")];
         let error = append_and_read_back(&pairs, &inspected(builder)).0.unwrap_err();
-        assert_eq!(error.record_errors.len(), 1_000, "{codec:?}");
-        assert!(error.message.contains("due to 200000 record errors"), "{}", error.message);
+        assert_eq!(record_errors(&error).len(), 1_000, "{codec:?}");
+        let message = error.invalid_records.unwrap().message;
+        assert!(message.contains("due to 200000 record errors"), "{message}");
     }
 }
 

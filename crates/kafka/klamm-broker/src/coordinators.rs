@@ -72,7 +72,9 @@ impl Host for BrokerHost<'_> {
         partition: &TopicPartition,
         batch: RecordBatch,
     ) -> Result<InternalAppend, ErrorCode> {
-        self.replica_manager.append_internal(self.services, ctx, partition, batch)
+        self.replica_manager
+            .append_internal(self.services, ctx, partition, batch)
+            .map_err(|rejection| rejection.code)
     }
 
     fn append_as(
@@ -82,7 +84,9 @@ impl Host for BrokerHost<'_> {
         batch: RecordBatch,
         append_as: AppendOptions,
     ) -> Result<InternalAppend, ErrorCode> {
-        self.replica_manager.append_internal_as(self.services, ctx, partition, batch, append_as)
+        self.replica_manager
+            .append_internal_as(self.services, ctx, partition, batch, append_as)
+            .map_err(|rejection| rejection.code)
     }
 
     fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {

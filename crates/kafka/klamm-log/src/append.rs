@@ -49,10 +49,9 @@ impl Log {
             let batch = validate(&self.config, &self.dir, inspected, now_ms, origin)?;
             let header = BatchHeader { base_offset: info.last_offset + 1, ..batch.header };
             if header.last_offset_delta < 0 {
-                return Err(AppendError::new(
-                    ErrorCode::InvalidRecord,
-                    "Record batch has a negative last offset delta",
-                ));
+                let message =
+                    format!("the batch has the negative last offset delta {}", header.last_offset_delta);
+                return Err(AppendError::new(ErrorCode::InvalidRecord, message));
             }
             if header.has_producer_id() {
                 let batch = producer_batch(&header, || read_marker(&batch));
@@ -157,13 +156,9 @@ impl Log {
         if bytes <= self.config.segment_bytes as usize {
             return Ok(());
         }
-        Err(AppendError::new(
-            ErrorCode::RecordListTooLarge,
-            format!(
-                "Message batch size is {bytes} bytes in append, which exceeds the maximum configured segment size of {}",
-                self.config.segment_bytes
-            ),
-        ))
+        let message =
+            format!("the append has {bytes} bytes, and segment.bytes is {}", self.config.segment_bytes);
+        Err(AppendError::new(ErrorCode::RecordListTooLarge, message))
     }
 }
 

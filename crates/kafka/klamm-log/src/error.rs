@@ -39,24 +39,33 @@ pub struct RecordError {
     pub message: String,
 }
 
+/// The invalid records of a batch, as a Produce response reports them
+/// (`RecordValidationException`).
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct InvalidRecords {
+    /// The `error_message` of the response.
+    pub message: String,
+    pub errors: Vec<RecordError>,
+}
+
 /// The error of a failed append.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {message}")]
 pub struct AppendError {
     /// The error code for the response.
     pub code: ErrorCode,
-    /// The `error_message` for the response.
+    /// The reason, as a clause with the values that were compared. It does not name the partition.
     pub message: String,
     /// The invalid records, if known.
-    pub record_errors: Vec<RecordError>,
+    pub invalid_records: Option<Box<InvalidRecords>>,
     /// The underlying storage failure, if any. If set, the log directory should go offline.
     pub storage: Option<Box<LogError>>,
 }
 
 impl AppendError {
-    /// Creates an error that has no record errors and no storage failure.
+    /// Creates an error that has no invalid records and no storage failure.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), record_errors: Vec::new(), storage: None }
+        Self { code, message: message.into(), invalid_records: None, storage: None }
     }
 }
 
@@ -74,7 +83,6 @@ impl From<DiskError> for AppendError {
 
 /// The error of a failed read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum ReadError {
     /// The offset is before the log start offset or after the log end offset.
     #[error("offset {offset} is out of range {log_start_offset}..={log_end_offset}")]

@@ -49,7 +49,7 @@ pub use config::LogConfig;
 #[cfg(feature = "file")]
 pub use disk::FileDisk;
 pub use disk::{Disk, DiskError, FileId, MemoryDisk};
-pub use error::{AppendError, LogError, ReadError, RecordError};
+pub use error::{AppendError, InvalidRecords, LogError, ReadError, RecordError};
 pub use index::AbortedTxn;
 pub use leader_epoch_cache::{EpochEndOffset, EpochEntry, LeaderEpochCache};
 pub use log::{FetchData, FetchIsolation, Log, LogAppendInfo, LogLimits, LogOffsets};

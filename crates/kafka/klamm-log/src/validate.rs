@@ -11,7 +11,7 @@ use klamm_wire::record::recompress::recompress;
 use klamm_wire::{BatchHeader, ErrorCode};
 
 use crate::config::{LogConfig, TimestampType};
-use crate::error::{AppendError, RecordError};
+use crate::error::{AppendError, InvalidRecords, RecordError};
 use crate::origin::AppendOrigin;
 use crate::read::{check_size, timestamp_of};
 
@@ -34,12 +34,17 @@ pub(crate) fn validate<'a>(
     if matches!(origin, AppendOrigin::Raft | AppendOrigin::Replication) {
         return Ok(Cow::Borrowed(batch));
     }
-    check_batch_size(config, batch)?;
+    check_batch_size(config, batch, "batch")?;
     if origin == AppendOrigin::Client {
         check_client(&batch.header)?;
     }
-    check_size(config, &batch.header, facts.largest_record)
-        .map_err(|error| AppendError::new(error.code(), error.to_string()))?;
+    if let Err(error) = check_size(config, &batch.header, facts.largest_record) {
+        let message = format!(
+            "a record has {} bytes after decompression, and max.decompressed.message.bytes is {}",
+            facts.largest_record, config.max_decompressed_message_bytes
+        );
+        return Err(AppendError::new(error.code(), message));
+    }
     check_records(config, dir, batch, facts, now_ms)?;
     let append_time = config.message_timestamp_type == TimestampType::LogAppendTime;
     let batch = maybe_recompress(config, inspected)?;
@@ -50,30 +55,30 @@ pub(crate) fn validate<'a>(
     Ok(Cow::Owned(batch.with_max_timestamp(append_time, max_timestamp)))
 }
 
-fn check_batch_size(config: &LogConfig, batch: &RecordBatch) -> Result<(), AppendError> {
+fn check_batch_size(config: &LogConfig, batch: &RecordBatch, noun: &str) -> Result<(), AppendError> {
     if batch.size() <= config.max_message_bytes as usize {
         return Ok(());
     }
-    Err(AppendError::new(
-        ErrorCode::MessageTooLarge,
-        format!(
-            "The record batch size in the append is {} bytes which exceeds the maximum configured value of {}",
-            batch.size(),
-            config.max_message_bytes
-        ),
-    ))
+    let count = batch.header.records_count;
+    let records = if count == 1 { "record" } else { "records" };
+    let message = format!(
+        "the {noun} of {count} {records} has {} bytes, and max.message.bytes is {}",
+        batch.size(),
+        config.max_message_bytes
+    );
+    Err(AppendError::new(ErrorCode::MessageTooLarge, message))
 }
 
 /// Validates the header of a client's batch. Inspection has already done this for batches from the
 /// network; the check is for callers that build their own batches.
 fn check_client(header: &BatchHeader) -> Result<(), AppendError> {
     if header.is_control() {
-        let message = "Clients are not allowed to write control records";
+        let message = "clients are not allowed to write control records";
         return Err(AppendError::new(ErrorCode::InvalidRecord, message));
     }
     if header.base_offset != 0 {
         let message =
-            format!("The baseOffset of the record batch should be 0, but it is {}", header.base_offset);
+            format!("the base offset of a produced batch should be 0, but it is {}", header.base_offset);
         return Err(AppendError::new(ErrorCode::InvalidRecord, message));
     }
     Ok(())
@@ -113,7 +118,22 @@ impl TimestampRules {
         }
     }
 
-    /// Returns the error message for an invalid timestamp.
+    /// Returns the reason why a timestamp is invalid.
+    fn reason(&self, timestamp: i64) -> String {
+        if self.append_time || timestamp == -1 {
+            return "the batch has the timestamp type LogAppendTime, which only a broker may set".to_owned();
+        }
+        let age = i128::from(self.now_ms) - i128::from(timestamp);
+        let (side, limit) =
+            if age > 0 { ("before", self.before_max_ms) } else { ("after", self.after_max_ms) };
+        format!(
+            "a record has the timestamp {timestamp}, which is {} ms {side} the broker's time, and \
+             message.timestamp.{side}.max.ms is {limit}",
+            age.abs()
+        )
+    }
+
+    /// Returns Kafka's error message for an invalid timestamp.
     fn error_message(&self, offset: i32, timestamp: i64) -> String {
         if self.append_time || timestamp == -1 {
             return "Producer should not set timestamp type to LogAppendTime.".to_owned();
@@ -163,13 +183,21 @@ fn check_records(
         }
     }
     // If the scan stopped early, the invalid timestamp may be in one of the remaining records.
-    let error = if has_invalid_timestamp || (!timestamps_valid && read < batch.header.records_count) {
+    let (error, message) = if has_invalid_timestamp
+        || (!timestamps_valid && read < batch.header.records_count)
+    {
+        let invalid = if times.allows(largest) { facts.min_timestamp } else { largest };
         let message = "One or more records have been rejected due to invalid timestamp";
-        AppendError::new(ErrorCode::InvalidTimestamp, message)
+        (AppendError::new(ErrorCode::InvalidTimestamp, times.reason(invalid)), message.to_owned())
     } else {
-        AppendError::new(ErrorCode::InvalidRecord, missing_keys_message(&errors, facts.null_keys))
+        let reason = format!(
+            "cleanup.policy includes compact, which requires keys, and the batch has no key in {} of its {} records",
+            facts.null_keys, batch.header.records_count
+        );
+        (AppendError::new(ErrorCode::InvalidRecord, reason), missing_keys_message(&errors, facts.null_keys))
     };
-    Err(AppendError { record_errors: errors, ..error })
+    let invalid_records = (!errors.is_empty()).then(|| Box::new(InvalidRecords { message, errors }));
+    Err(AppendError { invalid_records, ..error })
 }
 
 fn missing_keys_message(errors: &[RecordError], count: i32) -> String {
@@ -198,6 +226,6 @@ fn maybe_recompress<'a>(
         _ => recompress(batch, codec, DECOMPRESSED_LIMIT),
     };
     let batch = batch.map_err(|e| AppendError::new(e.code, e.message))?;
-    check_batch_size(config, &batch)?;
+    check_batch_size(config, &batch, "recompressed batch")?;
     Ok(Cow::Owned(batch))
 }

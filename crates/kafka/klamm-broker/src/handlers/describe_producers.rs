@@ -53,7 +53,7 @@ fn describe(broker: &BrokerComponents, name: &TopicPartition) -> PartitionRespon
     // A follower also responds, but tools query the leader because its state is authoritative.
     let partition = match broker.replica_manager.replica(&broker.services, name) {
         Ok(partition) => partition,
-        Err(error) => return PartitionResponse::default().with_error_code(error.code()),
+        Err(error) => return PartitionResponse::default().with_error_code(error.code.code()),
     };
     let producers = partition.log.active_producers().into_iter().map(|producer| {
         ProducerState::default()

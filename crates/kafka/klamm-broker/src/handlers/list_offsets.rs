@@ -111,7 +111,8 @@ fn lookup(
     name: &TopicPartition,
     requested: &ListOffsetsPartition,
 ) -> Result<Option<TimestampOffset>, ReadFailure> {
-    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    let partition =
+        broker.replica_manager.replica(&broker.services, name).map_err(|rejection| rejection.code)?;
     partition.check_epoch(Some(requested.current_leader_epoch).filter(|epoch| *epoch != -1))?;
     if request.replica_id.0 != DEBUGGING && !partition.is_leader() {
         return Err(ErrorCode::NotLeaderOrFollower.into());

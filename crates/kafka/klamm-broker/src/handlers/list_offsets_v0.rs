@@ -54,7 +54,8 @@ fn lookup(
     requested: &ListOffsetsPartition,
     now_ms: i64,
 ) -> Result<Vec<i64>, ErrorCode> {
-    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    let partition =
+        broker.replica_manager.replica(&broker.services, name).map_err(|rejection| rejection.code)?;
     if replica_id != DEBUGGING && !partition.is_leader() {
         return Err(ErrorCode::NotLeaderOrFollower);
     }

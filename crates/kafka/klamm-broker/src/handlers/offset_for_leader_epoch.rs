@@ -66,7 +66,8 @@ fn lookup(
     name: &TopicPartition,
     requested: &OffsetForLeaderPartition,
 ) -> Result<Option<(i32, i64)>, ErrorCode> {
-    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    let partition =
+        broker.replica_manager.replica(&broker.services, name).map_err(|rejection| rejection.code)?;
     partition.check_epoch(Some(requested.current_leader_epoch).filter(|epoch| *epoch != -1))?;
     if !partition.is_leader() {
         return Err(ErrorCode::NotLeaderOrFollower);

@@ -11,14 +11,13 @@ mod append;
 pub(crate) mod codecs;
 pub(crate) mod verify;
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_wire::error_response::error_response;
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::{InspectedProduce, inspect_produce};
 use klamm_wire::{ErrorCode, Request};
 
-use self::append::append_all;
+use self::append::{append_all, close_connection, close_for_error};
 use super::add_partitions_to_txn_manager::VerificationResults;
 use super::pending_requests::PendingRequests;
 use crate::components::BrokerComponents;
@@ -34,28 +33,35 @@ pub(crate) fn handle(
 ) {
     if request.topic_data.iter().flat_map(|topic| &topic.partition_data).any(|data| data.records.is_none()) {
         // The schema allows null records, but Kafka fails on them.
-        return ctx.close(rc.reply_to);
+        return close_connection(ctx, rc.reply_to, "its Produce request has null records".to_owned());
     }
     let inspected = inspected.unwrap_or_else(|| inspect_produce(&request, rc.api_version));
     if !verify::is_transactional(&inspected) {
         return append_all(broker, ctx, &rc, request, inspected, &VerificationResults::default());
     }
     let authorizer = broker.services.authorizer(&rc);
-    let may_write = |id: &str| authorizer.allows(AclOperation::Write, ResourceType::TransactionalId, id);
-    if !request.transactional_id.as_ref().is_some_and(|id| may_write(id)) {
-        return reject_all(ctx, &rc, request, ErrorCode::TransactionalIdAuthorizationFailed);
+    let authorized = match &request.transactional_id {
+        Some(id) => authorizer.check(AclOperation::Write, ResourceType::TransactionalId, id),
+        None => Err(Rejection::new(
+            ErrorCode::TransactionalIdAuthorizationFailed,
+            "the request has transactional records, but no transactional id",
+        )),
+    };
+    if let Err(rejection) = authorized {
+        return reject_all(ctx, &rc, request, &rejection);
     }
     if let Err(rejected) = verify::verify_and_append(broker, pending_requests, ctx, rc, request, inspected) {
         let (rc, request, error) = *rejected;
-        reject_all(ctx, &rc, request, error);
+        let rejection =
+            Rejection::new(error, "the request has transactional records of more than one producer");
+        reject_all(ctx, &rc, request, &rejection);
     }
 }
 
-/// Rejects the whole request with `error`.
-fn reject_all(ctx: &mut Ctx<'_>, rc: &RequestContext, request: ProduceRequest, error: ErrorCode) {
-    let acks = request.acks;
-    match error_response(&Request::Produce(request), rc.api_version, error) {
-        Some(response) if acks != 0 => ctx.reply(rc.reply_to, response),
-        _ => ctx.close(rc.reply_to),
+/// Rejects the whole request.
+fn reject_all(ctx: &mut Ctx<'_>, rc: &RequestContext, request: ProduceRequest, rejection: &Rejection) {
+    if request.acks == 0 {
+        return close_for_error(ctx, rc.reply_to, rejection);
     }
+    ctx.reply_with_error(rc, &Request::Produce(request), rejection);
 }

@@ -96,7 +96,7 @@ pub(crate) fn handle(
         -1,
         bumps_epoch,
     );
-    match started {
+    match started.map_err(|rejection| rejection.code) {
         Ok(None) => commit_now(broker, ctx, &rc, commit),
         Ok(guard)
             if !broker.services.config.settings.legacy.on(LegacyBehavior::VerifyOffsetCommit)

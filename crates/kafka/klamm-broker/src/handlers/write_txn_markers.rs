@@ -4,8 +4,6 @@
 //! * v1 flexible
 //! * v2 the `transaction.version` of each marker (KIP-1228); earlier versions imply 0
 
-use std::time::Duration;
-
 use klamm_common::{Ctx, RequestContext, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
@@ -77,12 +75,11 @@ pub(crate) fn handle(
         broker.replica_manager.markers.on_written(ctx, id, outcomes);
     } else {
         let completion = ProduceCompletion::Markers { id, outcomes };
-        let timeout = Duration::from_millis(broker.services.config.hot.request_timeout_ms.into());
+        let timeout_ms = broker.services.config.hot.request_timeout_ms;
         broker.replica_manager.await_replication(
             &mut broker.services,
             ctx,
-            DelayedProduce { completion, pending },
-            timeout,
+            DelayedProduce { reply_to: rc.reply_to, timeout_ms, completion, pending },
         );
     }
 }
@@ -120,8 +117,10 @@ fn append(
     let slot =
         broker.replica_manager.replicas.slot_by_name(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
     let (batch, append_as) = end.batch(ctx.wall.millis());
-    let appended =
-        broker.replica_manager.append_internal_as(&mut broker.services, ctx, partition, batch, append_as)?;
+    let appended = broker
+        .replica_manager
+        .append_internal_as(&mut broker.services, ctx, partition, batch, append_as)
+        .map_err(|rejection| rejection.code)?;
     end.trace(ctx, partition, appended.base_offset);
     Ok(PendingPartition { slot, required_offset: appended.next_offset, topic: 0, partition: 0 })
 }

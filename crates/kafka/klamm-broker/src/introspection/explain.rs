@@ -150,7 +150,7 @@ impl Broker {
             min_isr: partition.effective_min_isr(),
             is_high_watermark_stalled: partition.is_high_watermark_stalled(),
             stops_below_min_isr: partition.legacy.on(LegacyBehavior::StrictMinIsr),
-            produce_error: partition.check_append(env.me, true).err().map(|error| error.code),
+            produce_error: partition.check_append(true).err().map(|error| error.code),
             max_lag: Duration::from_millis(env.max_lag_ms.max(0).unsigned_abs()),
             followers: partition.replicas.iter().filter_map(follower).collect(),
             needed_to_join: partition.needed_to_join(state),

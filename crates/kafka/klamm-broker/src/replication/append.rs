@@ -3,32 +3,43 @@
 
 use std::time::Duration;
 
-use klamm_common::{Ctx, TopicPartition, WaitReason};
+use klamm_common::{Ctx, Rejection, TopicPartition, WaitReason};
 use klamm_coordinator::host::InternalAppend;
-use klamm_log::{AppendError, AppendOptions, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
+use klamm_log::{AppendOptions, AppendOrigin, LogAppendInfo, ReadError, VerificationGuard};
+use klamm_wire::RecordBatch;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::record::inspect::{BatchFacts, InspectedBatch};
-use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::ReplicaManager;
+use super::partition::append::AppendFailure;
 use super::partition::{Changes, LeaderEnv, Partition, Slot};
 use super::purgatory::produce::{DelayedProduce, ProduceCompletion};
+use super::rejections::{MissingReplica, replica_removed};
 use crate::services::BrokerServices;
 
 impl ReplicaManager {
+    /// Returns the slot of a partition's local replica (`getPartitionOrError`).
+    pub(crate) fn find_replica(
+        &self,
+        services: &BrokerServices,
+        name: &TopicPartition,
+    ) -> Result<Slot, MissingReplica> {
+        match self.replicas.slot_by_name(name) {
+            Some(slot) => Ok(slot),
+            None if self.replicas.offline.contains_key(name) => Err(MissingReplica::Offline),
+            None if services.metadata().has_partition(name) => Err(MissingReplica::NotHosted),
+            None => Err(MissingReplica::UnknownPartition),
+        }
+    }
+
     /// Returns the slot of a partition's local replica, or the error that Kafka returns if there is
     /// none (`getPartitionOrException`).
     pub(crate) fn local_partition(
         &self,
         services: &BrokerServices,
         name: &TopicPartition,
-    ) -> Result<Slot, ErrorCode> {
-        match self.replicas.slot_by_name(name) {
-            Some(slot) => Ok(slot),
-            None if self.replicas.offline.contains_key(name) => Err(ErrorCode::KafkaStorageError),
-            None if services.metadata().has_partition(name) => Err(ErrorCode::NotLeaderOrFollower),
-            None => Err(ErrorCode::UnknownTopicOrPartition),
-        }
+    ) -> Result<Slot, Rejection> {
+        self.find_replica(services, name).map_err(|missing| missing.rejection(services.metadata(), name))
     }
 
     /// Returns a partition's local replica, or the error that Kafka returns if there is none.
@@ -36,8 +47,9 @@ impl ReplicaManager {
         &self,
         services: &BrokerServices,
         name: &TopicPartition,
-    ) -> Result<&Partition, ErrorCode> {
-        self.replicas.get(self.local_partition(services, name)?).ok_or(ErrorCode::NotLeaderOrFollower)
+    ) -> Result<&Partition, Rejection> {
+        let slot = self.local_partition(services, name)?;
+        self.replicas.get(slot).ok_or_else(replica_removed)
     }
 
     /// Counts an append that was rejected with an expected error before it reached the log.
@@ -54,14 +66,9 @@ impl ReplicaManager {
         batches: &[InspectedBatch],
         append_as: impl Into<AppendOptions>,
         acks_all: bool,
-    ) -> Result<LogAppendInfo, AppendError> {
+    ) -> Result<LogAppendInfo, AppendFailure> {
         let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
-        let Some(partition) = self.replicas.get_mut(slot) else {
-            return Err(AppendError::new(
-                ErrorCode::NotLeaderOrFollower,
-                "The replica is no longer on this broker.",
-            ));
-        };
+        let partition = self.replicas.get_mut(slot).ok_or_else(replica_removed)?;
         let dir = partition.dir;
         let bytes = batches.iter().map(|batch| batch.batch.size()).sum();
         let result = partition.append_as_leader(
@@ -73,9 +80,9 @@ impl ReplicaManager {
             env,
         );
         let appended = result.as_ref().map(|info| info.last_offset - info.first_offset + 1);
-        partition.metrics.record_append(bytes, appended.map_err(|error| error.code));
+        partition.metrics.record_append(bytes, appended.map_err(|failure| failure.rejection.code));
         self.replicas.enqueue_if_changed(slot);
-        if let Err(AppendError { storage: Some(error), .. }) = &result {
+        if let Err(AppendFailure { storage: Some(error), .. }) = &result {
             self.on_log_failure(services, ctx, dir, error);
         }
         result
@@ -94,7 +101,7 @@ impl ReplicaManager {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, ErrorCode> {
+    ) -> Result<InternalAppend, Rejection> {
         self.append_internal_as(services, ctx, partition, batch, AppendOrigin::Coordinator.into())
     }
 
@@ -107,7 +114,7 @@ impl ReplicaManager {
         partition: &TopicPartition,
         batch: RecordBatch,
         append_as: AppendOptions,
-    ) -> Result<InternalAppend, ErrorCode> {
+    ) -> Result<InternalAppend, Rejection> {
         let slot = self.local_partition(services, partition)?;
         // This broker built the batch, so it does not need to be inspected.
         let facts = BatchFacts {
@@ -116,7 +123,9 @@ impl ReplicaManager {
             ..BatchFacts::default()
         };
         let batches = [InspectedBatch { batch, facts, recoded: None }];
-        let info = self.append(services, ctx, slot, &batches, append_as, true).map_err(|error| error.code)?;
+        let info = self
+            .append(services, ctx, slot, &batches, append_as, true)
+            .map_err(|failure| failure.rejection)?;
         Ok(InternalAppend { base_offset: info.first_offset, next_offset: info.last_offset + 1 })
     }
 
@@ -127,14 +136,12 @@ impl ReplicaManager {
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         mut op: DelayedProduce,
-        timeout: Duration,
     ) {
         // With a single replica, the high watermark has already advanced.
         for slot in op.pending.iter().map(|pending| pending.slot).collect::<Vec<_>>() {
             let Some(partition) = self.replicas.get(slot) else { continue };
-            let enough = partition.effective_min_isr() <= partition.maximal_isr_len();
-            let error = if enough { ErrorCode::None } else { ErrorCode::NotEnoughReplicasAfterAppend };
-            if op.complete_partition(slot, partition.log.high_watermark(), error) {
+            let outcome = partition.check_replicated();
+            if op.complete_partition(ctx, slot, partition.log.high_watermark(), &outcome) {
                 return self.complete_produce(services, ctx, op);
             }
         }
@@ -146,7 +153,7 @@ impl ReplicaManager {
                 offset: pending.required_offset,
             });
         }
-        let deadline = ctx.now + timeout;
+        let deadline = ctx.now + Duration::from_millis(op.timeout_ms.into());
         let keys = op.pending.iter().map(|pending| (pending.slot, pending.required_offset)).collect();
         self.produce_purgatory.insert(op, keys, deadline, ctx.trace.effect());
     }
@@ -158,8 +165,9 @@ impl ReplicaManager {
         ctx: &mut Ctx<'_>,
         op: DelayedProduce,
     ) {
+        let reply_to = op.reply_to;
         match op.completion {
-            ProduceCompletion::Produce { reply_to, mut response, charge } => {
+            ProduceCompletion::Produce { mut response, charge } => {
                 if let Some(charge) = charge {
                     response.throttle_time_ms = services.quotas.clients.record_produce(
                         &services.controller_link.metadata.image().client_quotas,
@@ -185,13 +193,13 @@ impl ReplicaManager {
         (producer_id, epoch): (i64, i16),
         sequence: i32,
         bumps_epoch: bool,
-    ) -> Result<Option<VerificationGuard>, ErrorCode> {
+    ) -> Result<Option<VerificationGuard>, Rejection> {
         let slot = self.local_partition(services, topic_partition)?;
-        let partition = self.replicas.get_mut(slot).filter(|partition| partition.is_leader());
-        let partition = partition.ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let partition = self.replicas.get_mut(slot).ok_or_else(replica_removed)?;
+        partition.check_leader()?;
         let now_ms = ctx.wall.millis();
         let guard = partition.log.start_verification(producer_id, sequence, epoch, bumps_epoch, now_ms);
-        guard.map_err(|error| error.code)
+        guard.map_err(|error| AppendFailure::from_log(topic_partition, producer_id, error).rejection)
     }
 
     /// Advances the log start offset of a partition that this broker leads to `offset`, capped at
@@ -214,9 +222,8 @@ impl ReplicaManager {
                 partition.changes.add(Changes::LOG_START);
                 self.replicas.enqueue_if_changed(slot);
             }
-            Ok(false) | Err(ReadError::OffsetOutOfRange { .. }) => {}
             Err(ReadError::Log(error)) => self.on_log_failure(services, ctx, dir, &error),
-            Err(_) => {}
+            Ok(false) | Err(_) => {}
         }
     }
 }

@@ -1,12 +1,12 @@
 //! Completes delayed operations and notifies listeners when a partition changes.
 
 use klamm_common::breakpoint::BreakpointKind;
-use klamm_common::{Ctx, TopicPartition, TraceKind};
+use klamm_common::{Ctx, Rejection, TopicPartition, TraceKind};
 use klamm_coordinator::host::CoordinatorEvent;
-use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;
 use super::partition::{Changes, Partition, Slot};
+use super::rejections::{MissingReplica, replica_removed};
 use crate::services::BrokerServices;
 
 impl ReplicaManager {
@@ -48,7 +48,6 @@ impl ReplicaManager {
         partition.seen_log_end = log_end;
         partition.seen_high_watermark = high_watermark;
         let internal = partition.is_internal.then(|| partition.name.clone());
-        let enough = partition.effective_min_isr() <= partition.maximal_isr_len();
 
         if high_watermark_moved {
             self.replicas.checkpoint_due = true;
@@ -65,15 +64,11 @@ impl ReplicaManager {
         if !self.produce_purgatory.is_empty()
             && (changes.has(Changes::HIGH_WATERMARK) || changes.has(Changes::ROLE))
         {
-            if leads {
-                let error = if enough { ErrorCode::None } else { ErrorCode::NotEnoughReplicasAfterAppend };
-                self.complete_delayed_produces(services, ctx, slot, high_watermark, error);
-            } else {
-                self.complete_delayed_produces(services, ctx, slot, i64::MAX, ErrorCode::NotLeaderOrFollower);
-            }
+            let reached = if leads { high_watermark } else { i64::MAX };
+            self.complete_delayed_produces(services, ctx, slot, reached, None);
         }
         if !self.delete_records_purgatory.is_empty() {
-            self.complete_delayed_delete_records(services, ctx, slot);
+            self.complete_delayed_delete_records(services, ctx, slot, None);
         }
         if self.has_share_listeners
             && (changes.has(Changes::HIGH_WATERMARK) || changes.has(Changes::ROLE))
@@ -94,17 +89,24 @@ impl ReplicaManager {
         }
     }
 
+    /// Completes the produces that wait for offsets up to `reached`. They fail with `removal` if the
+    /// replica is being removed.
     fn complete_delayed_produces(
         &mut self,
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         slot: Slot,
         reached: i64,
-        error: ErrorCode,
+        removal: Option<MissingReplica>,
     ) {
         for (key, id) in self.produce_purgatory.watchers((slot, i64::MIN)..=(slot, reached)) {
             let Some(op) = self.produce_purgatory.get_mut(id) else { continue };
-            if op.complete_partition(slot, reached, error) {
+            let Some(partition) = self.replicas.get(slot) else { continue };
+            let outcome = match removal {
+                Some(missing) => Err(missing.rejection(services.metadata(), &partition.name)),
+                None => partition.check_replicated(),
+            };
+            if op.complete_partition(ctx, slot, reached, &outcome) {
                 if let Some(op) = self.produce_purgatory.take(id) {
                     self.complete_produce(services, ctx, op);
                 }
@@ -119,16 +121,20 @@ impl ReplicaManager {
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         slot: Slot,
+        removal: Option<MissingReplica>,
     ) {
-        let low = match self.replicas.get(slot) {
-            Some(partition) => {
-                partition.low_watermark(&services.image().cluster).ok_or(ErrorCode::NotLeaderOrFollower)
-            }
-            None => Err(ErrorCode::NotLeaderOrFollower),
-        };
         for (_, id) in self.delete_records_purgatory.watchers(slot..=slot) {
             let Some(op) = self.delete_records_purgatory.get_mut(id) else { continue };
-            if op.complete_partition(slot, low)
+            let low: Result<i64, Rejection> = match (self.replicas.get(slot), removal) {
+                (None, _) => Err(replica_removed()),
+                (Some(partition), Some(missing)) => {
+                    Err(missing.rejection(services.metadata(), &partition.name))
+                }
+                (Some(partition), None) => {
+                    partition.low_watermark(&services.image().cluster).ok_or_else(|| partition.not_leader())
+                }
+            };
+            if op.complete_partition(ctx, slot, low.as_ref().copied())
                 && let Some(op) = self.delete_records_purgatory.take(id)
             {
                 op.complete(ctx);
@@ -169,28 +175,21 @@ impl ReplicaManager {
     }
 
     /// Clears every reference to a replica's slot, then removes the replica. Operations waiting on
-    /// it complete with `error`.
+    /// it fail with the error of `missing`.
     pub(crate) fn evict_partition(
         &mut self,
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         slot: Slot,
-        error: ErrorCode,
+        missing: MissingReplica,
     ) -> Option<Partition> {
         let partition = self.replicas.get_mut(slot)?;
         partition.leader_state = None;
         partition.queued = false;
         let subscribers = std::mem::take(&mut partition.subscribers);
         let internal = partition.is_internal.then(|| partition.name.clone());
-        self.complete_delayed_produces(services, ctx, slot, i64::MAX, error);
-        for (_, id) in self.delete_records_purgatory.watchers(slot..=slot) {
-            let Some(op) = self.delete_records_purgatory.get_mut(id) else { continue };
-            if op.complete_partition(slot, Err(error))
-                && let Some(op) = self.delete_records_purgatory.take(id)
-            {
-                op.complete(ctx);
-            }
-        }
+        self.complete_delayed_produces(services, ctx, slot, i64::MAX, Some(missing));
+        self.complete_delayed_delete_records(services, ctx, slot, Some(missing));
         for (session_id, index) in subscribers {
             let Some(session) = self.sessions.get_mut(session_id) else { continue };
             let fetches = session.take_uncounted(index);

@@ -8,10 +8,11 @@ use klamm_common::config::broker;
 use klamm_common::{Ctx, TopicIdPartition, TopicPartition, TraceKind};
 use klamm_log::{Log, LogConfig};
 use klamm_metadata::{DIRECTORY_UNASSIGNED, PartitionRegistration};
-use klamm_wire::{ErrorCode, StrBytes, Uuid};
+use klamm_wire::{StrBytes, Uuid};
 
 use super::ReplicaManager;
 use super::partition::{Partition, Slot};
+use super::rejections::MissingReplica;
 use super::timers::Timer;
 use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
@@ -160,7 +161,7 @@ impl ReplicaManager {
 
     fn drop_replica(&mut self, services: &mut BrokerServices, ctx: &mut Ctx<'_>, slot: Slot) {
         self.drop_future(services, ctx, slot, true);
-        let evicted = self.evict_partition(services, ctx, slot, ErrorCode::NotLeaderOrFollower);
+        let evicted = self.evict_partition(services, ctx, slot, MissingReplica::NotHosted);
         let Some(partition) = evicted else { return };
         self.alter_partition
             .cancel(&TopicIdPartition { topic_id: partition.topic_id, partition: partition.name.partition });

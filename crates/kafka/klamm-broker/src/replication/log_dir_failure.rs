@@ -3,9 +3,9 @@
 
 use klamm_common::Ctx;
 use klamm_log::LogError;
-use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;
+use super::rejections::MissingReplica;
 use crate::services::BrokerServices;
 use crate::storage::log_dirs::{Dir, trace_offline};
 
@@ -27,8 +27,7 @@ impl ReplicaManager {
                 self.drop_future(services, ctx, slot, false);
             }
             if self.replicas.get(slot).is_some_and(|partition| partition.dir == dir)
-                && let Some(partition) =
-                    self.evict_partition(services, ctx, slot, ErrorCode::KafkaStorageError)
+                && let Some(partition) = self.evict_partition(services, ctx, slot, MissingReplica::Offline)
             {
                 self.replicas.offline.insert(partition.name, Some(partition.topic_id));
             }

@@ -25,6 +25,7 @@ pub(crate) mod metrics;
 pub(crate) mod partition;
 pub(crate) mod purgatory;
 pub(crate) mod read_from_log;
+pub(crate) mod rejections;
 mod replica_fetcher;
 pub(crate) mod replicas;
 mod subscriptions;
@@ -203,14 +204,14 @@ impl ReplicaManager {
         while let Some((id, cause)) = self.produce_purgatory.first_due(ctx.now) {
             ctx.set_cause(cause);
             if let Some(mut op) = self.produce_purgatory.take(id) {
-                op.expire();
+                op.expire(ctx, &self.replicas);
                 self.complete_produce(services, ctx, op);
             }
         }
         while let Some((id, cause)) = self.delete_records_purgatory.first_due(ctx.now) {
             ctx.set_cause(cause);
             if let Some(mut op) = self.delete_records_purgatory.take(id) {
-                op.expire();
+                op.expire(ctx, &self.replicas);
                 op.complete(ctx);
             }
         }

@@ -17,6 +17,7 @@ use super::partition::fetch::{FetchParams, PartitionFetch, ReadFailure, TopicRef
 use super::partition::replica::Replica;
 use super::partition::{LeaderEnv, Partition, Slot};
 use super::purgatory::fetch::{FetchItem, FetchRequester, ReadAccess};
+use super::rejections::MissingReplica;
 use super::replicas::Replicas;
 use crate::services::{BrokerServices, is_denied};
 
@@ -330,7 +331,7 @@ impl ReplicaManager {
         if !services.metadata().has_partition(&name) {
             return Err((ErrorCode::UnknownTopicOrPartition, true));
         }
-        let slot = self.local_partition(services, &name).map_err(|error| (error, false))?;
+        let slot = self.find_replica(services, &name).map_err(|missing| (missing.code(), false))?;
         if id.is_some() && self.replicas.get(slot).map(|replica| replica.topic_id) != id {
             return Err((ErrorCode::InconsistentTopicId, false));
         }
@@ -348,7 +349,7 @@ impl ReplicaManager {
         offset: i64,
         max_bytes: usize,
     ) -> Result<LogChunk, ErrorCode> {
-        let slot = self.local_partition(services, partition)?;
+        let slot = self.find_replica(services, partition).map_err(MissingReplica::code)?;
         let partition = self.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
         if offset >= partition.log.log_end_offset() {
             return Ok(LogChunk { batches: Vec::new(), next_offset: offset });

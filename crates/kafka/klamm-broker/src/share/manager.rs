@@ -261,7 +261,8 @@ impl SharePartitionManager {
                 topic: services.metadata().topic_name(key.topic_id).ok_or(ErrorCode::UnknownTopicId)?,
                 partition: key.partition,
             };
-            let slot = replica_manager.local_partition(services, &name)?;
+            let slot =
+                replica_manager.local_partition(services, &name).map_err(|rejection| rejection.code)?;
             let partition = replica_manager.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
             if !partition.is_leader() {
                 return Err(ErrorCode::NotLeaderOrFollower);

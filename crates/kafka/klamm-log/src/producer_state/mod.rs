@@ -156,7 +156,10 @@ impl ProducerState {
             && batch.marker.is_none()
             && !self.verifications.is_current_guard(batch.producer_id, guard)
         {
-            let message = "Record was not part of an ongoing transaction";
+            let message = format!(
+                "producer {} has no open transaction with epoch {}, and the coordinator has not verified a new one",
+                batch.producer_id, batch.producer_epoch
+            );
             return Err(AppendError::new(ErrorCode::InvalidTxnState, message));
         }
         Ok(())
@@ -164,13 +167,7 @@ impl ProducerState {
 
     fn check_stale_epoch(&self, producer_id: i64, epoch: i16) -> Result<(), AppendError> {
         match self.producers.get(&producer_id) {
-            Some(entry) if epoch < entry.producer_epoch => Err(AppendError::new(
-                ErrorCode::InvalidProducerEpoch,
-                format!(
-                    "Epoch of producer {producer_id} is {epoch}, which is smaller than the last seen epoch {}",
-                    entry.producer_epoch
-                ),
-            )),
+            Some(entry) if epoch < entry.producer_epoch => Err(stale_epoch(producer_id, epoch, entry)),
             _ => Ok(()),
         }
     }
@@ -219,14 +216,13 @@ impl ProducerState {
                 }
                 entry.add(batch);
                 match entry.current_txn_first_offset {
-                    Some(_) if !batch.is_transactional && origin != AppendOrigin::Replication => {
-                        return Err(AppendError::new(
-                            ErrorCode::InvalidTxnState,
-                            format!(
-                                "Expected transactional write from producer {} at offset {}",
-                                batch.producer_id, batch.first_offset
-                            ),
-                        ));
+                    Some(first_offset) if !batch.is_transactional && origin != AppendOrigin::Replication => {
+                        let message = format!(
+                            "the batch is not transactional, but producer {} has an open transaction from offset \
+                             {first_offset}",
+                            batch.producer_id
+                        );
+                        return Err(AppendError::new(ErrorCode::InvalidTxnState, message));
                     }
                     None if batch.is_transactional => {
                         entry.current_txn_first_offset = Some(batch.first_offset);
@@ -361,13 +357,15 @@ fn check_epoch(
     if batch.producer_epoch >= entry.producer_epoch || origin == AppendOrigin::Replication {
         return Ok(());
     }
-    Err(AppendError::new(
-        ErrorCode::InvalidProducerEpoch,
-        format!(
-            "Epoch of producer {} at offset {} is {}, which is smaller than the last seen epoch {}",
-            batch.producer_id, batch.first_offset, batch.producer_epoch, entry.producer_epoch
-        ),
-    ))
+    Err(stale_epoch(batch.producer_id, batch.producer_epoch, entry))
+}
+
+#[cold]
+fn stale_epoch(producer_id: i64, epoch: i16, entry: &ProducerEntry) -> AppendError {
+    let latest = entry.producer_epoch;
+    let message =
+        format!("the batch of producer {producer_id} has epoch {epoch}, and its latest epoch is {latest}");
+    AppendError::new(ErrorCode::InvalidProducerEpoch, message)
 }
 
 /// An unknown `transaction.version`, which is invalid for a marker
@@ -384,7 +382,7 @@ fn check_marker_epoch(
 ) -> Result<(), AppendError> {
     if options.transaction_version == VERSION_UNKNOWN && options.origin != AppendOrigin::Replication {
         let message = format!(
-            "transaction marker of producer {} has an unknown transaction.version",
+            "the transaction marker of producer {} has an unknown transaction.version",
             batch.producer_id
         );
         return Err(AppendError::new(ErrorCode::UnknownServerError, message));
@@ -401,9 +399,9 @@ fn check_marker_epoch(
     Err(AppendError::new(
         ErrorCode::InvalidProducerEpoch,
         format!(
-            "Epoch of producer {} at offset {} is {marker}, which is not above the last seen epoch {current}, though a marker of \
-             transaction.version {} must be",
-            batch.producer_id, batch.first_offset, options.transaction_version
+            "the marker of producer {} has epoch {marker}, like the transaction's records, and transaction.version {} \
+             requires a higher one",
+            batch.producer_id, options.transaction_version
         ),
     ))
 }
@@ -417,18 +415,18 @@ fn check_verified_sequence(
     batch: &ProducerBatch,
 ) -> Result<(), AppendError> {
     let Some(entry) = verification else { return Ok(()) };
-    let (id, first, at) = (batch.producer_id, batch.first_sequence, batch.first_offset);
+    let (id, first) = (batch.producer_id, batch.first_sequence);
     if entry.bumps_epoch && first != 0 && !has_batches {
         let message = format!(
-            "Invalid sequence number for producer {id} at offset {at}: {first} (incoming seq. number). Expected sequence 0 for \
-             transactions v2 idempotent producer with no existing state."
+            "the batch of producer {id} starts at sequence number {first}, and transaction.version 2 requires 0 while \
+             the log has no batch of that producer"
         );
         return Err(AppendError::new(ErrorCode::OutOfOrderSequenceNumber, message));
     }
     if first > entry.lowest_sequence {
         let message = format!(
-            "Out of order sequence number for producer {id} at offset {at}: {first} (incoming seq. number), {} (earliest seen \
-             sequence)",
+            "the batch of producer {id} starts at sequence number {first}, but an earlier batch at sequence number {} \
+             has not been appended",
             entry.lowest_sequence
         );
         return Err(AppendError::new(ErrorCode::OutOfOrderSequenceNumber, message));
@@ -448,8 +446,8 @@ fn check_coordinator(
     Err(AppendError::new(
         ErrorCode::TransactionCoordinatorFenced,
         format!(
-            "Invalid coordinator epoch for producer {} at offset {}: {} (zombie), {} (current)",
-            batch.producer_id, batch.first_offset, marker.coordinator_epoch, entry.coordinator_epoch
+            "the marker of producer {} has coordinator epoch {}, and the latest coordinator epoch is {}",
+            batch.producer_id, marker.coordinator_epoch, entry.coordinator_epoch
         ),
     ))
 }
@@ -460,9 +458,9 @@ fn check_sequence(entry: &ProducerEntry, is_known: bool, batch: &ProducerBatch) 
     if batch.producer_epoch != entry.producer_epoch {
         if first != 0 && entry.producer_epoch >= 0 {
             return error(format!(
-                "Invalid sequence number for new epoch of producer {id} at offset {}: {} (request epoch), {first} (seq. \
-                 number), {} (current producer epoch)",
-                batch.first_offset, batch.producer_epoch, entry.producer_epoch
+                "the first batch of producer {id} with epoch {} starts at sequence number {first} instead of 0, and the \
+                 previous epoch is {}",
+                batch.producer_epoch, entry.producer_epoch
             ));
         }
         return Ok(());
@@ -473,9 +471,8 @@ fn check_sequence(entry: &ProducerEntry, is_known: bool, batch: &ProducerBatch) 
     // sequence.
     if is_known && !follows {
         return error(format!(
-            "Out of order sequence number for producer {id} at offset {}: {first} (incoming seq. number), {last} (current \
-             end sequence number)",
-            batch.first_offset
+            "the batch of producer {id} starts at sequence number {first}, and the expected one is {}",
+            last.checked_add(1).unwrap_or(0)
         ));
     }
     Ok(())

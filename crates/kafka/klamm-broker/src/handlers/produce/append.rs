@@ -1,13 +1,11 @@
 //! Appends the records of a Produce request. Each partition succeeds or fails independently
 //! (`ReplicaManager.appendRecords`).
 
-use std::time::Duration;
-
 use bytes::Bytes;
-use klamm_common::{Ctx, Effect, RequestContext, TopicPartition};
+use klamm_common::{Ctx, Effect, Rejection, Removed, ReplyTo, RequestContext, TopicPartition};
 use klamm_coordinator::host::is_internal;
-use klamm_log::{AppendError, AppendOptions, AppendOrigin, LogAppendInfo};
-use klamm_metadata::AclOperation;
+use klamm_log::{AppendOptions, AppendOrigin, LogAppendInfo};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::produce_request::PartitionProduceData;
 use klamm_wire::messages::produce_response::{
@@ -21,13 +19,14 @@ use klamm_wire::record::legacy;
 use klamm_wire::size::produce_request_size;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
 use crate::handlers::add_partitions_to_txn_manager::VerificationResults;
 use crate::quota::{QuotaCharge, has_produce_quota};
 use crate::replication::metrics::is_unexpected_append_error;
 use crate::replication::partition::Slot;
+use crate::replication::partition::append::AppendFailure;
 use crate::replication::purgatory::produce::{DelayedProduce, PendingPartition, ProduceCompletion};
+use crate::replication::rejections::{replica_removed, unknown_partition, unknown_topic_id};
 use crate::services::BrokerServices;
 
 /// The client ID that Kafka allows to write to internal topics.
@@ -55,7 +54,7 @@ pub(super) fn append_all(
     });
     let mut response = ProduceResponse::default();
     let mut pending = Vec::new();
-    let mut failed = false;
+    let mut first_rejection = None;
     let mut inspected = inspected.into_iter();
     for topic in request.topic_data {
         let mut batches = inspected.next().unwrap_or_default().into_iter();
@@ -66,11 +65,14 @@ pub(super) fn append_all(
         let name = if rc.api_version < 13 {
             Ok(topic.name.0.clone())
         } else {
-            broker.services.metadata().topic_name(topic.topic_id).ok_or(ErrorCode::UnknownTopicId)
+            broker
+                .services
+                .metadata()
+                .topic_name(topic.topic_id)
+                .ok_or_else(|| unknown_topic_id(topic.topic_id))
         };
-        let name = name.and_then(|name| match allows_topic(&authorizer, AclOperation::Write, &name) {
-            true => Ok(name),
-            false => Err(ErrorCode::TopicAuthorizationFailed),
+        let name = name.and_then(|name| {
+            authorizer.check(AclOperation::Write, ResourceType::Topic, &name).map(|()| name)
         });
         let mut entry = TopicProduceResponse::default().with_topic_id(topic.topic_id);
         if rc.api_version < 13 {
@@ -79,7 +81,10 @@ pub(super) fn append_all(
         let duplicates = duplicate_indexes(&topic.partition_data);
         for (at, data) in topic.partition_data.into_iter().enumerate() {
             let batches = batches.next().unwrap_or_else(|| {
-                Err(RecordError { code: ErrorCode::InvalidRecord, message: String::new() })
+                Err(RecordError {
+                    code: ErrorCode::InvalidRecord,
+                    message: "the request has no records".to_owned(),
+                })
             });
             if duplicates.contains(&at) {
                 continue;
@@ -92,7 +97,7 @@ pub(super) fn append_all(
                     let appended = append(broker, ctx, &partition, &records, batches, params);
                     appended.map_err(|error| (error, Some(partition)))
                 }
-                Err(error) => Err((ProduceError::of(*error), None)),
+                Err(rejection) => Err((rejection.clone().into(), None)),
             };
             let partition_response = match result {
                 Ok((slot, info)) => {
@@ -109,12 +114,13 @@ pub(super) fn append_all(
                         .with_log_append_time_ms(info.log_append_time)
                         .with_log_start_offset(info.log_start_offset)
                 }
-                Err((rejection, partition)) => {
-                    failed = true;
-                    let hint = partition.filter(|_| {
-                        rc.api_version >= 10 && rejection.error.code == ErrorCode::NotLeaderOrFollower
-                    });
-                    let mut entry = rejection.into_response();
+                Err((error, partition)) => {
+                    let rejection = &error.failure.rejection;
+                    let code = ctx.reject(rc.reply_to, rejection);
+                    first_rejection.get_or_insert_with(|| rejection.clone());
+                    let hint =
+                        partition.filter(|_| rc.api_version >= 10 && code == ErrorCode::NotLeaderOrFollower);
+                    let mut entry = error.into_response();
                     if let Some(partition) = hint {
                         add_leader_hint(
                             &broker.services,
@@ -143,24 +149,35 @@ pub(super) fn append_all(
         }
     }
     if request.acks == 0 {
-        // The client expects no response, so an error is signaled by closing the connection.
-        if failed {
-            ctx.close(rc.reply_to);
-        } else {
-            ctx.effects.push(Effect::NoReply { to: rc.reply_to });
+        match first_rejection {
+            Some(rejection) => close_for_error(ctx, rc.reply_to, &rejection),
+            None => ctx.effects.push(Effect::NoReply { to: rc.reply_to }),
         }
     } else if pending.is_empty() {
         ctx.reply(rc.reply_to, ResponseKind::Produce(response));
     } else {
-        let completion = ProduceCompletion::Produce { reply_to: rc.reply_to, response, charge };
-        let timeout = Duration::from_millis(request.timeout_ms.max(0).unsigned_abs().into());
-        broker.replica_manager.await_replication(
-            &mut broker.services,
-            ctx,
-            DelayedProduce { completion, pending },
-            timeout,
-        );
+        let completion = ProduceCompletion::Produce { response, charge };
+        let timeout_ms = request.timeout_ms.max(0).unsigned_abs();
+        let op = DelayedProduce { reply_to: rc.reply_to, timeout_ms, completion, pending };
+        broker.replica_manager.await_replication(&mut broker.services, ctx, op);
     }
+}
+
+/// Signals an error to a producer with acks=0, which expects no response, by closing its connection.
+#[cold]
+pub(super) fn close_for_error(ctx: &mut Ctx<'_>, request: ReplyTo, rejection: &Rejection) {
+    let reason =
+        format!("its Produce request with acks=0 failed with {}: {}", rejection.code, rejection.reason());
+    close_connection(ctx, request, reason);
+}
+
+/// Closes the connection of a request, and states why.
+#[cold]
+pub(super) fn close_connection(ctx: &mut Ctx<'_>, request: ReplyTo, reason: String) {
+    if let ReplyTo::Client { connection, .. } = request {
+        ctx.report_removal(Removed::Connection(connection), reason);
+    }
+    ctx.close(request);
 }
 
 /// Returns the indexes of duplicates to skip. If a request contains a partition twice, Kafka keeps
@@ -184,39 +201,32 @@ struct AppendParams<'a> {
 
 /// The error of a failed append, with the additional fields of the partition response.
 #[derive(Debug, Clone)]
-pub(super) struct ProduceError {
-    pub(super) error: AppendError,
-    pub(super) log_start_offset: i64,
-    /// Whether to include the error message. Kafka does so only for invalid records.
-    pub(super) include_message: bool,
+struct ProduceError {
+    failure: AppendFailure,
+    log_start_offset: i64,
 }
 
 impl ProduceError {
-    /// Creates an error without a message.
-    pub(super) fn of(code: ErrorCode) -> Self {
-        AppendError::new(code, "").into()
-    }
-
     fn into_response(self) -> PartitionProduceResponse {
-        let issues = self.error.record_errors.into_iter().map(|issue| {
+        let AppendFailure { rejection, record_errors, .. } = self.failure;
+        let issues = record_errors.into_iter().map(|issue| {
             BatchIndexAndErrorMessage::default()
                 .with_batch_index(issue.batch_index)
                 .with_batch_index_error_message(Some(StrBytes::from_string(issue.message)))
         });
         PartitionProduceResponse::default()
-            .with_error_code(self.error.code.code())
+            .with_error_code(rejection.code.code())
             .with_base_offset(-1)
             .with_log_append_time_ms(-1)
             .with_log_start_offset(self.log_start_offset)
             .with_record_errors(issues.collect())
-            .with_error_message(self.include_message.then(|| StrBytes::from_string(self.error.message)))
+            .with_error_message(rejection.message())
     }
 }
 
-impl From<AppendError> for ProduceError {
-    fn from(error: AppendError) -> Self {
-        let include_message = !error.record_errors.is_empty();
-        Self { error, log_start_offset: -1, include_message }
+impl From<Rejection> for ProduceError {
+    fn from(rejection: Rejection) -> Self {
+        Self { failure: rejection.into(), log_start_offset: -1 }
     }
 }
 
@@ -231,32 +241,31 @@ fn append(
     // First the checks that Kafka runs before it looks up the partition's log: the metadata and the
     // request format.
     if !broker.services.metadata().has_partition(name) {
-        return Err(ProduceError::of(ErrorCode::UnknownTopicOrPartition));
+        return Err(unknown_partition(broker.services.metadata(), name).into());
     }
     if let Err(error) = &batches {
         if let Some(message) = framing_error(records) {
-            let error = AppendError::new(ErrorCode::CorruptMessage, message);
-            return Err(ProduceError { error, log_start_offset: -1, include_message: true });
+            let rejection = invalid_records(name, error).with_code(ErrorCode::CorruptMessage);
+            return Err(rejection.with_message(message).into());
         }
         if fails_request_validation(records, error.code) {
-            return Err(ProduceError::of(error.code));
+            return Err(invalid_records(name, error).into());
         }
     }
     if let Some(rejection) = request.verification.error_for(name) {
-        return Err(rejection);
+        return Err(rejection.into());
     }
     if !matches!(request.acks, -1..=1) {
-        return Err(ProduceError::of(ErrorCode::InvalidRequiredAcks));
+        let reason = format!("acks is {}, and only -1, 0 and 1 are valid", request.acks);
+        return Err(Rejection::new(ErrorCode::InvalidRequiredAcks, reason).into());
     }
     let found = broker.replica_manager.local_partition(&broker.services, name);
     if !request.internal_allowed && is_internal(&name.topic) {
         broker.replica_manager.record_rejected_produce(found.ok());
-        return Err(ProduceError::of(ErrorCode::InvalidTopicException));
+        let reason = format!("{} is an internal topic, to which only its coordinator writes", name.topic);
+        return Err(Rejection::new(ErrorCode::InvalidTopicException, reason).into());
     }
-    let slot = found.map_err(|error| {
-        broker.replica_manager.record_rejected_produce(None);
-        ProduceError::of(error)
-    })?;
+    let slot = found.inspect_err(|_| broker.replica_manager.record_rejected_produce(None))?;
     let acks_all = request.acks == -1;
     let result = match batches {
         Ok(batches) => {
@@ -265,28 +274,25 @@ fn append(
             broker.replica_manager.append(&mut broker.services, ctx, slot, &batches, append_as, acks_all)
         }
         Err(error) => {
-            let partition = broker
-                .replica_manager
-                .replicas
-                .get_mut(slot)
-                .ok_or_else(|| ProduceError::of(ErrorCode::NotLeaderOrFollower))?;
-            let error = match partition.check_append(broker.services.config.settings.node, acks_all) {
-                Ok(()) => AppendError::new(error.code, error.message),
-                Err(error) => error,
-            };
-            partition.metrics.record_append(records.len(), Err(error.code));
-            Err(error)
+            let partition = broker.replica_manager.replicas.get_mut(slot).ok_or_else(replica_removed)?;
+            let rejection =
+                partition.check_append(acks_all).err().unwrap_or_else(|| invalid_records(name, &error));
+            partition.metrics.record_append(records.len(), Err(rejection.code));
+            Err(rejection.into())
         }
     };
-    result.map(|info| (slot, info)).map_err(|error| {
-        let mut rejection = ProduceError::from(error);
+    result.map(|info| (slot, info)).map_err(|failure| {
         // As in Kafka, the error response includes the log start offset.
-        if is_unexpected_append_error(rejection.error.code) {
-            let partition = broker.replica_manager.replicas.get(slot);
-            rejection.log_start_offset = partition.map_or(-1, |partition| partition.log.log_start_offset());
-        }
-        rejection
+        let partition = broker.replica_manager.replicas.get(slot);
+        let partition = partition.filter(|_| is_unexpected_append_error(failure.rejection.code));
+        let log_start_offset = partition.map_or(-1, |partition| partition.log.log_start_offset());
+        ProduceError { failure, log_start_offset }
     })
+}
+
+#[cold]
+fn invalid_records(name: &TopicPartition, error: &RecordError) -> Rejection {
+    Rejection::new(error.code, format!("the records for {name} are invalid: {}", error.message))
 }
 
 /// Returns an error message if even the first batch's size or magic byte is invalid

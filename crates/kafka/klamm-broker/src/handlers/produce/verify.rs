@@ -3,15 +3,14 @@
 
 use std::time::Duration;
 
-use klamm_common::{Ctx, RequestContext, TopicPartition};
-use klamm_log::AppendError;
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
 use klamm_metadata::AclOperation;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::ProduceRequest;
 use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{ErrorCode, KafkaVersion};
 
-use super::append::{ProduceError, append_all};
+use super::append::append_all;
 use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
 use crate::handlers::add_partitions_to_txn_manager::{
@@ -22,33 +21,30 @@ use crate::handlers::pending_requests::{PendingRequests, Timer};
 
 impl VerificationResults {
     /// Returns the error for a partition that failed verification.
-    pub(super) fn error_for(&self, partition: &TopicPartition) -> Option<ProduceError> {
+    pub(super) fn error_for(&self, partition: &TopicPartition) -> Option<Rejection> {
         let error = *self.errors.get(partition)?;
+        let reason = format!("the verification of the transaction for {partition} failed with {error}");
         // Clients of every version retry this error without looking for a new leader.
         let unverified = || {
             let message = format!(
                 "Unable to verify the partition has been added to the transaction. Underlying error: {error}"
             );
-            with_message(ErrorCode::NotEnoughReplicas, message)
+            Rejection::from_message(ErrorCode::NotEnoughReplicas, message)
         };
         Some(match error {
-            ErrorCode::InvalidTxnState => with_message(
+            ErrorCode::InvalidTxnState => Rejection::from_message(
                 ErrorCode::InvalidTxnState,
                 "Partition was not added to the transaction".to_owned(),
             ),
-            ErrorCode::NetworkException if self.returns_network_exception => ProduceError::of(error),
+            ErrorCode::NetworkException if self.returns_network_exception => Rejection::new(error, reason),
             ErrorCode::NetworkException
             | ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::CoordinatorNotAvailable
             | ErrorCode::NotCoordinator => unverified(),
             ErrorCode::ConcurrentTransactions if !self.bumps_epoch => unverified(),
-            error => ProduceError::of(error),
+            error => Rejection::new(error, reason),
         })
     }
-}
-
-fn with_message(code: ErrorCode, message: String) -> ProduceError {
-    ProduceError { error: AppendError::new(code, message), log_start_offset: -1, include_message: true }
 }
 
 /// The producers of the transactional records, and the first sequence number for each partition.
@@ -155,7 +151,7 @@ fn send_verification(
             *sequence,
             bumps_epoch,
         );
-        match started {
+        match started.map_err(|rejection| rejection.code) {
             Ok(None) => {}
             Ok(Some(guard)) => drop(waiter.verification.guards.insert(topic_partition.clone(), guard)),
             Err(error) => drop(waiter.verification.errors.insert(topic_partition.clone(), error)),

@@ -2,37 +2,72 @@
 //! records.
 
 use bytes::Bytes;
-use klamm_common::{LegacyBehavior, NodeId};
-use klamm_log::{AppendError, AppendOptions, Disk, LogAppendInfo};
+use klamm_common::{Blocker, LegacyBehavior, Rejection, Removed, TopicPartition};
+use klamm_log::{AppendError, AppendOptions, Disk, LogAppendInfo, LogError, RecordError};
 use klamm_wire::ErrorCode;
 use klamm_wire::record::inspect::InspectedBatch;
 
 use crate::replication::fetch_session::FetchSessionCache;
 use crate::replication::partition::{Changes, LeaderEnv, Partition};
+use crate::replication::rejections::log_failure;
+
+/// A failed append as the leader.
+#[derive(Debug, Clone)]
+pub(crate) struct AppendFailure {
+    /// The rejection. It has an error message only if there are `record_errors`, as in Kafka.
+    pub(crate) rejection: Rejection,
+    pub(crate) record_errors: Vec<RecordError>,
+    /// The storage failure that must take the log directory offline, if any.
+    pub(crate) storage: Option<Box<LogError>>,
+}
+
+impl AppendFailure {
+    /// Converts the error of the log of `name`, for a batch of this producer.
+    #[cold]
+    pub(crate) fn from_log(name: &TopicPartition, producer_id: i64, error: AppendError) -> Self {
+        let AppendError { code, message, invalid_records, storage } = error;
+        let mut rejection = match &storage {
+            Some(error) => log_failure(name, error),
+            None => Rejection::new(code, format!("in {name}, {message}")),
+        };
+        if code == ErrorCode::OutOfOrderSequenceNumber {
+            let state = Removed::Producer { partition: name.clone(), producer_id };
+            rejection = rejection.blocked_by(Blocker::Removal(state));
+        }
+        match invalid_records {
+            Some(invalid) => Self {
+                rejection: rejection.with_message(invalid.message),
+                record_errors: invalid.errors,
+                storage,
+            },
+            None => Self { rejection, record_errors: Vec::new(), storage },
+        }
+    }
+}
+
+impl From<Rejection> for AppendFailure {
+    fn from(rejection: Rejection) -> Self {
+        Self { rejection, record_errors: Vec::new(), storage: None }
+    }
+}
 
 impl Partition {
     /// Checks that this broker is the leader and, for acks=all, that the committed ISR is large
     /// enough.
-    pub(crate) fn check_append(&self, me: NodeId, acks_all: bool) -> Result<(), AppendError> {
-        if !self.is_leader() {
-            return Err(AppendError::new(
-                ErrorCode::NotLeaderOrFollower,
-                format!("Leader not local for partition {} on broker {me}", self.name),
-            ));
+    pub(crate) fn check_append(&self, acks_all: bool) -> Result<(), Rejection> {
+        self.check_leader()?;
+        if acks_all && self.isr.len() < self.effective_min_isr() {
+            return Err(self.below_min_isr(ErrorCode::NotEnoughReplicas));
         }
-        let min_isr = self.effective_min_isr();
-        if acks_all && self.isr.len() < min_isr {
-            let isr: Vec<String> = self.isr.iter().map(ToString::to_string).collect();
-            return Err(AppendError::new(
-                ErrorCode::NotEnoughReplicas,
-                format!(
-                    "The size of the current ISR : {} is insufficient to satisfy the min.isr requirement of {min_isr} for \
-                     partition {}, live replica(s) broker.id are : {}",
-                    isr.len(),
-                    self.name,
-                    isr.join(", ")
-                ),
-            ));
+        Ok(())
+    }
+
+    /// Checks that the ISR is still large enough to acknowledge the acks=all appends that the high
+    /// watermark has passed (`Partition.checkEnoughReplicasReachOffset`).
+    pub(crate) fn check_replicated(&self) -> Result<(), Rejection> {
+        self.check_leader()?;
+        if self.maximal_isr_len() < self.effective_min_isr() {
+            return Err(self.below_min_isr(ErrorCode::NotEnoughReplicasAfterAppend));
         }
         Ok(())
     }
@@ -48,8 +83,8 @@ impl Partition {
         acks_all: bool,
         sessions: &FetchSessionCache,
         env: LeaderEnv<'_>,
-    ) -> Result<LogAppendInfo, AppendError> {
-        self.check_append(env.me, acks_all)?;
+    ) -> Result<LogAppendInfo, AppendFailure> {
+        self.check_append(acks_all)?;
         let log_end = self.log.log_end_offset();
         let remotes = self.leader_state.iter_mut().flat_map(|state| &mut state.remotes);
         for replica in remotes.filter(|r| r.session_id != 0) {
@@ -57,7 +92,11 @@ impl Partition {
                 replica.record_session_fetch(log_end, at);
             }
         }
-        let info = self.log.append_as_leader(disk, batches, self.leader_epoch, env.now_ms, append_as)?;
+        let appended = self.log.append_as_leader(disk, batches, self.leader_epoch, env.now_ms, append_as);
+        let info = appended.map_err(|error| {
+            let producer_id = batches.first().map_or(-1, |first| first.batch.header.producer_id);
+            AppendFailure::from_log(&self.name, producer_id, error)
+        })?;
         if self.log.log_end_offset() != log_end {
             self.changes.add(Changes::LOG_END);
         }

@@ -1,12 +1,13 @@
 //! DeleteRecords requests that wait until every live replica has advanced its log start offset
 //! (`DelayedDeleteRecords`).
 
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::messages::delete_records_response::DeleteRecordsResponse;
 
 use crate::replication::partition::Slot;
+use crate::replication::replicas::Replicas;
 
 /// A partition that the request is waiting for.
 #[derive(Debug, Clone, Copy)]
@@ -24,6 +25,7 @@ pub(crate) struct PendingPartition {
 #[derive(Debug, Clone)]
 pub(crate) struct DelayedDeleteRecords {
     pub(crate) reply_to: ReplyTo,
+    pub(crate) timeout_ms: u32,
     /// The response, complete except for the pending partitions.
     pub(crate) response: DeleteRecordsResponse,
     pub(crate) pending: Vec<PendingPartition>,
@@ -32,8 +34,13 @@ pub(crate) struct DelayedDeleteRecords {
 impl DelayedDeleteRecords {
     /// Completes one partition if its low watermark has reached the required offset, or on error.
     /// Returns `true` if no partitions remain.
-    pub(crate) fn complete_partition(&mut self, slot: Slot, low_watermark: Result<i64, ErrorCode>) -> bool {
-        let response = &mut self.response;
+    pub(crate) fn complete_partition(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        slot: Slot,
+        low_watermark: Result<i64, &Rejection>,
+    ) -> bool {
+        let (reply_to, response) = (self.reply_to, &mut self.response);
         self.pending.retain(|pending| {
             if pending.slot != slot {
                 return true;
@@ -42,9 +49,9 @@ impl DelayedDeleteRecords {
             match low_watermark {
                 Ok(low) if low < pending.required_offset => return true,
                 Ok(low) => partition.low_watermark = low,
-                Err(error) => {
+                Err(rejection) => {
                     partition.low_watermark = -1;
-                    partition.error_code = error.code();
+                    partition.error_code = ctx.reject(reply_to, rejection).code();
                 }
             }
             false
@@ -53,8 +60,15 @@ impl DelayedDeleteRecords {
     }
 
     /// Fails the pending partitions with a timeout.
-    pub(crate) fn expire(&mut self) {
+    pub(crate) fn expire(&mut self, ctx: &mut Ctx<'_>, replicas: &Replicas) {
         for pending in std::mem::take(&mut self.pending) {
+            if let Some(replica) = replicas.get(pending.slot) {
+                let reason = format!(
+                    "not every live replica of {} advanced its log start offset to {} within the timeout of {} ms",
+                    replica.name, pending.required_offset, self.timeout_ms
+                );
+                ctx.reject(self.reply_to, &replica.rejection(ErrorCode::RequestTimedOut, reason));
+            }
             let partition = &mut self.response.topics[pending.topic].partitions[pending.partition];
             partition.error_code = ErrorCode::RequestTimedOut.code();
         }

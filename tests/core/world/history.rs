@@ -468,12 +468,16 @@ impl<'a> Run<'a> {
             );
             assert!(if is_settled { owned == assigned } else { assigned.is_subset(&owned) }, "{context}");
             if is_settled {
-                let mut current = self.complete.group(group).expect(&context).current();
-                let membership = current.find(|membership| membership.id == key.id).expect(&context);
-                let (_, partitions) = membership.assignments.last().expect(&context);
+                let mut current = self.complete.group(group).expect(&context).current(&self.complete);
+                let member = current.find(|member| member.id == key.id).expect(&context);
+                let (_, partitions) = member.assignments.last().expect(&context);
                 assert_eq!(SortedSet::from_iter(partitions.iter().cloned()), assigned, "{context}");
-                assert_eq!((owner(membership.connection), membership.left), (consumer.id, None), "{context}");
-                assert_eq!(Vec::from_iter(&membership.topics), [TOPIC], "{context}");
+                assert_eq!(
+                    (owner(member.heartbeat_connection), member.left),
+                    (consumer.id, None),
+                    "{context}"
+                );
+                assert_eq!(Vec::from_iter(&member.topics), [TOPIC], "{context}");
             }
         }
     }

@@ -131,7 +131,7 @@ impl History {
                         let commit = Commit {
                             group: key.group.clone(),
                             offset: data.committed_offset,
-                            client: connection.identity.name(),
+                            client: connection.identity.name().clone(),
                             member: key.id.clone(),
                             assigned,
                             producer_id: $producer_id,

@@ -10,10 +10,12 @@ use klamm_wire::messages::{
 use klamm_wire::{Request, StrBytes, Uuid};
 
 use crate::event::ClientRequest;
-use crate::members::{Ownership, members_of_mut};
+use crate::members::{Ownership, is_join};
 use crate::nodes::Nodes;
 use crate::partitions::Topics;
-use crate::{History, Host, Member, MemberKey, Sequence, copy, is_poll_timeout, session_timeout};
+use crate::{
+    History, Host, LeaveReason, Member, MemberKey, Moment, Sequence, copy, is_poll_timeout, session_timeout,
+};
 
 /// `FindCoordinatorRequest.CoordinatorType.GROUP`.
 const GROUP_KEY_TYPE: i8 = 0;
@@ -34,9 +36,7 @@ impl History {
         };
         for group in request.coordinator_keys.iter().chain([&request.key]) {
             connection.add_group(group);
-            for member in members_of_mut(&mut self.members, group) {
-                member.last_coordinator_lookup = self.now.sequence;
-            }
+            self.members.update_group(group, |member| member.last_coordinator_lookup = self.now.sequence);
         }
     }
 
@@ -47,8 +47,12 @@ impl History {
             return self.on_leave(id, leave);
         }
         let Some(key) = MemberKey::of(&request.request) else { return };
+        let now = self.now;
+        if is_join(&request.request) {
+            self.renew_member(&key, now);
+        }
         if let Some(member) = self.connect_member(id, &key) {
-            member.on_request(&request.request);
+            member.on_request(&request.request, now);
         }
         match &request.request {
             Request::JoinGroup(join) => self.on_join(request, &key, join),
@@ -58,6 +62,14 @@ impl History {
                 self.on_consumer_heartbeat(nodes, id, key, heartbeat)
             }
             _ => {}
+        }
+    }
+
+    /// Starts a new member for a request to join, if the latest one with its id has ended.
+    pub(crate) fn renew_member(&mut self, key: &MemberKey, joined: Moment) {
+        if let Some(ended) = self.members.get(key).filter(|member| member.has_ended()) {
+            self.members.add(&key.group, ended.successor(joined));
+            self.growth.add(1);
         }
     }
 
@@ -82,14 +94,19 @@ impl History {
         let Some(connection) = self.connections.get(&id) else { return };
         let leaving = leave.members.iter().map(|member| (&member.member_id, member.reason.as_deref()));
         for (member_id, reason) in leaving.chain([(&leave.member_id, None)]) {
-            let member =
-                self.members.get_mut(&MemberKey { group: leave.group_id.0.clone(), id: member_id.clone() });
+            let key = MemberKey { group: leave.group_id.0.clone(), id: member_id.clone() };
+            let Some(member) = self.members.get_mut(&key) else { continue };
+            let reason =
+                reason.filter(|reason| !reason.is_empty()).map(|reason| match is_poll_timeout(reason) {
+                    true => LeaveReason::PollTimeout,
+                    false => LeaveReason::Other,
+                });
+            member.leave(self.now, reason);
             // A member that an administrator removes keeps fetching.
-            let Some(member) = member.filter(|member| member.identity == connection.identity) else {
+            if member.identity != connection.identity {
                 continue;
-            };
-            if reason.is_some_and(is_poll_timeout) {
-                member.has_poll_timeout = true;
+            }
+            if reason == Some(LeaveReason::PollTimeout) {
                 for ownership in member.partitions.values_mut() {
                     ownership.released.get_or_insert(self.now.sequence);
                 }
@@ -148,6 +165,7 @@ impl History {
         // Before KIP-1082, the coordinator generates the member id.
         if let Some(member_id) = response.member_id.as_ref().filter(|_| key.id.is_empty()) {
             key.id = member_id.clone();
+            self.name_member(&key, id);
             self.connect_member(id, &key);
         }
         let mut partitions = Vec::new();
@@ -225,21 +243,9 @@ impl History {
             Some(last_request) => *last_request = self.now,
             None => {
                 connection.members.insert(key.copy(), self.now);
-                self.members.entry(key.copy()).or_insert_with(|| Member {
-                    identity: connection.identity.clone(),
-                    protocol: None,
-                    is_static: false,
-                    session_timeout: connection.session_timeout,
-                    connections: SortedSet::new(),
-                    last_connection: id,
-                    last_request: self.now,
-                    last_coordinator_lookup: 0,
-                    disconnected: None,
-                    assigned: None,
-                    has_poll_timeout: false,
-                    has_joined: false,
-                    partitions: SortedMap::new(),
-                });
+                if self.members.get(key).is_none() {
+                    self.members.add(&key.group, Member::new(&key.id, id, connection, self.now));
+                }
                 self.growth.add(1);
             }
         }

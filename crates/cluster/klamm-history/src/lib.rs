@@ -9,7 +9,7 @@
 //! - `connections.rs`, `group_requests.rs`, `fetches.rs`, `offsets.rs`, `commits.rs`, `writes.rs`
 //!   and `setbacks.rs` record the latest facts, and `prune.rs` bounds them.
 //! - `reasons.rs` pairs each error with the reason that its node has given.
-//! - `requests.rs` and `memberships.rs` record what only a complete history keeps.
+//! - `requests.rs` and `groups.rs` record what only a complete history keeps.
 //! - A Fetch request names no group, and clients send it on another connection than their
 //!   heartbeats. `origin.rs` finds the request that a fetch follows from, `readers.rs` the groups
 //!   to which it can belong, and `consuming.rs` whether a member has fetched since its assignment.
@@ -22,10 +22,11 @@ mod event;
 mod fate;
 mod fetches;
 mod group_requests;
+mod groups;
 mod lag;
 mod matching;
+mod member_table;
 mod members;
-mod memberships;
 mod nodes;
 mod offsets;
 mod origin;
@@ -52,9 +53,10 @@ pub use self::consuming::{Attribution, PartitionFacts};
 pub use self::event::{ClientEvent, ClientRequest, Clients, Event, Instant, Subscription};
 pub use self::fate::{ElectedLog, Fate, Presence};
 pub use self::fetches::Fetch;
+pub use self::groups::{FailedJoins, Group, RemovedMember};
 pub use self::lag::{GroupLag, PartitionLag, group_lag};
-pub use self::members::{Member, MemberKey, is_poll_timeout, session_timeout};
-pub use self::memberships::{FailedJoins, Group, JoinSettings, LeaveReason, Membership, RemovedMember};
+use self::member_table::MemberTable;
+pub use self::members::{LeaveReason, Member, MemberKey, is_poll_timeout, session_timeout};
 pub use self::nodes::{Cluster, Nodes};
 pub use self::origin::{FetchOrigin, FetchStart, Move};
 pub use self::partitions::{Activity, PartitionId};
@@ -91,12 +93,9 @@ pub struct Identity {
 
 impl Identity {
     /// Returns the `client.id`, or a description if there is none.
-    pub fn name(&self) -> StrBytes {
-        if self.client_id.is_empty() {
-            StrBytes::from_static_str("(no client.id)")
-        } else {
-            self.client_id.clone()
-        }
+    pub fn name(&self) -> &StrBytes {
+        static UNNAMED: StrBytes = StrBytes::from_static_str("(no client.id)");
+        if self.client_id.is_empty() { &UNNAMED } else { &self.client_id }
     }
 }
 
@@ -152,7 +151,7 @@ type Connections = SortedMap<ConnectionId, Connection>;
 pub enum Retention {
     /// The current connections and members, and a fixed number of past ones.
     Bounded,
-    /// All connections and memberships, and the requests that are in flight.
+    /// All connections and members, and the requests that are in flight.
     Complete,
 }
 
@@ -163,7 +162,7 @@ pub struct History {
     now: Moment,
     /// The open connections, and the latest closed ones.
     connections: Connections,
-    members: SortedMap<MemberKey, Member>,
+    members: MemberTable,
     /// The members that own or have owned each partition, by their identity.
     owners: SortedMap<(TopicPartition, Identity), SortedSet<MemberKey>>,
     groups: SortedMap<StrBytes, Group>,
@@ -257,7 +256,7 @@ impl History {
             retention,
             now: Moment::default(),
             connections: Connections::new(),
-            members: SortedMap::new(),
+            members: MemberTable::default(),
             owners: SortedMap::new(),
             groups: SortedMap::new(),
             partitions: Partitions::default(),

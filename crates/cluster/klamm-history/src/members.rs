@@ -9,7 +9,9 @@ use klamm_sim_client::rules::POLL_TIMEOUT_REASON;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, StrBytes};
 
-use crate::{Close, Identity, Moment, Sequence, copy};
+use crate::{
+    Close, Connection, FailedJoins, History, Identity, Moment, Outcome, Sequence, copy, is_coordinator_error,
+};
 
 /// The default of `group.consumer.session.timeout.ms`, which the members of KIP-848 do not send.
 const CONSUMER_SESSION_TIMEOUT: Duration = Duration::from_secs(45);
@@ -62,6 +64,16 @@ pub fn is_poll_timeout(reason: &str) -> bool {
     ["poll timeout has expired", POLL_TIMEOUT_REASON].iter().any(|known| reason.contains(known))
 }
 
+/// Returns whether a request asks to join a classic, consumer or streams group.
+pub(crate) fn is_join(request: &Request) -> bool {
+    match request {
+        Request::JoinGroup(_) => true,
+        Request::ConsumerGroupHeartbeat(heartbeat) => heartbeat.member_epoch == 0,
+        Request::StreamsGroupHeartbeat(heartbeat) => heartbeat.member_epoch == 0,
+        _ => false,
+    }
+}
+
 /// Returns the protocol that a member's request belongs to, unless all protocols use it.
 const fn protocol(request: &Request) -> Option<GroupType> {
     match request {
@@ -93,16 +105,33 @@ pub(crate) struct Ownership {
     pub(crate) last_possible_fetch: Option<Sequence>,
 }
 
-/// A client that has sent a member id.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// The reason that a member has sent when it left (KIP-800).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LeaveReason {
+    PollTimeout,
+    Other,
+}
+
+/// A client's time in a group under one member id. If it joins again after it has left or has been
+/// removed, it is a new member, which inherits its partitions.
+#[derive(Debug, Clone, PartialEq)]
 pub struct Member {
+    /// It is empty until the coordinator has generated it.
+    pub id: StrBytes,
     pub identity: Identity,
     /// It is unknown while the member has only committed.
     pub protocol: Option<GroupType>,
+    /// Whether it subscribes to topics, unlike a worker of Kafka Connect, for example.
+    pub is_consumer: bool,
     /// Whether it has sent a `group.instance.id`.
     pub is_static: bool,
+    /// Whether it leaves its group when it is closed. Static members and Kafka Streams clients let
+    /// their sessions expire instead.
+    pub leaves: bool,
     /// It is known for the classic and the consumer protocol.
     pub session_timeout: Option<Duration>,
+    /// JoinGroup version 0 has only the session timeout.
+    pub rebalance_timeout: Option<Duration>,
     /// The open connections on which it has sent its member id.
     pub connections: SortedSet<ConnectionId>,
     pub last_connection: ConnectionId,
@@ -111,16 +140,129 @@ pub struct Member {
     pub last_coordinator_lookup: Sequence,
     /// The close of its last connection, unless it has reconnected.
     pub disconnected: Option<Close>,
+    /// Its first request to join, or else its first request.
+    pub joined: Moment,
     /// The time of its latest assignment. Only the classic and the consumer protocol have these.
     pub assigned: Option<Timestamp>,
-    /// Whether it has left with the reason that it exceeded `max.poll.interval.ms`.
-    pub has_poll_timeout: bool,
+    pub left: Option<Moment>,
+    pub leave_reason: Option<LeaveReason>,
     /// Whether it has joined its group in this world.
     pub(crate) has_joined: bool,
     pub(crate) partitions: SortedMap<TopicPartition, Ownership>,
+
+    // Only a complete history maintains the remaining fields.
+    pub topics: SortedSet<StrBytes>,
+    /// The latest successful response to a request to join.
+    pub admitted: Option<Moment>,
+    /// The failed requests to join since the last one that succeeded.
+    pub failed_joins: Option<FailedJoins>,
+    /// Each assignment, with the time at which the member received it.
+    pub assignments: Vec<(Moment, Vec<TopicPartition>)>,
+    /// The latest request that extends the session, with its connection and its outcome.
+    pub last_heartbeat: Moment,
+    pub heartbeat_connection: ConnectionId,
+    pub heartbeat_outcome: Outcome,
+    pub removed: Option<Moment>,
 }
 
 impl Member {
+    pub(crate) fn new(id: &StrBytes, number: ConnectionId, connection: &Connection, now: Moment) -> Self {
+        Self {
+            id: copy(id),
+            identity: connection.identity.clone(),
+            protocol: None,
+            is_consumer: false,
+            is_static: false,
+            leaves: false,
+            session_timeout: connection.session_timeout,
+            rebalance_timeout: None,
+            connections: SortedSet::new(),
+            last_connection: number,
+            last_request: now,
+            last_coordinator_lookup: 0,
+            disconnected: None,
+            joined: now,
+            assigned: None,
+            left: None,
+            leave_reason: None,
+            has_joined: false,
+            partitions: SortedMap::new(),
+            topics: SortedSet::new(),
+            admitted: None,
+            failed_joins: None,
+            assignments: Vec::new(),
+            last_heartbeat: now,
+            heartbeat_connection: number,
+            heartbeat_outcome: Outcome::NoResponse,
+            removed: None,
+        }
+    }
+
+    /// Returns the member that the same client becomes with a request to join.
+    pub(crate) fn successor(&self, joined: Moment) -> Self {
+        Self {
+            joined,
+            left: None,
+            leave_reason: None,
+            admitted: None,
+            failed_joins: None,
+            assignments: Vec::new(),
+            last_heartbeat: joined,
+            heartbeat_connection: self.last_connection,
+            heartbeat_outcome: Outcome::NoResponse,
+            removed: None,
+            ..self.clone()
+        }
+    }
+
+    pub(crate) const fn has_ended(&self) -> bool {
+        self.left.is_some() || self.removed.is_some()
+    }
+
+    /// See [`Identity::name`].
+    pub fn client(&self) -> &StrBytes {
+        self.identity.name()
+    }
+
+    /// Returns the time for which a rebalance waits for it.
+    pub fn rebalance_wait(&self) -> Duration {
+        self.rebalance_timeout.or(self.session_timeout).unwrap_or_default()
+    }
+
+    /// Returns the moment at which the client closed its connection to the coordinator.
+    pub fn closed(&self, history: &History) -> Option<Moment> {
+        history.closed_by_client(self.heartbeat_connection)
+    }
+
+    /// Returns the moment at which the member stopped, or the current one.
+    pub fn end(&self, history: &History) -> Moment {
+        let ends = [self.left, self.removed, self.closed(history)];
+        ends.into_iter().flatten().min().unwrap_or(history.now)
+    }
+
+    /// Returns the assignment at a moment, and when it was received.
+    pub fn assignment_at(&self, moment: Moment) -> Option<&(Moment, Vec<TopicPartition>)> {
+        self.assignments.iter().rfind(|(at, _)| *at <= moment)
+    }
+
+    /// Returns whether the member's latest assignment at a moment has a partition.
+    pub fn has_at(&self, partition: &TopicPartition, moment: Moment) -> bool {
+        self.assignment_at(moment).is_some_and(|(_, partitions)| partitions.contains(partition))
+    }
+
+    pub fn was_assigned(&self, partition: &TopicPartition) -> bool {
+        self.assignments.iter().any(|(_, partitions)| partitions.contains(partition))
+    }
+
+    /// Returns whether its latest heartbeat has no response, or did not reach the coordinator.
+    pub const fn has_failed_heartbeat(&self) -> bool {
+        match self.heartbeat_outcome {
+            Outcome::NoResponse => true,
+            Outcome::Succeeded => false,
+            Outcome::Failed(error) => is_coordinator_error(error),
+        }
+    }
+
     /// Iterates over the partitions that it has been assigned, and has not given up.
     pub fn owned(&self) -> impl Iterator<Item = &TopicPartition> {
         self.partitions
@@ -139,22 +281,43 @@ impl Member {
         self.partitions.keys()
     }
 
-    pub(crate) fn on_request(&mut self, request: &Request) {
+    pub(crate) fn on_request(&mut self, request: &Request, now: Moment) {
         self.protocol = protocol(request).or(self.protocol);
         self.session_timeout = session_timeout(request).or(self.session_timeout);
-        let (is_joining, instance_id) = match request {
-            Request::JoinGroup(join) => (true, &join.group_instance_id),
-            Request::SyncGroup(sync) => (true, &sync.group_instance_id),
+        let timeout = |millis: i32| u64::try_from(millis).ok().map(Duration::from_millis);
+        match request {
+            Request::JoinGroup(join) => {
+                let is_streams = join.protocols.iter().any(|protocol| &*protocol.name == "stream");
+                self.is_static |= join.group_instance_id.is_some();
+                self.is_consumer = &*join.protocol_type == "consumer";
+                self.leaves = !self.is_static && !is_streams;
+                self.rebalance_timeout = timeout(join.rebalance_timeout_ms);
+            }
+            Request::SyncGroup(sync) => self.is_static |= sync.group_instance_id.is_some(),
             Request::ConsumerGroupHeartbeat(heartbeat) => {
-                (heartbeat.member_epoch == 0, &heartbeat.instance_id)
+                self.is_static |= heartbeat.instance_id.is_some();
+                self.is_consumer = true;
+                self.leaves = !self.is_static;
+                self.rebalance_timeout = timeout(heartbeat.rebalance_timeout_ms).or(self.rebalance_timeout);
+                if heartbeat.member_epoch < 0 {
+                    self.leave(now, None);
+                }
             }
             Request::StreamsGroupHeartbeat(heartbeat) => {
-                (heartbeat.member_epoch == 0, &heartbeat.instance_id)
+                self.is_static |= heartbeat.instance_id.is_some();
+                self.rebalance_timeout = timeout(heartbeat.rebalance_timeout_ms).or(self.rebalance_timeout);
             }
             _ => return,
-        };
-        self.has_joined |= is_joining;
-        self.is_static |= instance_id.is_some();
+        }
+        self.has_joined |= is_join(request) || matches!(request, Request::SyncGroup(_));
+    }
+
+    /// Records a request to leave, unless the coordinator has removed the member before.
+    pub(crate) fn leave(&mut self, now: Moment, reason: Option<LeaveReason>) {
+        if self.removed.is_none() {
+            self.left.get_or_insert(now);
+            self.leave_reason = reason.or(self.leave_reason);
+        }
     }
 
     pub(crate) fn disconnect(&mut self, connection: ConnectionId, close: Close) {
@@ -210,13 +373,4 @@ impl Member {
     pub(crate) fn release_all(&mut self, now: Sequence) {
         self.release(now, |_, _| true);
     }
-}
-
-/// Iterates over the members of a group.
-pub(crate) fn members_of_mut<'a>(
-    members: &'a mut SortedMap<MemberKey, Member>,
-    group: &'a StrBytes,
-) -> impl Iterator<Item = &'a mut Member> {
-    let first = MemberKey { group: group.clone(), id: StrBytes::default() };
-    members.range_mut(first..).take_while(move |(key, _)| key.group == *group).map(|(_, member)| member)
 }

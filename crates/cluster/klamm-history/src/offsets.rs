@@ -9,7 +9,6 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{StrBytes, Uuid};
 
-use crate::members::members_of_mut;
 use crate::partitions::Topics;
 use crate::{Activity, History, PartitionId, Sequence, copy};
 
@@ -72,14 +71,14 @@ impl History {
             let Some(partition) = PartitionId::of(topic, index) else { continue };
             let name = TopicPartition::new(topic.name.clone(), index);
             let mut is_owned = false;
-            for member in members_of_mut(&mut self.members, &group) {
+            self.members.update_group(&group, |member| {
                 if member.identity == connection.identity
                     && let Some(ownership) = member.owned_mut(&name)
                 {
                     ownership.offset_fetched.get_or_insert(now);
                     is_owned = true;
                 }
-            }
+            });
             let manual_since = (!is_owned).then_some(now);
             self.partitions.update((partition, &connection.identity), now, |activity| {
                 match activity

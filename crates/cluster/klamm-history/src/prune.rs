@@ -145,10 +145,10 @@ impl History {
         });
         self.members = members;
         for connection in self.connections.values_mut() {
-            connection.members.retain(|key, _| self.members.contains_key(key));
+            connection.members.retain(|key, _| self.members.get(key).is_some());
         }
         self.owners.retain(|_, owners| {
-            owners.retain(|key| self.members.contains_key(key));
+            owners.retain(|key| self.members.get(key).is_some());
             !owners.is_empty()
         });
         self.assigned_topics.retain(|group, _| nodes.look_up_group(group) != GroupLookup::NotFound);

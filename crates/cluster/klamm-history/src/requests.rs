@@ -119,7 +119,7 @@ impl History {
         }
         for (sent, _) in &mut changes.ended {
             self.end_commits(cluster, sent, event.intact_response());
-            self.end_membership_request(cluster, sent, event.intact_response());
+            self.end_member_request(cluster, sent, event.intact_response());
         }
         changes
     }
@@ -131,7 +131,7 @@ impl History {
             connection: request.connection,
             broker: connection.broker,
             correlation_id: request.correlation_id,
-            client: connection.identity.name(),
+            client: connection.identity.name().clone(),
             request: request.request.clone(),
             version: request.api_version,
             at: self.now,
@@ -141,7 +141,7 @@ impl History {
             commits,
         });
         connection.in_flight.push_back(Arc::clone(&sent));
-        self.start_membership_request(&sent);
+        self.start_member_request(&sent);
         Some(sent)
     }
 
@@ -171,7 +171,7 @@ impl History {
     pub fn exited_clients(&self) -> SortedSet<StrBytes> {
         let (mut connected, mut last_closes) = (SortedSet::new(), SortedMap::new());
         for connection in self.connections.values().filter(|connection| connection.first_request.is_some()) {
-            let client = connection.identity.name();
+            let client = connection.identity.name().clone();
             match connection.closed {
                 None if connection.in_flight.iter().any(|sent| waits_for_others(&sent.request)) => {}
                 None => drop(connected.insert(client)),

@@ -68,7 +68,11 @@ impl Handover {
         let removals = group.removals_since(progress.resumed);
         if let Some(removal) = removals.iter().find(|removal| progress.is_of_consumer(removal)) {
             let rejoined = removal.leave.and_then(|leave| {
-                group.history.current().find(|member| member.connection == leave.connection)?.admitted
+                group
+                    .history
+                    .current(&model.history)
+                    .find(|member| member.heartbeat_connection == leave.connection)?
+                    .admitted
             });
             let has_rejoined_at_once =
                 rejoined.is_some_and(|at| at.time.since(removal.at.time) <= CLOSE_TIME);

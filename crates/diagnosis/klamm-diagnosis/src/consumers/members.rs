@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use klamm_common::state::GroupType;
 use klamm_common::trace::cause::RemovalCause;
-use klamm_history::{ClosedBy, FaultRef, Group, LeaveReason, Membership, Moment, Outcome, RemovedMember};
+use klamm_history::{ClosedBy, FaultRef, Group, LeaveReason, Member, Moment, Outcome, RemovedMember};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::StrBytes;
 
@@ -16,7 +16,7 @@ use crate::library::Library;
 use crate::observer::Model;
 
 /// Returns the departure that a cause of removal stands for.
-fn departure(model: &Model, member: &Membership, cause: RemovalCause) -> Departure {
+fn departure(model: &Model, member: &Member, cause: RemovalCause) -> Departure {
     let announced = member.leave_reason.map(|reason| match reason {
         LeaveReason::PollTimeout => Departure::PollTimeout,
         LeaveReason::Other => Departure::Left,
@@ -42,23 +42,22 @@ fn departure(model: &Model, member: &Membership, cause: RemovalCause) -> Departu
     if is_gone(model, member) { Departure::Disconnected } else { timeout }
 }
 
-fn is_gone(model: &Model, member: &Membership) -> bool {
-    member.disconnected(&model.history).is_some()
+fn is_gone(model: &Model, member: &Member) -> bool {
+    member.closed(&model.history).is_some()
 }
 
 /// Returns the time since a member last joined, which restarts its poll timer.
-fn time_since_join(model: &Model, member: &Membership) -> Duration {
+fn time_since_join(model: &Model, member: &Member) -> Duration {
     model.now().time.since(member.admitted.unwrap_or(member.joined).time)
 }
 
 /// Returns `true` if only the member itself can have stopped its heartbeats.
-fn is_silent(model: &Model, member: &Membership) -> bool {
+fn is_silent(model: &Model, member: &Member) -> bool {
     // A member that does not leave its group stops its heartbeats after a poll timeout.
-    let may_have_timed_out =
-        !member.settings.leaves && time_since_join(model, member) > member.settings.rebalance_timeout;
+    let may_have_timed_out = !member.leaves && time_since_join(model, member) > member.rebalance_wait();
     !may_have_timed_out
-        && model.history.closed_by(member.connection).is_none()
-        && !model.history.has_request_in_flight(member.connection)
+        && model.history.closed_by(member.heartbeat_connection).is_none()
+        && !model.history.has_request_in_flight(member.heartbeat_connection)
         && !model.faults.has_fired_since(member.last_heartbeat)
 }
 
@@ -103,7 +102,7 @@ pub(super) struct JoinedGroup<'a> {
 impl<'a> JoinedGroup<'a> {
     /// Returns `true` if every member has left or disconnected.
     pub(super) fn has_stopped(self, model: &Model) -> bool {
-        self.history.current().all(|member| is_gone(model, member))
+        self.history.current(&model.history).all(|member| is_gone(model, member))
     }
 
     pub(super) fn removals_since(self, since: Moment) -> &'a [Removal] {
@@ -131,28 +130,28 @@ impl Members {
         let departure = departure(model, &member, cause);
         let may_have_timed_out = departure == Departure::Left
             && member.leave_reason.is_none()
-            && model.library(&member.client) != Library::KafkaJs;
+            && model.library(member.client()) != Library::KafkaJs;
         let leave = SilentLeave {
-            connection: member.connection,
+            connection: member.heartbeat_connection,
             membership: time_since_join(model, &member),
-            rebalance_timeout: member.settings.rebalance_timeout,
-            is_poll_interval: self.named_clients.contains(&member.client),
-            may_be_late: member.settings.protocol == GroupType::Consumer,
+            rebalance_timeout: member.rebalance_wait(),
+            is_poll_interval: self.named_clients.contains(member.client()),
+            may_be_late: member.protocol == Some(GroupType::Consumer),
         };
         self.removals.entry(group).or_default().push(Removal {
             at: model.now(),
             fault,
             departure,
-            disconnected: member.disconnected(&model.history),
+            disconnected: member.closed(&model.history),
             has_lost_heartbeat: departure == Departure::Disconnected
                 && member.heartbeat_outcome == Outcome::NoResponse
                 && model.faults.has_fired_since(member.last_heartbeat),
             has_failed_heartbeat: member.has_failed_heartbeat()
-                || model.history.closed_by(member.connection) == Some(ClosedBy::Broker),
+                || model.history.closed_by(member.heartbeat_connection) == Some(ClosedBy::Broker),
             leave: may_have_timed_out.then_some(leave),
-            is_expected: is_gone(model, &member) && !member.settings.leaves,
+            is_expected: is_gone(model, &member) && !member.leaves,
+            client: member.client().clone(),
             member: member.id,
-            client: member.client,
         });
     }
 

@@ -13,7 +13,7 @@ use crate::fix::Fix;
 use crate::logs::LogId;
 use crate::text::count;
 use klamm_history::FaultRef;
-use klamm_history::{FailedJoins, Membership};
+use klamm_history::{FailedJoins, Member};
 
 /// The time within which a running consumer fetches its new partitions, or closes its connections.
 const REACTION_TIME: Duration = Duration::from_secs(1);
@@ -52,7 +52,7 @@ fn rejected_join(group: &StrBytes, failed: &FailedJoins) -> Reason {
     Reason { fault, ..Reason::new(FindingKind::JoinPending, clause, cause, None) }
 }
 
-fn topics_of(member: &Membership) -> String {
+fn topics_of(member: &Member) -> String {
     List(&Vec::from_iter(&member.topics)).to_string()
 }
 
@@ -78,8 +78,8 @@ impl Case<'_> {
     }
 
     /// Explains why a member never fetched a partition whose records its group has not received.
-    fn without_records(&self, group: &StrBytes, member: &Membership) -> Option<Diagnosis> {
-        let (model, client, end) = (self.model, &member.client, member.end(&self.model.history));
+    fn without_records(&self, group: &StrBytes, member: &Member) -> Option<Diagnosis> {
+        let (model, client, end) = (self.model, member.client(), member.end(&self.model.history));
         let missed = self.evidence.clients.by_id.get(client).into_iter().flat_map(|it| &it.missed);
         // A later rebalance can take a partition away.
         let since = member.assignment_at(end).map_or(member.joined, |(at, _)| *at);
@@ -110,7 +110,7 @@ impl Case<'_> {
     }
 
     /// Explains why a member got its assignment too late to use it, or never.
-    fn unfinished_join(&self, group: &StrBytes, member: &Membership) -> Option<Reason> {
+    fn unfinished_join(&self, group: &StrBytes, member: &Member) -> Option<Reason> {
         let (model, end) = (self.model, member.end(&self.model.history));
         let assigned = member.assignments.first().map(|(at, _)| *at);
         if let Some(failed) = member.failed_joins.as_ref().filter(|_| assigned.is_none()) {
@@ -118,19 +118,19 @@ impl Case<'_> {
         }
         // The members that were in the group when this one joined, and until shortly before it
         // stopped.
-        let is_present = |other: &&Membership| {
+        let is_present = |other: &&Member| {
             let mut exits = [other.left, other.removed].into_iter().flatten();
             other.joined < member.joined
                 && exits.all(|at| at > member.joined && between(at, end) < REACTION_TIME)
         };
         let others: Vec<_> = self.members_of(group).filter(is_present).collect();
         // The members of one process disconnect at about the same time when it exits.
-        let has_vanished = |other: &&&Membership| {
+        let has_vanished = |other: &&&Member| {
             let is_early = |at| at < member.joined || between(at, end) >= REACTION_TIME;
-            other.left.is_none() && other.disconnected(&model.history).is_some_and(is_early)
+            other.left.is_none() && other.closed(&model.history).is_some_and(is_early)
         };
         if let Some(unclosed) = others.iter().find(has_vanished) {
-            let other = &unclosed.client;
+            let other = unclosed.client();
             return Some(Reason::new(
                 FindingKind::MemberNotClosed,
                 format!("because group {group} was waiting for {other}"),
@@ -163,7 +163,7 @@ impl Case<'_> {
             Some(other) => (
                 format!(
                     "it had waited {waited}, because a rebalance waits for {} to poll and rejoin",
-                    other.client
+                    other.client()
                 ),
                 Some(Fix::CloseConsumer),
             ),
@@ -182,14 +182,9 @@ impl Case<'_> {
     }
 
     /// Explains why no member of a group was assigned a partition, if none was.
-    fn unassigned(
-        &self,
-        group: &StrBytes,
-        member: &Membership,
-        partition: &TopicPartition,
-    ) -> Option<Reason> {
+    fn unassigned(&self, group: &StrBytes, member: &Member, partition: &TopicPartition) -> Option<Reason> {
         let model = self.model;
-        let is_current = |other: &&Membership| {
+        let is_current = |other: &&Member| {
             other.end(&model.history) > member.joined && other.joined < member.end(&model.history)
         };
         let current: Vec<_> = self.members_of(group).filter(is_current).collect();
@@ -201,7 +196,7 @@ impl Case<'_> {
                 closing = closing.min(other.end(&model.history));
             }
         }
-        let is_assigned_at_end = |other: &&Membership| other.has_at(partition, closing);
+        let is_assigned_at_end = |other: &&Member| other.has_at(partition, closing);
         if member.assignments.is_empty() || current.iter().any(is_assigned_at_end) {
             return None;
         }
@@ -240,16 +235,16 @@ impl Case<'_> {
 
     /// A consumer that exceeds its poll interval leaves, and only Java's sends the reason. Unlike
     /// one that is closed, it stays connected.
-    fn poll_timeout(&self, group: &StrBytes, member: &Membership) -> Option<Diagnosis> {
+    fn poll_timeout(&self, group: &StrBytes, member: &Member) -> Option<Diagnosis> {
         let left =
-            member.left.filter(|_| member.leave_reason.is_none() && member.settings.has_rebalance_timeout)?;
-        let (client, poll_interval) = (&member.client, member.settings.rebalance_timeout);
+            member.left.filter(|_| member.leave_reason.is_none() && member.rebalance_timeout.is_some())?;
+        let (client, poll_interval) = (member.client(), member.rebalance_wait());
         let has_waited = self.reads.iter().any(|read| {
             read.group == Some(group)
                 && read.first_delivery.is_some_and(|at| between(at.max(member.joined), left) >= poll_interval)
         });
         let is_running =
-            between(left, member.disconnected(&self.model.history).unwrap_or_else(|| self.model.now()))
+            between(left, member.closed(&self.model.history).unwrap_or_else(|| self.model.now()))
                 >= REACTION_TIME;
         (has_waited && is_running).then(|| {
             let finding = note(
@@ -267,14 +262,14 @@ impl Case<'_> {
     }
 
     /// Finds two members that divided a topic with records between them.
-    fn shared(&self, group: &StrBytes, members: &[&Membership]) -> Option<Diagnosis> {
-        let diagnose = |(first, second): (&Membership, &Membership)| {
+    fn shared(&self, group: &StrBytes, members: &[&Member]) -> Option<Diagnosis> {
+        let diagnose = |(first, second): (&Member, &Member)| {
             let end = first.end(&self.model.history).min(second.end(&self.model.history));
             let is_written = |topic: &&StrBytes| {
                 self.model.logs.of_topic(topic).any(|log| self.written(log).next().is_some())
             };
             let topic = first.topics.intersection(&second.topics).find(is_written)?;
-            let share = |member: &Membership| {
+            let share = |member: &Member| {
                 let (at, partitions) = member.assignment_at(end)?;
                 let names = Vec::from_iter(
                     partitions.iter().filter(|partition| partition.topic == *topic).map(ToString::to_string),
@@ -282,7 +277,7 @@ impl Case<'_> {
                 Some((*at, if names.is_empty() { "nothing".to_owned() } else { List(&names).to_string() }))
             };
             let ((_, own), (at, other)) = (share(first)?, share(second)?);
-            let (one, two, is_earlier) = (&first.client, &second.client, !self.is_in_test(first.joined));
+            let (one, two, is_earlier) = (first.client(), second.client(), !self.is_in_test(first.joined));
             let two_name = if one == two { "another consumer with the same client.id" } else { two };
             let origin = if is_earlier { " from an earlier test" } else { "" };
             let finding = note(

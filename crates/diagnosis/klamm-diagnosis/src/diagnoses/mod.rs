@@ -40,7 +40,7 @@ use crate::logs::{Entry, LogId};
 use crate::observer::Model;
 use crate::producers::Producers;
 use klamm_history::Moment;
-use klamm_history::{Group, Membership, Sent};
+use klamm_history::{Member, Sent};
 
 /// How well something explains a failure, from the best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -244,19 +244,20 @@ impl<'a> Case<'a> {
     }
 
     /// Iterates over the consumers that a group has had, in the order in which they joined.
-    fn members_of(&self, group: &StrBytes) -> impl DoubleEndedIterator<Item = &'a Membership> + use<'a> {
-        self.model.history.group(group).into_iter().flat_map(Group::consumers)
+    fn members_of(&self, group: &StrBytes) -> impl DoubleEndedIterator<Item = &'a Member> + use<'a> {
+        let history = &self.model.history;
+        history.group(group).into_iter().flat_map(|group| group.consumers(history))
     }
 
     /// Iterates over the consumers of all groups.
-    fn members(&self) -> impl Iterator<Item = (&'a StrBytes, &'a Membership)> + use<'a> {
-        let groups = self.model.history.groups();
-        groups.flat_map(|(id, group)| group.consumers().map(move |member| (id, member)))
+    fn members(&self) -> impl Iterator<Item = (&'a StrBytes, &'a Member)> + use<'a> {
+        let history = &self.model.history;
+        history.groups().flat_map(|(id, group)| group.consumers(history).map(move |member| (id, member)))
     }
 
     /// Returns the consumer of a group that has last joined with a `client.id`.
-    fn latest_member(&self, group: &StrBytes, client: &StrBytes) -> Option<&'a Membership> {
-        self.members_of(group).rfind(|member| member.client == *client)
+    fn latest_member(&self, group: &StrBytes, client: &StrBytes) -> Option<&'a Member> {
+        self.members_of(group).rfind(|member| member.client() == client)
     }
 
     /// Returns `true` if any consumer has received a record in this test.

@@ -13,7 +13,7 @@ use crate::finding::Finding;
 use crate::logs::LogId;
 use crate::observer::Model;
 use klamm_history::FaultRef;
-use klamm_history::Membership;
+use klamm_history::Member;
 use klamm_history::Moment;
 
 /// The number of successful lookups from which a consumer cannot reach its coordinator.
@@ -137,13 +137,13 @@ impl Case<'_> {
 
     /// Returns `true` if a member has got no partitions while the coordinator still had the member
     /// id that its client had used before.
-    pub(super) fn awaits_previous_member(&self, group: &StrBytes, member: &Membership) -> bool {
+    pub(super) fn awaits_previous_member(&self, group: &StrBytes, member: &Member) -> bool {
         let end = member.end(&self.model.history);
-        let is_previous = |other: &Membership| {
-            let is_abandoned = other.connection == member.connection
-                || self.model.history.closed_by(other.connection).is_some();
+        let is_previous = |other: &Member| {
+            let is_abandoned = other.heartbeat_connection == member.heartbeat_connection
+                || self.model.history.closed_by(other.heartbeat_connection).is_some();
             let is_in_group = other.left.is_none() && other.removed.is_none_or(|removed| removed > end);
-            other.client == member.client
+            other.client() == member.client()
                 && other.joined < member.joined
                 && !other.assignments.is_empty()
                 && is_abandoned

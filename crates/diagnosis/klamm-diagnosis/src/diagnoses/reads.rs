@@ -151,11 +151,11 @@ impl<'a> Case<'a> {
                     continue;
                 }
                 let may_be_unreachable = model.has_faults();
-                let obstacle = self.obstacle(&member.client, Some(group), log, at);
+                let obstacle = self.obstacle(member.client(), Some(group), log, at);
                 let fix = (!may_be_unreachable).then_some(Fix::ResumeOrKeepPolling);
                 let message = format!(
                     "{} has not fetched {}",
-                    consumer(&member.client, Some(group)),
+                    consumer(member.client(), Some(group)),
                     self.describe(log, &records)
                 );
                 let finding =
@@ -165,7 +165,7 @@ impl<'a> Case<'a> {
                     None => finding.with_cause(Cause::NotFetched { may_be_unreachable }, None),
                 };
                 let finding =
-                    finding.with_client(&member.client).with_group(Some(group)).with_partition(partition);
+                    finding.with_client(member.client()).with_group(Some(group)).with_partition(partition);
                 findings.insert((group, log), finding.with_records(&records, &model.schemas));
             }
         }

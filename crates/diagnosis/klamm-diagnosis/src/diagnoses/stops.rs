@@ -103,7 +103,8 @@ impl Case<'_> {
         let has_left =
             member.and_then(|member| member.left).is_some_and(|left| between(due, left) < FETCH_TIME);
         let is_member = member.is_some_and(|member| {
-            member.end(&model.history) == model.now() && model.history.closed_by(member.connection).is_none()
+            member.end(&model.history) == model.now()
+                && model.history.closed_by(member.heartbeat_connection).is_none()
         });
         let has_closed =
             !is_member && read.disconnected.is_some_and(|at| between(at, model.now()) >= FETCH_TIME);

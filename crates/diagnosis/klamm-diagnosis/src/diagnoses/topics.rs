@@ -83,7 +83,7 @@ impl<'a> Case<'a> {
         };
         let members = self.members().filter(|(_, member)| self.is_in_test(member.end(&self.model.history)));
         let subscribed = members.flat_map(|(group, it)| {
-            it.topics.iter().map(move |topic| (topic, (&it.client, Some(group), it.joined)))
+            it.topics.iter().map(move |topic| (topic, (it.client(), Some(group), it.joined)))
         });
         let reads = self.reads.iter().filter(|read| self.is_in_test(read.last_fetch));
         let fetched = reads.map(|read| (self.topic_of(read.log), (read.client, read.group, read.started)));

@@ -10,7 +10,7 @@ use klamm_sorted::SortedSet;
 use klamm_wire::StrBytes;
 
 use super::{Explainer, Fact, ago};
-use klamm_history::{MemberKey, Outcome};
+use klamm_history::{LeaveReason, MemberKey, Outcome};
 
 /// The age from which the removal of a member is left out.
 const MAX_AGE: Duration = Duration::from_mins(30);
@@ -93,7 +93,8 @@ impl<'a> Explainer<'a> {
                 continue;
             };
             let known = self.world.history().member(&MemberKey { group: own.clone(), id: member.clone() });
-            let is_poll_timeout = known.is_some_and(|member| member.has_poll_timeout);
+            let is_poll_timeout =
+                known.is_some_and(|member| member.leave_reason == Some(LeaveReason::PollTimeout));
             let has_left = matches!(
                 *cause,
                 RemovalCause::Left | RemovalCause::LeftBeforeJoining | RemovalCause::PendingIdExpired

@@ -10,6 +10,7 @@ mod chaos;
 mod cluster;
 mod controller;
 mod cordons;
+mod data_path_reasons;
 mod disk;
 mod elections;
 mod error_responses;

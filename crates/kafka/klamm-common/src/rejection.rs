@@ -133,6 +133,21 @@ pub enum Removed {
     Records(TopicPartition),
     /// A fetch session (KIP-227).
     FetchSession(i32),
+    /// The session of a share group's member on a broker (KIP-932).
+    ShareSession {
+        group: StrBytes,
+        member: StrBytes,
+    },
+    /// Acquisition locks of a share group's members, which have expired.
+    ShareLocks {
+        group: StrBytes,
+        partition: TopicPartition,
+    },
+    /// Records that a share group no longer delivers, because they have reached the delivery limit.
+    ShareRecords {
+        group: StrBytes,
+        partition: TopicPartition,
+    },
     Connection(ConnectionId),
 }
 

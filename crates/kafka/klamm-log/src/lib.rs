@@ -60,8 +60,7 @@ pub use manager::{
 pub use names::{offset_of, topic_partition_of};
 pub use origin::{AppendOptions, AppendOrigin};
 pub use outlook::SegmentOutlook;
-pub use producer_state::CompletedTxn;
-pub use producer_state::VerificationGuard;
+pub use producer_state::{CompletedTxn, ExpiredProducer, VerificationGuard};
 pub use recovery::LogOpenOptions;
 pub use retention::DeletedSegments;
 pub use segment::SegmentInfo;

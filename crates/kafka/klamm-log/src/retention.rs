@@ -5,6 +5,7 @@ use crate::disk::{Disk, DiskError};
 use crate::error::LogError;
 use crate::log::Log;
 use crate::names;
+use crate::producer_state::ExpiredProducer;
 use crate::segment::Segment;
 
 /// The number of segments deleted by retention, by reason.
@@ -135,20 +136,20 @@ impl Log {
     }
 
     /// Removes the state of the producers that were inactive for `producer.id.expiration.ms`.
-    pub fn expire_producers(&mut self, now_ms: i64) {
-        self.producers.expire(now_ms, self.limits.producer_id_expiration_ms);
+    pub fn expire_producers(&mut self, now_ms: i64) -> Vec<ExpiredProducer> {
+        self.producers.expire(now_ms, self.limits.producer_id_expiration_ms)
     }
 
     /// Runs periodic maintenance: [removes the files](Self::remove_deleted_segments) of deleted
     /// segments, expires producers inactive for `producer.id.expiration.ms` (Kafka checks every ten
-    /// minutes), and flushes if `flush.ms` has elapsed.
-    pub fn on_time(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), LogError> {
+    /// minutes), and flushes if `flush.ms` has elapsed. Returns the expired producers.
+    pub fn on_time(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<Vec<ExpiredProducer>, LogError> {
         self.remove_deleted_segments(disk, now_ms)?;
-        self.expire_producers(now_ms);
+        let expired = self.expire_producers(now_ms);
         if now_ms.saturating_sub(self.last_flush_ms) >= self.config.flush_ms {
             self.flush(disk, now_ms)?;
         }
-        Ok(())
+        Ok(expired)
     }
 
     /// Returns the next time at which files of deleted segments are due for removal, in

@@ -4,18 +4,20 @@
 use std::time::Duration;
 
 use klamm_common::config::{Key, broker, group, share, transaction};
-use klamm_common::{ClientIdentity, Ctx, SendError, Timestamp, TraceKind};
+use klamm_common::{Blocker, ClientIdentity, Ctx, Rejection, SendError, Timestamp, TraceKind};
 use klamm_metadata::{MetadataDelta, MetadataImage};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::messages::{CreateTopicsRequest, ResponseKind, TopicName};
-use klamm_wire::{ErrorCode, Response, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, Response, StrBytes};
 
 use super::controller_channel::{Call, ControllerChannel};
 use crate::config::BrokerConfig;
 use klamm_coordinator::host::{GROUP_METADATA_TOPIC, SHARE_GROUP_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
 
 const CREATE_TOPICS_VERSION: i16 = 7;
+/// The number of topics whose last failure is kept. Clients choose the names.
+const FAILURES_KEPT: usize = 1024;
 
 /// The topics whose automatic creation is in progress or recently failed.
 #[derive(Debug, Clone, Default)]
@@ -25,6 +27,9 @@ pub(crate) struct AutoTopicCreationManager {
     streams_error_ttls: SortedMap<StrBytes, Duration>,
     /// Cached creation errors, each with its expiry time.
     errors: SortedMap<StrBytes, (String, Timestamp)>,
+    /// The controller's error for each topic whose last creation has failed, for the reasons that
+    /// clients are given.
+    failures: SortedMap<StrBytes, String>,
 }
 
 impl AutoTopicCreationManager {
@@ -92,6 +97,7 @@ impl AutoTopicCreationManager {
         let mut ttls = SortedMap::new();
         for topic in topics {
             self.in_flight.remove(topic);
+            self.failures.remove(topic);
             ttls.extend(self.streams_error_ttls.remove_entry(topic));
         }
         let response = match result {
@@ -110,9 +116,17 @@ impl AutoTopicCreationManager {
             return self.errors.extend(errors);
         };
         for topic in response.topics.iter().filter(|topic| topic.error_code != 0) {
+            let error = ErrorCode::from_code(topic.error_code).map_or("unknown error", ErrorCode::name);
+            let message = topic.error_message.as_deref().unwrap_or_default().to_owned();
+            if self.failures.len() >= FAILURES_KEPT {
+                self.failures.pop_first();
+            }
+            let failure = match message.trim_end_matches('.') {
+                "" => error.to_owned(),
+                message => format!("{error}: {message}"),
+            };
+            self.failures.insert(topic.name.0.clone(), failure);
             if ctx.tracing() {
-                let error = ErrorCode::from_code(topic.error_code).map_or("unknown error", ErrorCode::name);
-                let message = topic.error_message.as_deref().unwrap_or_default().to_owned();
                 ctx.trace(TraceKind::TopicNotCreated { topic: topic.name.0.clone(), error, message });
             }
             if let Some(ttl) = ttls.get(&topic.name.0) {
@@ -124,10 +138,27 @@ impl AutoTopicCreationManager {
         }
     }
 
+    /// Returns the rejection for a topic that does not exist, and that the broker tries to create.
+    #[cold]
+    pub(crate) fn not_created_yet(&self, topic: &StrBytes, code: ErrorCode) -> Rejection {
+        match self.failures.get(topic) {
+            Some(failure) => Rejection::new(
+                code,
+                format!("the last automatic creation of topic {topic} failed with {failure}"),
+            ),
+            None => Rejection::new(
+                code,
+                format!("topic {topic} does not exist yet, and is being created automatically"),
+            )
+            .blocked_by(Blocker::Controller(ApiKey::CreateTopics)),
+        }
+    }
+
     /// Stops tracking the topics that `delta` creates.
     pub(crate) fn forget_created(&mut self, delta: &MetadataDelta) {
         for topic in delta.topics.values().filter(|topic| topic.created) {
             self.in_flight.remove(&topic.name);
+            self.failures.remove(&topic.name);
         }
     }
 }

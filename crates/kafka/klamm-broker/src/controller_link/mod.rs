@@ -46,7 +46,7 @@ pub(crate) struct ControllerLink {
     /// Replica-to-directory assignments that must be reported to the controller.
     pub(crate) assignments: AssignmentsManager,
     /// Topics being auto-created for clients and coordinators.
-    auto_topics: AutoTopicCreationManager,
+    pub(crate) auto_topics: AutoTopicCreationManager,
     pub(crate) producer_ids: ProducerIdManager,
 }
 

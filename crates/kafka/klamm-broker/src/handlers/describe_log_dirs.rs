@@ -17,6 +17,7 @@ use klamm_wire::messages::describe_log_dirs_response::{
 use klamm_wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse, ResponseKind, TopicName};
 
 use crate::components::BrokerComponents;
+use crate::replication::rejections::offline_directory;
 use crate::storage::log_dirs::Dir;
 
 /// Responds with the replicas in each log directory.
@@ -74,7 +75,7 @@ pub(crate) fn handle(
         let capacity = broker.services.storage.capacity(dir);
         let log_bytes = used.get(&dir).copied().unwrap_or(0);
         let total = free.map(|free| capacity.unwrap_or_else(|| free.saturating_add(log_bytes)));
-        let error = if online { ErrorCode::None } else { ErrorCode::KafkaStorageError };
+        let error = if online { ErrorCode::None } else { ctx.reject(rc.reply_to, &offline_directory(&path)) };
         DescribeLogDirsResult::default()
             .with_error_code(error.code())
             .with_log_dir(StrBytes::from_string(path))

@@ -3,14 +3,13 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_common::{Ctx, RequestContext, TopicPartition};
-use klamm_metadata::{AclOperation, topic_name};
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
 use klamm_wire::messages::{DescribeProducersRequest, DescribeProducersResponse, ProducerId, ResponseKind};
-use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
+use crate::replication::rejections::{check_topic_name, unknown_topic};
 use klamm_coordinator::UNKNOWN_PARTITION;
 
 /// Responds with the active producers of this broker's replicas.
@@ -22,24 +21,15 @@ pub(crate) fn handle(
 ) {
     let authorizer = broker.services.authorizer(rc);
     let topics = request.topics.into_iter().map(|topic| {
-        let topic_error = match topic_name::validate(&topic.name) {
-            Err(message) => Some((ErrorCode::InvalidTopicException, message.to_string())),
-            Ok(()) if !allows_topic(&authorizer, AclOperation::Read, &topic.name) => {
-                let error = ErrorCode::TopicAuthorizationFailed;
-                Some((error, error.message().unwrap_or_default().to_owned()))
-            }
-            Ok(()) if broker.services.metadata().topic_id(&topic.name).is_none() => {
-                Some((ErrorCode::UnknownTopicOrPartition, UNKNOWN_PARTITION.to_owned()))
-            }
-            Ok(()) => None,
-        };
+        let checked = check_topic(broker, &authorizer, &topic.name);
         let partitions = topic.partition_indexes.iter().map(|index| {
-            let partition_response = match &topic_error {
-                Some((error, message)) => PartitionResponse::default()
-                    .with_error_code(error.code())
-                    .with_error_message(Some(StrBytes::from_string(message.clone()))),
-                None => describe(broker, &TopicPartition { topic: topic.name.0.clone(), partition: *index }),
-            };
+            let name = TopicPartition { topic: topic.name.0.clone(), partition: *index };
+            let described = checked.clone().and_then(|()| describe(broker, &name));
+            let partition_response = described.unwrap_or_else(|rejection| {
+                PartitionResponse::default()
+                    .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+                    .with_error_message(rejection.message())
+            });
             partition_response.with_partition_index(*index)
         });
         let partitions = partitions.collect();
@@ -49,12 +39,20 @@ pub(crate) fn handle(
     ctx.reply(rc.reply_to, ResponseKind::DescribeProducers(response));
 }
 
-fn describe(broker: &BrokerComponents, name: &TopicPartition) -> PartitionResponse {
+fn check_topic(broker: &BrokerComponents, authorizer: &Authorizer, topic: &str) -> Result<(), Rejection> {
+    check_topic_name(topic)?;
+    authorizer
+        .check(AclOperation::Read, ResourceType::Topic, topic)
+        .map_err(Rejection::with_default_message)?;
+    match broker.services.metadata().topic_id(topic) {
+        Some(_) => Ok(()),
+        None => Err(unknown_topic(topic).with_message(UNKNOWN_PARTITION)),
+    }
+}
+
+fn describe(broker: &BrokerComponents, name: &TopicPartition) -> Result<PartitionResponse, Rejection> {
     // A follower also responds, but tools query the leader because its state is authoritative.
-    let partition = match broker.replica_manager.replica(&broker.services, name) {
-        Ok(partition) => partition,
-        Err(error) => return PartitionResponse::default().with_error_code(error.code.code()),
-    };
+    let partition = broker.replica_manager.replica(&broker.services, name)?;
     let producers = partition.log.active_producers().into_iter().map(|producer| {
         ProducerState::default()
             .with_producer_id(ProducerId(producer.producer_id))
@@ -64,5 +62,5 @@ fn describe(broker: &BrokerComponents, name: &TopicPartition) -> PartitionRespon
             .with_coordinator_epoch(producer.coordinator_epoch)
             .with_current_txn_start_offset(producer.current_txn_start_offset.unwrap_or(-1))
     });
-    PartitionResponse::default().with_active_producers(producers.collect())
+    Ok(PartitionResponse::default().with_active_producers(producers.collect()))
 }

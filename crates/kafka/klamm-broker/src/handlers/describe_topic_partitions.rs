@@ -3,8 +3,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::{ResourceType, topic_name};
+use klamm_common::{Ctx, Rejection, RequestContext};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::describe_topic_partitions_response::{
     Cursor, DescribeTopicPartitionsResponsePartition, DescribeTopicPartitionsResponseTopic,
@@ -17,6 +17,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use crate::auth_helper::can_describe_topic;
 use crate::components::BrokerComponents;
 use crate::handlers::metadata::{offline_replicas, topics_from};
+use crate::replication::rejections::{check_topic_name, unknown_topic};
 use klamm_coordinator::host::is_internal;
 
 /// Responds with one page of partitions and a cursor to the next page.
@@ -37,11 +38,16 @@ pub(crate) fn handle(
     };
     let invalid_cursor = !all && request.cursor.is_some() && !names.contains(&cursor_topic);
     if invalid_cursor || cursor_partition < 0 {
+        let reason = match invalid_cursor {
+            true => format!("the cursor is at topic {cursor_topic}, which the request does not list"),
+            false => format!("the cursor has the negative partition index {cursor_partition}"),
+        };
+        let error = ctx.reject(rc.reply_to, &Rejection::new(ErrorCode::InvalidRequest, reason));
         // Kafka's error response lists the requested topics
         // (`DescribeTopicPartitionsRequest.getErrorResponse`).
         let topics = request.topics.into_iter().map(|topic| {
             DescribeTopicPartitionsResponseTopic::default()
-                .with_error_code(ErrorCode::InvalidRequest.code())
+                .with_error_code(error.code())
                 .with_name(Some(topic.name))
         });
         let response = DescribeTopicPartitionsResponse::default().with_topics(topics.collect());
@@ -54,8 +60,9 @@ pub(crate) fn handle(
         names.retain(|name| {
             let authorized = can_describe_topic(&authorizer, name);
             if !authorized && !all {
+                let rejection = authorizer.rejection(AclOperation::Describe, ResourceType::Topic, name);
                 let topic_response = DescribeTopicPartitionsResponseTopic::default()
-                    .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
+                    .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
                     .with_name(Some(TopicName(name.clone())));
                 unauthorized.push(topic_response);
             }
@@ -83,11 +90,8 @@ pub(crate) fn handle(
             .with_is_internal(is_internal(&name))
             .with_topic_authorized_operations(authorizer.authorized_operations(ResourceType::Topic, &name));
         let Some(topic) = image.topics.by_name(&name) else {
-            let error = if topic_name::validate(&name).is_ok() {
-                ErrorCode::UnknownTopicOrPartition
-            } else {
-                ErrorCode::InvalidTopicException
-            };
+            let rejection = check_topic_name(&name).err().unwrap_or_else(|| unknown_topic(&name));
+            let error = ctx.reject(rc.reply_to, &rejection);
             response.topics.push(topic_response.with_error_code(error.code()));
             continue;
         };

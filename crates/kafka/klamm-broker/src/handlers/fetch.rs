@@ -10,7 +10,7 @@
 //! may redirect them to a preferred read replica (KIP-392).
 
 use indexmap::IndexMap;
-use klamm_common::{Ctx, NodeId, RequestContext};
+use klamm_common::{Ctx, NodeId, Rejection, RequestContext};
 use klamm_log::FetchIsolation;
 use klamm_metadata::AclOperation;
 use klamm_wire::messages::{FetchRequest, TopicName};
@@ -39,7 +39,8 @@ pub(crate) fn handle(
     let params = params(&broker.services, &rc, &request);
     let scope = match scope(broker, ctx, rc.api_version, &request) {
         Ok(scope) => scope,
-        Err(error_code) => {
+        Err(rejection) => {
+            let error_code = ctx.reject(rc.reply_to, &rejection);
             return ctx.reply(rc.reply_to, FetchResponse { error_code, ..FetchResponse::default() });
         }
     };
@@ -64,7 +65,7 @@ pub(crate) fn handle(
 fn read_access(services: &BrokerServices, rc: &RequestContext, params: &FetchParams) -> Option<ReadAccess> {
     let authorizer = services.authorizer(rc);
     match params.is_from_follower() {
-        true => (!authorizer.allows_cluster(AclOperation::ClusterAction)).then_some(ReadAccess::Denied),
+        true => authorizer.check_cluster(AclOperation::ClusterAction).err().map(ReadAccess::Denied),
         false => authorizer.is_enforced().then(|| ReadAccess::Allowed(Box::new(authorizer))),
     }
 }
@@ -103,7 +104,7 @@ fn scope(
     ctx: &Ctx<'_>,
     api_version: i16,
     request: &FetchRequest,
-) -> Result<FetchScope, ErrorCode> {
+) -> Result<FetchScope, Rejection> {
     let (id, epoch) =
         if api_version >= 7 { (request.session_id, request.session_epoch) } else { (0, FINAL_EPOCH) };
     if epoch == INITIAL_EPOCH || epoch == FINAL_EPOCH {
@@ -115,7 +116,7 @@ fn scope(
         let items = items(request, api_version);
         return Ok(FetchScope::Full { items, wants_session: epoch == INITIAL_EPOCH });
     }
-    broker.replica_manager.sessions.check(id, epoch, api_version >= 13)?;
+    let session = broker.replica_manager.sessions.check(id, epoch, api_version >= 13)?;
     let forgotten: Vec<_> = request
         .forgotten_topics_data
         .iter()
@@ -123,9 +124,6 @@ fn scope(
             topic.partitions.iter().map(|p| partition_ref(api_version, &topic.topic, topic.topic_id, *p))
         })
         .collect();
-    let Some(session) = broker.replica_manager.sessions.get_mut(id) else {
-        return Err(ErrorCode::FetchSessionIdNotFound);
-    };
     for (target, fetch) in requested_partitions(request, api_version) {
         session.upsert(target, fetch);
     }
@@ -190,7 +188,8 @@ fn requested_partitions(
 
 /// Sends Kafka's error response for an invalid isolation level (`FetchRequest.getErrorResponse`).
 fn reject_isolation_level(ctx: &mut Ctx<'_>, rc: &RequestContext, request: &FetchRequest) {
-    let error_code = ErrorCode::UnknownServerError;
+    let reason = format!("the isolation level is {}, and only 0 and 1 are valid", request.isolation_level);
+    let error_code = ctx.reject(rc.reply_to, &Rejection::new(ErrorCode::UnknownServerError, reason));
     let topics = request.topics.iter().filter(|_| rc.api_version < 13).map(|topic| FetchTopic {
         topic: topic.topic.0.clone(),
         topic_id: topic.topic_id,

@@ -9,8 +9,9 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_common::{Ctx, LegacyBehavior, RequestContext, TopicPartition};
-use klamm_log::{TimestampOffset, special_timestamp};
+use klamm_common::{Ctx, LegacyBehavior, Rejection, RequestContext, TopicPartition};
+use klamm_log::{ReadError, TimestampOffset, special_timestamp};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_sorted::SortedSet;
 use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -21,7 +22,7 @@ use klamm_wire::{ApiKey, ErrorCode};
 use crate::auth_helper::{can_describe_topic, take_unauthorized};
 use crate::components::BrokerComponents;
 use crate::handlers::list_offsets_v0;
-use crate::replication::partition::fetch::ReadFailure;
+use crate::replication::rejections::read_failure;
 
 /// The replica id of a consumer.
 const CONSUMER: i32 = -1;
@@ -39,6 +40,12 @@ pub(crate) fn handle(
     let unauthorized = take_unauthorized(&authorizer, &mut request.topics, |authorizer, topic| {
         can_describe_topic(authorizer, &topic.name)
     });
+    for topic in &unauthorized {
+        ctx.reject(
+            rc.reply_to,
+            &authorizer.rejection(AclOperation::Describe, ResourceType::Topic, &topic.name),
+        );
+    }
     if rc.api_version == 0 {
         return list_offsets_v0::handle(broker, ctx, rc, request, unauthorized);
     }
@@ -59,25 +66,24 @@ pub(crate) fn handle(
             if !responded.insert((&topic.name, partition.partition_index)) {
                 continue;
             }
+            let name = TopicPartition { topic: topic.name.0.clone(), partition: partition.partition_index };
+            let (timestamp, version) = (partition.timestamp, rc.api_version);
             let result = if duplicates.contains(&(&topic.name, partition.partition_index)) {
-                Err(ErrorCode::InvalidRequest)
-            } else if !is_supported(partition.timestamp, rc.api_version) {
-                Err(ErrorCode::UnsupportedVersion)
+                Err(Rejection::new(
+                    ErrorCode::InvalidRequest,
+                    format!("the request lists {name} more than once"),
+                ))
+            } else if !is_supported(timestamp, version) {
+                let reason =
+                    format!("version {version} does not support the timestamp {timestamp} for {name}");
+                Err(Rejection::new(ErrorCode::UnsupportedVersion, reason))
             } else {
-                let name =
-                    TopicPartition { topic: topic.name.0.clone(), partition: partition.partition_index };
-                lookup(broker, &request, &name, partition).map_err(|failure| match failure {
-                    ReadFailure::Rejected(error) => error,
-                    ReadFailure::Storage(error) => {
-                        if let Some(dir) =
-                            broker.replica_manager.replicas.by_name(&name).map(|partition| partition.dir)
-                        {
-                            broker.replica_manager.on_log_failure(&mut broker.services, ctx, dir, &error);
-                        }
-                        error.code()
-                    }
-                })
+                lookup(broker, ctx, &request, &name, partition)
             };
+            let result = result.map_err(|rejection| {
+                let code = error_for_version(rejection.code, ApiKey::ListOffsets, version);
+                ctx.reject(rc.reply_to, &rejection.with_code(code))
+            });
             entry.partitions.push(describe(rc.api_version, partition.partition_index, result));
         }
         response.topics.push(entry);
@@ -106,16 +112,16 @@ const fn is_supported(timestamp: i64, version: i16) -> bool {
 }
 
 fn lookup(
-    broker: &BrokerComponents,
+    broker: &mut BrokerComponents,
+    ctx: &mut Ctx<'_>,
     request: &ListOffsetsRequest,
     name: &TopicPartition,
     requested: &ListOffsetsPartition,
-) -> Result<Option<TimestampOffset>, ReadFailure> {
-    let partition =
-        broker.replica_manager.replica(&broker.services, name).map_err(|rejection| rejection.code)?;
-    partition.check_epoch(Some(requested.current_leader_epoch).filter(|epoch| *epoch != -1))?;
-    if request.replica_id.0 != DEBUGGING && !partition.is_leader() {
-        return Err(ErrorCode::NotLeaderOrFollower.into());
+) -> Result<Option<TimestampOffset>, Rejection> {
+    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    partition.check_current_epoch(requested.current_leader_epoch)?;
+    if request.replica_id.0 != DEBUGGING {
+        partition.check_leader()?;
     }
     let offsets = partition.log.offsets();
     let from_client = request.replica_id.0 == CONSUMER;
@@ -126,28 +132,36 @@ fn lookup(
     };
     // A new leader's high watermark may be lower than the one that the previous leader exposed
     // (KIP-207).
+    let epoch_start = partition.leader_state.as_ref().map_or(-1, |state| state.epoch_start_offset);
     let lagging = from_client
         && !partition.legacy.on(LegacyBehavior::NoOffsetGuard)
-        && partition.leader_state.as_ref().is_some_and(|l| l.epoch_start_offset > offsets.high_watermark);
-    let by_timestamp = || {
-        partition
-            .log
-            .fetch_offset_by_timestamp(&*broker.services.storage.disk, requested.timestamp)
-            .map_err(ReadFailure::from)
+        && epoch_start > offsets.high_watermark;
+    let not_available = || {
+        let reason = format!(
+            "the high watermark of {name} is {}, and has not reached offset {epoch_start}, where leader epoch {} starts",
+            offsets.high_watermark, partition.leader_epoch
+        );
+        partition.rejection(ErrorCode::OffsetNotAvailable, reason)
     };
-    match requested.timestamp {
-        special_timestamp::LATEST if lagging => Err(ErrorCode::OffsetNotAvailable.into()),
-        special_timestamp::LATEST => Ok(Some(TimestampOffset {
-            timestamp: -1,
-            offset: last_fetchable,
-            leader_epoch: Some(partition.leader_epoch),
-        })),
-        special_timestamp::EARLIEST | special_timestamp::EARLIEST_LOCAL => by_timestamp(),
-        _ => match by_timestamp()? {
-            Some(found) if found.offset < last_fetchable => Ok(Some(found)),
-            _ if lagging => Err(ErrorCode::OffsetNotAvailable.into()),
-            _ => Ok(None),
-        },
+    if requested.timestamp == special_timestamp::LATEST {
+        let leader_epoch = Some(partition.leader_epoch);
+        let latest = TimestampOffset { timestamp: -1, offset: last_fetchable, leader_epoch };
+        return if lagging { Err(not_available()) } else { Ok(Some(latest)) };
+    }
+    let is_earliest =
+        matches!(requested.timestamp, special_timestamp::EARLIEST | special_timestamp::EARLIEST_LOCAL);
+    match partition.log.fetch_offset_by_timestamp(&*broker.services.storage.disk, requested.timestamp) {
+        Ok(found) if is_earliest => Ok(found),
+        Ok(Some(found)) if found.offset < last_fetchable => Ok(Some(found)),
+        Ok(_) if lagging => Err(not_available()),
+        Ok(_) => Ok(None),
+        Err(error) => {
+            if let ReadError::Log(error) = &error {
+                let dir = partition.dir;
+                broker.replica_manager.on_log_failure(&mut broker.services, ctx, dir, error);
+            }
+            Err(read_failure(name, &error))
+        }
     }
 }
 
@@ -163,9 +177,6 @@ fn describe(
             entry.with_timestamp(found.timestamp).with_offset(found.offset).with_leader_epoch(epoch)
         }
         Ok(None) => entry.with_timestamp(-1).with_offset(-1),
-        Err(error) => {
-            let error = error_for_version(error, ApiKey::ListOffsets, version);
-            entry.with_error_code(error.code()).with_timestamp(-1).with_offset(-1)
-        }
+        Err(error) => entry.with_error_code(error.code()).with_timestamp(-1).with_offset(-1),
     }
 }

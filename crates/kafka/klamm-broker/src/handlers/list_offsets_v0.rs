@@ -4,7 +4,7 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_common::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
 use klamm_log::special_timestamp;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
@@ -35,7 +35,7 @@ pub(crate) fn handle(
                 ListOffsetsPartitionResponse::default().with_partition_index(requested.partition_index);
             match lookup(broker, request.replica_id.0, &name, requested, now_ms) {
                 Ok(offsets) => entry.with_old_style_offsets(offsets),
-                Err(error) => entry.with_error_code(error.code()),
+                Err(rejection) => entry.with_error_code(ctx.reject(rc.reply_to, &rejection).code()),
             }
         });
         ListOffsetsTopicResponse::default()
@@ -53,11 +53,10 @@ fn lookup(
     name: &TopicPartition,
     requested: &ListOffsetsPartition,
     now_ms: i64,
-) -> Result<Vec<i64>, ErrorCode> {
-    let partition =
-        broker.replica_manager.replica(&broker.services, name).map_err(|rejection| rejection.code)?;
-    if replica_id != DEBUGGING && !partition.is_leader() {
-        return Err(ErrorCode::NotLeaderOrFollower);
+) -> Result<Vec<i64>, Rejection> {
+    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    if replica_id != DEBUGGING {
+        partition.check_leader()?;
     }
     let log = partition.log.offsets();
     let segments = partition.log.segments();
@@ -72,7 +71,11 @@ fn lookup(
         time => offset_times
             .truncate(offset_times.iter().rposition(|(_, at)| *at <= time).map_or(0, |last| last + 1)),
     }
-    let count = usize::try_from(requested.max_num_offsets).map_err(|_| ErrorCode::UnknownServerError)?;
+    let count = usize::try_from(requested.max_num_offsets).map_err(|_| {
+        let reason =
+            format!("the request's maximum number of offsets for {name} is {}", requested.max_num_offsets);
+        Rejection::new(ErrorCode::UnknownServerError, reason)
+    })?;
     let mut offsets: Vec<i64> = offset_times.iter().rev().take(count).map(|(offset, _)| *offset).collect();
     if replica_id == CONSUMER && offsets.first().is_some_and(|newest| *newest > log.high_watermark) {
         // For a consumer, offsets above the high watermark are replaced by the high watermark.

@@ -8,9 +8,11 @@
 //!
 //! Differences from Kafka: topics come in order of name (Kafka's order is that of a hash set).
 
-use klamm_common::{Ctx, LegacyBehavior, NodeId, RequestContext};
+use std::fmt;
+
+use klamm_common::{Blocker, Ctx, LegacyBehavior, NodeId, Rejection, RequestContext, TopicPartition};
 use klamm_metadata::{
-    AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage, topic_name,
+    AclOperation, Authorizer, MetadataImage, PartitionRegistration, ResourceType, TopicImage,
 };
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::metadata_request::MetadataRequestTopic;
@@ -20,8 +22,9 @@ use klamm_wire::messages::metadata_response::{
 use klamm_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use crate::auth_helper::{allows_topic, can_describe_topic, cluster_operations};
+use crate::auth_helper::{can_describe_topic, cluster_operations};
 use crate::components::BrokerComponents;
+use crate::replication::rejections::{check_topic_name, unknown_topic_id};
 use crate::services::BrokerServices;
 use klamm_coordinator::host::is_internal;
 
@@ -55,16 +58,19 @@ pub(crate) fn handle(
                 .topics
                 .iter()
                 .filter(|topic| can_describe_topic(&authorizer, &topic.name));
-            response.topics = topics.map(|topic| describe(broker.services.image(), topic, version)).collect();
+            response.topics =
+                topics.map(|topic| describe(broker.services.image(), ctx, &rc, topic)).collect();
         }
         Some(requested) => {
             if version < 12 && requested.iter().any(|topic| topic.name.is_none() || !topic.topic_id.is_nil())
             {
-                return reject(ctx, &rc, &requested, ErrorCode::InvalidRequest);
+                let reason = format!("version {version} requires topic names, and topic ids need version 12");
+                return reject(ctx, &rc, &requested, &Rejection::new(ErrorCode::InvalidRequest, reason));
             }
             if requested.iter().any(|topic| topic.name.is_none() && topic.topic_id.is_nil()) {
                 // With neither a name nor an ID, Kafka fails with an unexpected exception.
-                return reject(ctx, &rc, &requested, ErrorCode::UnknownServerError);
+                let reason = "a requested topic has neither a name nor an id";
+                return reject(ctx, &rc, &requested, &Rejection::new(ErrorCode::UnknownServerError, reason));
             }
             let ids: SortedSet<Uuid> =
                 requested.iter().map(|topic| topic.topic_id).filter(|id| !id.is_nil()).collect();
@@ -73,17 +79,26 @@ pub(crate) fn handle(
                     requested.into_iter().filter_map(|topic| topic.name).map(|name| name.0).collect();
                 let may_create = request.allow_auto_topic_creation;
                 unauthorized =
-                    split_unauthorized(&broker.services, version, &authorizer, &mut names, may_create);
+                    split_unauthorized(&broker.services, ctx, &rc, &authorizer, &mut names, may_create);
                 by_name(&mut broker.services, ctx, &rc, &names, may_create, &mut response);
             } else {
                 let image = broker.services.image();
                 for id in ids {
                     match image.topics.by_id(id) {
                         Some(topic) if !can_describe_topic(&authorizer, &topic.name) => {
-                            unauthorized.push(missing(None, id, ErrorCode::TopicAuthorizationFailed));
+                            let rejection = authorizer.rejection(
+                                AclOperation::Describe,
+                                ResourceType::Topic,
+                                &topic.name,
+                            );
+                            unauthorized.push(missing(None, id, ctx.reject(rc.reply_to, &rejection)));
                         }
-                        Some(topic) => response.topics.push(describe(image, topic, version)),
-                        None => response.topics.push(missing(None, id, ErrorCode::UnknownTopicId)),
+                        Some(topic) => response.topics.push(describe(image, ctx, &rc, topic)),
+                        None => response.topics.push(missing(
+                            None,
+                            id,
+                            ctx.reject(rc.reply_to, &unknown_topic_id(id)),
+                        )),
                     }
                 }
             }
@@ -105,7 +120,8 @@ pub(crate) fn handle(
 /// auto-created but that it may not create. Returns their error results.
 fn split_unauthorized(
     services: &BrokerServices,
-    version: i16,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
     authorizer: &Authorizer,
     names: &mut SortedSet<StrBytes>,
     may_create: bool,
@@ -113,18 +129,22 @@ fn split_unauthorized(
     if !authorizer.is_enforced() {
         return Vec::new();
     }
-    let creates = (may_create || version < 4) && services.config.hot.auto_create_topics;
+    let creates = (may_create || rc.api_version < 4) && services.config.hot.auto_create_topics;
     let creates_any = !creates || authorizer.allows_cluster(AclOperation::Create);
     let (mut cannot_create, mut cannot_describe) = (Vec::new(), Vec::new());
     names.retain(|name| {
-        let error = ErrorCode::TopicAuthorizationFailed;
-        if !can_describe_topic(authorizer, name) {
+        if let Err(rejection) = authorizer.check(AclOperation::Describe, ResourceType::Topic, name) {
+            let error = ctx.reject(rc.reply_to, &rejection);
             // Do not even reveal whether the topic is internal.
             cannot_describe.push(missing(Some(name), Uuid::nil(), error).with_is_internal(false));
             return false;
         }
         let needs_no_create_acl = creates_any || services.image().topics.by_name(name).is_some();
-        if !needs_no_create_acl && !allows_topic(authorizer, AclOperation::Create, name) {
+        if !needs_no_create_acl
+            && let Err(rejection) = authorizer.check(AclOperation::Create, ResourceType::Topic, name)
+        {
+            let error =
+                ctx.reject(rc.reply_to, &rejection.in_context(format_args!("topic {name} does not exist")));
             cannot_create.push(missing(Some(name), Uuid::nil(), error));
             return false;
         }
@@ -153,18 +173,32 @@ fn by_name(
     let mut to_create = Vec::new();
     let image = services.image();
     for name in names {
-        match image.topics.by_name(name) {
-            Some(topic) => response.topics.push(describe(image, topic, version)),
-            None if topic_name::validate(name).is_err() => {
-                response.topics.push(missing(Some(name), Uuid::nil(), ErrorCode::InvalidTopicException));
-            }
-            None => {
-                to_create.push(name.clone());
-                response.topics.push(missing(Some(name), Uuid::nil(), error));
-            }
+        if let Some(topic) = image.topics.by_name(name) {
+            response.topics.push(describe(image, ctx, rc, topic));
+            continue;
         }
+        let rejection = match check_topic_name(name) {
+            Err(rejection) => rejection,
+            Ok(()) if creates => {
+                to_create.push(name.clone());
+                services.controller_link.auto_topics.not_created_yet(name, error)
+            }
+            Ok(()) if !services.config.hot.auto_create_topics => {
+                let reason = format!(
+                    "the broker's metadata has no topic {name}, and auto.create.topics.enable is false"
+                );
+                Rejection::new(error, reason)
+            }
+            Ok(()) => {
+                let reason = format!(
+                    "the broker's metadata has no topic {name}, and the request does not allow its automatic creation"
+                );
+                Rejection::new(error, reason)
+            }
+        };
+        response.topics.push(missing(Some(name), Uuid::nil(), ctx.reject(rc.reply_to, &rejection)));
     }
-    if creates && !to_create.is_empty() {
+    if !to_create.is_empty() {
         services.controller_link.create_topics(&services.config, ctx, rc.client_identity(), &to_create);
     }
 }
@@ -178,7 +212,8 @@ fn missing(name: Option<&StrBytes>, id: Uuid, error: ErrorCode) -> MetadataRespo
 }
 
 /// Responds with the same error for every requested topic (`MetadataRequest.getErrorResponse`).
-fn reject(ctx: &mut Ctx<'_>, rc: &RequestContext, requested: &[MetadataRequestTopic], error: ErrorCode) {
+fn reject(ctx: &mut Ctx<'_>, rc: &RequestContext, requested: &[MetadataRequestTopic], rejection: &Rejection) {
+    let error = ctx.reject(rc.reply_to, rejection);
     let topics = requested.iter().map(|topic| {
         let id = if rc.api_version >= 10 { topic.topic_id } else { Uuid::nil() };
         MetadataResponseTopic::default()
@@ -222,9 +257,15 @@ pub(crate) fn random_alive_broker(services: &BrokerServices, ctx: &mut Ctx<'_>) 
     BrokerId(alive[ctx.rng.below(alive.len() as u64) as usize].0)
 }
 
-fn describe(image: &MetadataImage, topic: &TopicImage, version: i16) -> MetadataResponseTopic {
-    let partitions =
-        topic.iter().map(|(index, partition)| describe_partition(image, index, partition, version));
+fn describe(
+    image: &MetadataImage,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    topic: &TopicImage,
+) -> MetadataResponseTopic {
+    let partitions = topic
+        .iter()
+        .map(|(index, partition)| describe_partition(image, ctx, rc, &topic.name, index, partition));
     MetadataResponseTopic::default()
         .with_name(Some(TopicName(topic.name.clone())))
         .with_topic_id(topic.id)
@@ -234,10 +275,18 @@ fn describe(image: &MetadataImage, topic: &TopicImage, version: i16) -> Metadata
 
 fn describe_partition(
     image: &MetadataImage,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    topic: &StrBytes,
     index: i32,
     partition: &PartitionRegistration,
-    version: i16,
 ) -> MetadataResponsePartition {
+    let version = rc.api_version;
+    let mut reject = |code, state: fmt::Arguments<'_>| {
+        let name = TopicPartition::new(topic.clone(), index);
+        let rejection = Rejection::new(code, format!("{name} {state}"));
+        ctx.reject(rc.reply_to, &rejection.blocked_by(Blocker::Partition(name)))
+    };
     // Version 0 omits offline replicas and reports an error instead.
     let visible = |ids: &[NodeId]| -> Vec<BrokerId> {
         let seen = ids.iter().filter(|id| version > 0 || image.cluster.is_unfenced(**id));
@@ -248,9 +297,20 @@ fn describe_partition(
         let known = image.cluster.broker(partition.leader).is_some();
         let error =
             if known && version >= 6 { ErrorCode::ListenerNotFound } else { ErrorCode::LeaderNotAvailable };
+        let error = match partition.leader {
+            NodeId(..0) => {
+                reject(error, format_args!("has no leader in leader epoch {}", partition.leader_epoch))
+            }
+            leader if known => reject(error, format_args!("is led by broker {leader}, which is fenced")),
+            leader => reject(error, format_args!("is led by broker {leader}, which is not registered")),
+        };
         (NodeId(-1), error)
     } else if replicas.len() < partition.replicas.len() || isr.len() < partition.isr.len() {
-        (partition.leader, ErrorCode::ReplicaNotAvailable)
+        let (live, all) = (replicas.len(), partition.replicas.len());
+        let state = format_args!(
+            "has {live} of its {all} replicas on live brokers, which version 0 reports as an error"
+        );
+        (partition.leader, reject(ErrorCode::ReplicaNotAvailable, state))
     } else {
         (partition.leader, ErrorCode::None)
     };

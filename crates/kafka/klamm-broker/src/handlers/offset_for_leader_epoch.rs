@@ -5,8 +5,8 @@
 //!
 //! Differences from Kafka: none known.
 
-use klamm_common::{Ctx, RequestContext, TopicPartition};
-use klamm_metadata::AclOperation;
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use klamm_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
@@ -30,22 +30,30 @@ pub(crate) fn handle(
             can_describe_topic(authorizer, &topic.topic)
         }),
     };
-    let topics = request.topics.into_iter().map(|topic| {
+    let mut response = OffsetForLeaderEpochResponse::default();
+    for topic in request.topics {
         let partitions = topic.partitions.iter().map(|requested| {
             let name = TopicPartition { topic: topic.topic.0.clone(), partition: requested.partition };
             let entry = EpochEndOffset::default().with_partition(requested.partition);
             match lookup(broker, &name, requested) {
                 Ok(Some((epoch, end))) => entry.with_leader_epoch(epoch).with_end_offset(end),
                 Ok(None) => entry.with_leader_epoch(-1).with_end_offset(-1),
-                Err(error) => entry.with_error_code(error.code()).with_leader_epoch(-1).with_end_offset(-1),
+                Err(rejection) => {
+                    let error = ctx.reject(rc.reply_to, &rejection);
+                    entry.with_error_code(error.code()).with_leader_epoch(-1).with_end_offset(-1)
+                }
             }
         });
-        OffsetForLeaderTopicResult::default()
-            .with_partitions(partitions.collect())
-            .with_topic(topic.topic.clone())
-    });
-    let topics = topics.chain(unauthorized.into_iter().map(unauthorized_topic));
-    let response = OffsetForLeaderEpochResponse::default().with_topics(topics.collect());
+        let result = OffsetForLeaderTopicResult::default().with_partitions(partitions.collect());
+        response.topics.push(result.with_topic(topic.topic));
+    }
+    for topic in unauthorized {
+        ctx.reject(
+            rc.reply_to,
+            &authorizer.rejection(AclOperation::Describe, ResourceType::Topic, &topic.topic),
+        );
+        response.topics.push(unauthorized_topic(topic));
+    }
     ctx.reply(rc.reply_to, ResponseKind::OffsetForLeaderEpoch(response));
 }
 
@@ -65,12 +73,9 @@ fn lookup(
     broker: &BrokerComponents,
     name: &TopicPartition,
     requested: &OffsetForLeaderPartition,
-) -> Result<Option<(i32, i64)>, ErrorCode> {
-    let partition =
-        broker.replica_manager.replica(&broker.services, name).map_err(|rejection| rejection.code)?;
-    partition.check_epoch(Some(requested.current_leader_epoch).filter(|epoch| *epoch != -1))?;
-    if !partition.is_leader() {
-        return Err(ErrorCode::NotLeaderOrFollower);
-    }
+) -> Result<Option<(i32, i64)>, Rejection> {
+    let partition = broker.replica_manager.replica(&broker.services, name)?;
+    partition.check_current_epoch(requested.current_leader_epoch)?;
+    partition.check_leader()?;
     Ok(partition.log.end_offset_for_epoch(requested.leader_epoch).map(|end| (end.epoch, end.end_offset)))
 }

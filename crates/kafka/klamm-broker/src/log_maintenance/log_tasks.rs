@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use klamm_common::config::broker;
 use klamm_common::trace::cause::DeletionCause;
-use klamm_common::{Ctx, TraceKind};
+use klamm_common::{Ctx, Removed, TraceKind};
 use klamm_log::disk::{FlushId, FlushOutcome};
-use klamm_log::{Checkpoints, DeletedSegments, LogError};
+use klamm_log::{Checkpoints, DeletedSegments, ExpiredProducer, LogError};
 use klamm_sorted::SortedMap;
 
 use super::{LogMaintenance, Timer};
 use crate::config::BrokerConfig;
 use crate::replication::ReplicaManager;
-use crate::replication::partition::{Changes, Slot};
+use crate::replication::partition::{Changes, Partition, Slot};
 use crate::replication::replicas::Replicas;
 use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
@@ -97,10 +97,14 @@ impl LogMaintenance {
         for slot in replica_manager.replicas.slots() {
             let Some(partition) = replica_manager.replicas.get_mut(slot) else { continue };
             let (dir, compacted) = (partition.dir, partition.log.config().compact);
-            if let Err(error) = partition.log.on_time(&mut *services.storage.disk, now) {
-                replica_manager.on_log_failure(services, ctx, dir, &error);
-            } else if !compacted {
-                self.delete_old_segments(replica_manager, services, ctx, slot);
+            match partition.log.on_time(&mut *services.storage.disk, now) {
+                Ok(expired) => {
+                    report_expired_producers(ctx, partition, expired);
+                    if !compacted {
+                        self.delete_old_segments(replica_manager, services, ctx, slot);
+                    }
+                }
+                Err(error) => replica_manager.on_log_failure(services, ctx, dir, &error),
             }
         }
     }
@@ -248,6 +252,9 @@ impl LogMaintenance {
             for (segments, cause) in causes.into_iter().filter(|(segments, _)| *segments > 0) {
                 ctx.trace(TraceKind::SegmentsDeleted { partition: name.clone(), segments, log_start, cause });
             }
+            if log_start != start && partition.is_leader() {
+                report_retention(ctx, partition, by_size > 0, by_time > 0);
+            }
         }
         replica_manager.replicas.enqueue_if_changed(slot);
         match result {
@@ -255,6 +262,43 @@ impl LogMaintenance {
             Ok(_) => {}
             Err(error) => replica_manager.on_log_failure(services, ctx, dir, &error),
         }
+    }
+}
+
+/// States why retention has advanced a leader's log start offset.
+#[cold]
+fn report_retention(ctx: &mut Ctx<'_>, partition: &Partition, by_size: bool, by_time: bool) {
+    let config = partition.log.config();
+    let mut limits = Vec::new();
+    if by_size {
+        limits.push(format!("retention.bytes is {}", config.retention_bytes));
+    }
+    if by_time {
+        limits.push(format!("retention.ms is {}", config.retention_ms));
+    }
+    if limits.is_empty() {
+        return;
+    }
+    let start = partition.log.log_start_offset();
+    let reason =
+        format!("retention advanced the log start offset to {start}, because {}", limits.join(" and "));
+    ctx.report_removal(Removed::Records(partition.name.clone()), reason);
+}
+
+/// States why a leader has removed the state of these producers. Its followers do the same.
+pub(super) fn report_expired_producers(
+    ctx: &mut Ctx<'_>,
+    partition: &Partition,
+    expired: Vec<ExpiredProducer>,
+) {
+    if !partition.is_leader() {
+        return;
+    }
+    for ExpiredProducer { producer_id, idle_ms, expiration_ms } in expired {
+        let reason = format!(
+            "the timestamp of its last batch was {idle_ms} ms old, and producer.id.expiration.ms is {expiration_ms}"
+        );
+        ctx.report_removal(Removed::Producer { partition: partition.name.clone(), producer_id }, reason);
     }
 }
 

@@ -68,7 +68,8 @@ impl LogMaintenance {
             }
             Timer::ExpireProducers => {
                 for partition in replica_manager.replicas.iter_mut() {
-                    partition.log.expire_producers(ctx.wall.millis());
+                    let expired = partition.log.expire_producers(ctx.wall.millis());
+                    log_tasks::report_expired_producers(ctx, partition, expired);
                 }
                 self.schedule_producer_expiry(&services.config, ctx);
             }

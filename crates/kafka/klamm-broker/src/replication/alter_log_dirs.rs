@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
-use klamm_common::{Ctx, TopicIdPartition, TraceKind};
+use klamm_common::{Ctx, Rejection, TopicIdPartition, TraceKind};
 use klamm_log::{Disk, FetchIsolation, Log, LogError, ReadError};
 use klamm_wire::ErrorCode;
 
 use super::ReplicaManager;
 use super::partition::future::{FutureReplica, Promotion};
 use super::partition::{Changes, Slot};
+use super::rejections::{log_failure, offline_directory, replica_removed};
 use super::timers::Timer;
 use crate::services::BrokerServices;
 use crate::storage::log_dirs::Dir;
@@ -31,9 +32,11 @@ impl ReplicaManager {
         ctx: &mut Ctx<'_>,
         slot: Slot,
         to: Dir,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let now = ctx.wall.millis();
-        let Some(partition) = self.replicas.get(slot) else { return Err(ErrorCode::ReplicaNotAvailable) };
+        let Some(partition) = self.replicas.get(slot) else {
+            return Err(replica_removed().with_code(ErrorCode::ReplicaNotAvailable));
+        };
         let (from, name, topic_id) = (partition.dir, partition.name.clone(), partition.topic_id);
         let current_target = partition.future.as_ref().map(|future| future.dir);
         if current_target.is_some_and(|current_target| current_target != to) {
@@ -44,11 +47,13 @@ impl ReplicaManager {
         }
         // The future log may already exist in an offline directory.
         if services.storage.dirs.any_offline() {
-            return Err(ErrorCode::KafkaStorageError);
+            let reason =
+                format!("a log directory of the broker is offline, and may have a future log of {name}");
+            return Err(Rejection::new(ErrorCode::KafkaStorageError, reason));
         }
         let config = self.replicas.get(slot).map(|partition| partition.log.config().clone());
         let (Some(config), Some(manager)) = (config, services.storage.dirs.manager_mut(to)) else {
-            return Err(ErrorCode::KafkaStorageError);
+            return Err(offline_directory(&services.storage.dirs.path(to)));
         };
         let disk = &mut *services.storage.disk;
         let created =
@@ -57,7 +62,7 @@ impl ReplicaManager {
             Ok(log) => log,
             Err(error) => {
                 self.on_log_failure(services, ctx, to, &error);
-                return Err(error.code());
+                return Err(log_failure(&name, &error));
             }
         };
         let directory = services.storage.dirs.path(to);
@@ -74,15 +79,18 @@ impl ReplicaManager {
         slot: Slot,
         dir: Dir,
         log: Log,
-    ) -> Result<(), ErrorCode> {
-        let Some(partition) = self.replicas.get_mut(slot) else { return Err(ErrorCode::ReplicaNotAvailable) };
+    ) -> Result<(), Rejection> {
+        let Some(partition) = self.replicas.get_mut(slot) else {
+            return Err(replica_removed().with_code(ErrorCode::ReplicaNotAvailable));
+        };
         let from = partition.dir;
         let ended = partition.log.abort_cleaning(&mut *services.storage.disk);
         partition.future = Some(Box::new(FutureReplica { dir, log, promotion: Promotion::Copying }));
         self.timers.set(Timer::MoveReplicas, ctx.now + COPY_INTERVAL);
         if let Err(error) = ended {
+            let rejection = log_failure(&partition.name, &error).with_code(ErrorCode::KafkaStorageError);
             self.on_log_failure(services, ctx, from, &error);
-            return Err(ErrorCode::KafkaStorageError);
+            return Err(rejection);
         }
         Ok(())
     }

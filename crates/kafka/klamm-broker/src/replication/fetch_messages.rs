@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use klamm_common::{Ctx, NodeId, ReplyTo, WaitReason};
+use klamm_common::{Ctx, NodeId, Removed, ReplyTo, WaitReason};
 use klamm_wire::{ErrorCode, FetchResponse};
 
 use super::ReplicaManager;
@@ -229,7 +229,8 @@ impl ReplicaManager {
             partitions,
             requester.api_version >= 13,
         )?;
-        if let Some(evicted) = created.evicted {
+        if let Some((evicted, reason)) = created.evicted {
+            ctx.report_removal(Removed::FetchSession(evicted.id), reason);
             self.unsubscribe_all(&evicted);
         }
         Some(created.id)
@@ -245,10 +246,9 @@ impl ReplicaManager {
         attempt: FetchAttempt,
     ) -> Option<FetchResponse> {
         let Some(session) = self.sessions.get_mut(id).filter(|session| session.epoch == epoch) else {
-            // The fetcher sent a newer fetch, or the session was evicted, while this fetch was
-            // waiting.
+            let code = ErrorCode::InvalidFetchSessionEpoch;
             return Some(FetchResponse {
-                error_code: ErrorCode::InvalidFetchSessionEpoch,
+                error_code: requester.reject(ctx, code, || self.sessions.superseded(id)),
                 session_id: id,
                 ..FetchResponse::default()
             });

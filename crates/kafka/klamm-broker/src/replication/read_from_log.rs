@@ -3,21 +3,22 @@
 use bytes::{Bytes, BytesMut};
 use klamm_common::trace::EventDetail;
 use klamm_common::trace::cause::ProposalCause;
-use klamm_common::{Ctx, NodeId, TopicPartition};
+use klamm_common::{Blocker, Ctx, NodeId, Rejection, TopicPartition, uuid_text};
 use klamm_coordinator::host::LogChunk;
 use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_metadata::{AclOperation, ResourceType};
 use klamm_wire::messages::BrokerId;
 use klamm_wire::messages::fetch_response::{AbortedTransaction, EpochEndOffset};
 use klamm_wire::record::batch::BatchIter;
-use klamm_wire::{ErrorCode, FetchPartition, StrBytes};
+use klamm_wire::{ErrorCode, FetchPartition, StrBytes, Uuid};
 
 use super::ReplicaManager;
-use super::partition::fetch::{FetchParams, PartitionFetch, ReadFailure, TopicRef};
+use super::partition::fetch::{FetchParams, PartitionFetch, TopicRef};
+use super::partition::fetch_error::ReadFailure;
 use super::partition::replica::Replica;
 use super::partition::{LeaderEnv, Partition, Slot};
 use super::purgatory::fetch::{FetchItem, FetchRequester, ReadAccess};
-use super::rejections::MissingReplica;
+use super::rejections::{MissingReplica, replica_removed, unknown_partition, unknown_topic_id};
 use super::replicas::Replicas;
 use crate::services::{BrokerServices, is_denied};
 
@@ -148,10 +149,10 @@ impl ReplicaManager {
         // The slot may have been reused for another partition.
         let found = item.slot.filter(|slot| self.replicas.get(*slot).is_some_and(|p| item.target.matches(p)));
         let slot = match pass.requester.read_access.as_ref() {
-            Some(read_access) if !may_read(services, read_access, item) => {
+            Some(read_access) if !may_read(services, ctx, pass.requester, read_access, item) => {
                 Err((ErrorCode::TopicAuthorizationFailed, true))
             }
-            _ => found.map_or_else(|| self.resolve(services, item), Ok),
+            _ => found.map_or_else(|| self.resolve(services, ctx, pass.requester, item), Ok),
         };
         let slot = match slot {
             Ok(slot) => slot,
@@ -172,7 +173,10 @@ impl ReplicaManager {
                 self.preferred_read_replica(services, ctx, partition, rack, item.fetch.fetch_offset)
         {
             return match partition.check_epoch(item.fetch.current_leader_epoch) {
-                Err(error) => PartitionRead::error(index, error),
+                Err(error) => PartitionRead::error(
+                    index,
+                    pass.requester.reject(ctx, error.code(), || error.rejection(partition)),
+                ),
                 Ok(()) => PartitionRead {
                     data: redirect_to_replica(partition, index, preferred),
                     complete_now: true,
@@ -234,18 +238,22 @@ impl ReplicaManager {
         slot: Slot,
         fetch: &PartitionFetch,
     ) -> Result<(FetchPartition, bool), ErrorCode> {
-        let params = &pass.requester.params;
+        let (requester, params) = (pass.requester, &pass.requester.params);
         let env = LeaderEnv::new(&services.config, &services.controller_link, ctx);
-        let partition = self.replicas.get_mut(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let Some(partition) = self.replicas.get_mut(slot) else {
+            return Err(requester.reject(ctx, ErrorCode::NotLeaderOrFollower, replica_removed));
+        };
         let limit = pass.max_bytes.min(usize::try_from(fetch.max_bytes).unwrap_or(0));
         let dir = partition.dir;
         let mut info = match partition.read(&*services.storage.disk, params, fetch, limit, pass.min_one_batch)
         {
             Ok(info) => info,
-            Err(ReadFailure::Rejected(error)) => return Err(error),
-            Err(ReadFailure::Storage(error)) => {
-                self.on_log_failure(services, ctx, dir, &error);
-                return Err(error.code());
+            Err(failure) => {
+                let code = requester.reject(ctx, failure.code(), || failure.rejection(partition));
+                if let ReadFailure::Log(ReadError::Log(error)) = &failure {
+                    self.on_log_failure(services, ctx, dir, error);
+                }
+                return Err(code);
             }
         };
         // Throttle only out-of-sync replicas, so that throttling never shrinks the ISR.
@@ -263,7 +271,9 @@ impl ReplicaManager {
         }
         if pass.attempt.is_first && params.is_from_follower() && info.diverging.is_none() {
             let (log_end, session_id) = (info.log_end_offset, pass.session_id);
-            let proposal = partition.update_follower_fetch_state(params, fetch, log_end, session_id, env)?;
+            let updated = partition.update_follower_fetch_state(params, fetch, log_end, session_id, env);
+            let proposal = updated
+                .map_err(|error| requester.reject(ctx, error.code(), || error.rejection(partition)))?;
             if let Some(proposal) = proposal {
                 self.alter_partition.propose(ctx, partition, proposal, ProposalCause::FollowerCaughtUp);
                 if partition.is_high_watermark_stalled() && fetch.fetch_offset < log_end {
@@ -310,7 +320,13 @@ impl ReplicaManager {
     ///
     /// As in Kafka, a topic requested by ID is tracked by name once resolved. If it is deleted or
     /// recreated, the errors refer to that name.
-    fn resolve(&self, services: &BrokerServices, item: &mut FetchItem) -> Result<Slot, (ErrorCode, bool)> {
+    fn resolve(
+        &self,
+        services: &BrokerServices,
+        ctx: &mut Ctx<'_>,
+        requester: &FetchRequester,
+        item: &mut FetchItem,
+    ) -> Result<Slot, (ErrorCode, bool)> {
         let partition = item.target.partition;
         let id = match &item.target.topic {
             TopicRef::Id(id) => Some(*id),
@@ -326,14 +342,24 @@ impl ReplicaManager {
                 item.topic_name = services.metadata().topic_name(id);
             }
         }
-        let topic = item.name().ok_or((ErrorCode::UnknownTopicId, true))?.clone();
-        let name = TopicPartition { topic, partition };
-        if !services.metadata().has_partition(&name) {
-            return Err((ErrorCode::UnknownTopicOrPartition, true));
+        let Some(topic) = item.name().cloned() else {
+            let rejection = || unknown_topic_id(id.unwrap_or_default());
+            return Err((requester.reject(ctx, ErrorCode::UnknownTopicId, rejection), true));
+        };
+        let (name, metadata) = (TopicPartition { topic, partition }, services.metadata());
+        if !metadata.has_partition(&name) {
+            let rejection = || unknown_partition(metadata, &name);
+            return Err((requester.reject(ctx, ErrorCode::UnknownTopicOrPartition, rejection), true));
         }
-        let slot = self.find_replica(services, &name).map_err(|missing| (missing.code(), false))?;
-        if id.is_some() && self.replicas.get(slot).map(|replica| replica.topic_id) != id {
-            return Err((ErrorCode::InconsistentTopicId, false));
+        let slot = self.find_replica(services, &name).map_err(|missing| {
+            (requester.reject(ctx, missing.code(), || missing.rejection(metadata, &name)), false)
+        })?;
+        let own_id = self.replicas.get(slot).map(|replica| replica.topic_id);
+        if let Some(id) = id
+            && own_id != Some(id)
+        {
+            let rejection = || inconsistent_topic_id(&name, id, own_id.unwrap_or_default());
+            return Err((requester.reject(ctx, ErrorCode::InconsistentTopicId, rejection), false));
         }
         Ok(slot)
     }
@@ -380,25 +406,43 @@ impl ReplicaManager {
     }
 }
 
-/// Whether the fetcher may read a partition. An unknown topic ID passes, so that it is reported as
-/// unknown.
-fn may_read(services: &BrokerServices, read_access: &ReadAccess, item: &mut FetchItem) -> bool {
+#[cold]
+fn inconsistent_topic_id(name: &TopicPartition, requested: Uuid, own: Uuid) -> Rejection {
+    let (requested, own) = (uuid_text(requested), uuid_text(own));
+    let reason =
+        format!("the request has the topic id {requested} for {name}, and the broker's replica has {own}");
+    Rejection::new(ErrorCode::InconsistentTopicId, reason).blocked_by(Blocker::Partition(name.clone()))
+}
+
+/// Returns whether the fetcher may read a partition, and otherwise states why not. An unknown topic
+/// ID passes, so that it is reported as unknown.
+fn may_read(
+    services: &BrokerServices,
+    ctx: &mut Ctx<'_>,
+    requester: &FetchRequester,
+    read_access: &ReadAccess,
+    item: &mut FetchItem,
+) -> bool {
     if let TopicRef::Id(id) = item.target.topic
         && item.topic_name.is_none()
     {
         item.topic_name = services.metadata().topic_name(id);
     }
-    match read_access {
-        ReadAccess::Denied => false,
+    let authorized = match read_access {
+        ReadAccess::Denied(rejection) => Err(rejection.clone()),
         ReadAccess::Allowed(authorizer) => {
-            item.name().is_none_or(|name| authorizer.allows(AclOperation::Read, ResourceType::Topic, name))
+            item.name().map_or(Ok(()), |name| authorizer.check(AclOperation::Read, ResourceType::Topic, name))
         }
         ReadAccess::Except(except) => {
+            // The world replaces this error with the injected one, and gives the fault as its reason.
             let (denied, own) = &**except;
-            !item.name().is_some_and(|name| is_denied(denied, name, item.target.partition))
-                && own.as_ref().is_none_or(|own| may_read(services, own, item))
+            return !item.name().is_some_and(|name| is_denied(denied, name, item.target.partition))
+                && own.as_ref().is_none_or(|own| may_read(services, ctx, requester, own, item));
         }
-    }
+    };
+    authorized
+        .map_err(|rejection| requester.reject(ctx, ErrorCode::TopicAuthorizationFailed, || rejection))
+        .is_ok()
 }
 
 /// Builds the result that redirects a consumer to a preferred read replica, without records.

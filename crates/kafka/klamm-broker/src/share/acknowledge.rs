@@ -1,12 +1,12 @@
 //! Acknowledgement, renewal, release and lock expiry of acquired records
 //! (`SharePartition.acknowledge`, `releaseAcquiredRecords`, `releaseAcquisitionLockOnTimeout`).
 
-use klamm_common::Timestamp;
 use klamm_common::state::RecordState;
+use klamm_common::{Rejection, Timestamp};
 use klamm_wire::ErrorCode;
 
 use super::acquire::OffsetRange;
-use super::partition::{AcknowledgeError, Limits, SharePartition};
+use super::partition::{Limits, SharePartition};
 use super::record_state::InFlightState;
 use klamm_coordinator::share_coordinator::state::StateBatch;
 
@@ -47,30 +47,37 @@ impl Effects {
     }
 }
 
-const NOT_FOUND: AcknowledgeError =
-    invalid_state("Batch record not found. The request batch offsets are not found in the cache.");
-const PAST_FIRST: AcknowledgeError =
-    invalid_request("Batch record not found. The first offset in request is past acquired records.");
-const PAST_LAST: AcknowledgeError =
-    invalid_request("Batch record not found. The last offset in request is past acquired records.");
-const INVALID_TYPE: AcknowledgeError = invalid_request("Invalid acknowledge type.");
-const BATCH_NOT_ACQUIRED: AcknowledgeError =
-    invalid_state("The batch cannot be acknowledged. The batch is not in the acquired state.");
-const OFFSET_NOT_ACQUIRED: AcknowledgeError =
-    invalid_state("The offset cannot be acknowledged. The offset is not acquired.");
-const TRANSITION_ONGOING: AcknowledgeError =
-    invalid_state("The record state is invalid. The acknowledgement of delivery could not be completed.");
-const NOT_BATCH_OWNER: AcknowledgeError = invalid_state("Member is not the owner of batch record");
-const RENEWAL_DISABLED: AcknowledgeError =
-    invalid_state("Renewing acquisition locks is not enabled for the group.");
-const NOT_OFFSET_OWNER: AcknowledgeError = invalid_state("Member is not the owner of offset");
+// Kafka's error messages.
+const NOT_FOUND: &str = "Batch record not found. The request batch offsets are not found in the cache.";
+const PAST_FIRST: &str = "Batch record not found. The first offset in request is past acquired records.";
+const PAST_LAST: &str = "Batch record not found. The last offset in request is past acquired records.";
+const INVALID_TYPE: &str = "Invalid acknowledge type.";
+const BATCH_NOT_ACQUIRED: &str = "The batch cannot be acknowledged. The batch is not in the acquired state.";
+const OFFSET_NOT_ACQUIRED: &str = "The offset cannot be acknowledged. The offset is not acquired.";
+const TRANSITION_ONGOING: &str =
+    "The record state is invalid. The acknowledgement of delivery could not be completed.";
+const NOT_BATCH_OWNER: &str = "Member is not the owner of batch record";
+const RENEWAL_DISABLED: &str = "Renewing acquisition locks is not enabled for the group.";
+const NOT_OFFSET_OWNER: &str = "Member is not the owner of offset";
+const INVALID_TRANSITION: &str = "Unable to acknowledge records for the batch";
 
-const fn invalid_state(message: &'static str) -> AcknowledgeError {
-    AcknowledgeError { error: ErrorCode::InvalidRecordState, message }
+/// Returns the rejection for a record whose state does not allow the member's acknowledgement.
+#[cold]
+fn invalid_state(offset: i64, state: &InFlightState, message: &'static str) -> Rejection {
+    let reason = if state.has_ongoing_transition() {
+        format!("an earlier change of offset {offset} is still being written")
+    } else if state.state == RecordState::Acquired {
+        format!("member {} has acquired offset {offset}", state.member)
+    } else {
+        format!("offset {offset} is in the state {}, and no member has its lock", state.state.name())
+    };
+    Rejection::new(ErrorCode::InvalidRecordState, reason).with_message(message)
 }
 
-const fn invalid_request(message: &'static str) -> AcknowledgeError {
-    AcknowledgeError { error: ErrorCode::InvalidRequest, message }
+#[cold]
+fn invalid_types(ack: &Acknowledgement) -> Rejection {
+    let reason = format!("the acknowledgement types for offsets {} to {} are invalid", ack.first, ack.last);
+    Rejection::new(ErrorCode::InvalidRequest, reason).with_message(INVALID_TYPE)
 }
 
 impl SharePartition {
@@ -84,7 +91,7 @@ impl SharePartition {
         acknowledgements: &[Acknowledgement],
         limits: Limits,
         now: Timestamp,
-    ) -> (Vec<OffsetRange>, Result<Vec<StateBatch>, AcknowledgeError>) {
+    ) -> (Vec<OffsetRange>, Result<Vec<StateBatch>, Rejection>) {
         let mut effects = Effects::default();
         let lock = limits.lock_from(now);
         let all = acknowledgements
@@ -108,10 +115,10 @@ impl SharePartition {
         limits: Limits,
         lock: Timestamp,
         effects: &mut Effects,
-    ) -> Result<(), AcknowledgeError> {
+    ) -> Result<(), Rejection> {
         let is_known = |ack_type: &i8| *ack_type == RENEW || state_for(*ack_type).is_some();
         if !ack.types.iter().all(is_known) || ack.types.is_empty() {
-            return Err(INVALID_TYPE);
+            return Err(invalid_types(ack));
         }
         if ack.last < self.start_offset {
             return Ok(());
@@ -123,17 +130,18 @@ impl SharePartition {
                 continue;
             }
             if let Some(state) = batch.batch_state() {
+                let offset = batch.first.max(ack.first);
                 if state.member.is_empty() {
-                    return Err(BATCH_NOT_ACQUIRED);
+                    return Err(invalid_state(offset, state, BATCH_NOT_ACQUIRED));
                 }
                 if state.member.as_str() != member {
-                    return Err(NOT_BATCH_OWNER);
+                    return Err(invalid_state(offset, state, NOT_BATCH_OWNER));
                 }
                 if state.has_ongoing_transition() {
-                    return Err(TRANSITION_ONGOING);
+                    return Err(invalid_state(offset, state, TRANSITION_ONGOING));
                 }
                 if state.state != RecordState::Acquired {
-                    return Err(BATCH_NOT_ACQUIRED);
+                    return Err(invalid_state(offset, state, BATCH_NOT_ACQUIRED));
                 }
             }
             let start_inside = batch.first < start && batch.last >= start;
@@ -148,13 +156,13 @@ impl SharePartition {
                     break;
                 }
                 if state.state != RecordState::Acquired {
-                    return Err(OFFSET_NOT_ACQUIRED);
+                    return Err(invalid_state(at, state, OFFSET_NOT_ACQUIRED));
                 }
                 if state.has_ongoing_transition() {
-                    return Err(TRANSITION_ONGOING);
+                    return Err(invalid_state(at, state, TRANSITION_ONGOING));
                 }
                 if state.member.as_str() != member {
-                    return Err(NOT_OFFSET_OWNER);
+                    return Err(invalid_state(at, state, NOT_OFFSET_OWNER));
                 }
                 let ack_type = match ack.types.as_slice() {
                     [all] => *all,
@@ -162,24 +170,26 @@ impl SharePartition {
                         .ok()
                         .and_then(|i| each.get(i))
                         .copied()
-                        .ok_or(INVALID_TYPE)?,
+                        .ok_or_else(|| invalid_types(ack))?,
                 };
                 if ack_type == RENEW {
                     if !limits.renews {
-                        return Err(RENEWAL_DISABLED);
+                        let reason = "share.renew.acknowledge.enable is false, so it cannot renew a lock";
+                        return Err(Rejection::new(ErrorCode::InvalidRecordState, reason)
+                            .with_message(RENEWAL_DISABLED));
                     }
                     state.lock = Some(lock);
                     effects.renew(at, last);
                     continue;
                 }
-                let next = match state_for(ack_type).ok_or(INVALID_TYPE)? {
+                let next = match state_for(ack_type).ok_or_else(|| invalid_types(ack))? {
                     RecordState::Archived if ack_type == REJECT && limits.dead_letters => {
                         RecordState::Archiving
                     }
                     next => next,
                 };
                 if !state.start_transition(next, limits) {
-                    return Err(invalid_state("Unable to acknowledge records for the batch"));
+                    return Err(invalid_state(at, state, INVALID_TRANSITION));
                 }
                 push_change(&mut effects.changes, at, last, state);
             }
@@ -189,21 +199,27 @@ impl SharePartition {
 
     /// Returns the first offsets of the batches that contain the acknowledged records
     /// (`fetchSubMapForAcknowledgementBatch`).
-    fn batches_of(&self, ack: &Acknowledgement) -> Result<Vec<i64>, AcknowledgeError> {
+    fn batches_of(&self, ack: &Acknowledgement) -> Result<Vec<i64>, Rejection> {
         let floor = |offset: i64| self.batches.range(..=offset).next_back().map(|(first, _)| *first);
         let start_inside = ack.first < self.start_offset && ack.last >= self.start_offset;
         let from = floor(ack.first).or_else(|| start_inside.then(|| floor(self.start_offset)).flatten());
-        let from = from.ok_or(NOT_FOUND)?;
-        if from > ack.last {
-            return Err(NOT_FOUND);
-        }
+        let not_in_flight = |code, message: &'static str| {
+            let reason = format!(
+                "not all offsets from {} to {} have been delivered and are in flight",
+                ack.first, ack.last
+            );
+            Rejection::new(code, reason).with_message(message)
+        };
+        let Some(from) = from.filter(|from| *from <= ack.last) else {
+            return Err(not_in_flight(ErrorCode::InvalidRecordState, NOT_FOUND));
+        };
         let found = self.batches.range(from..=ack.last);
         let last = found.clone().next_back().map_or(i64::MIN, |(_, batch)| batch.last);
         if last < ack.first {
-            return Err(PAST_FIRST);
+            return Err(not_in_flight(ErrorCode::InvalidRequest, PAST_FIRST));
         }
         if ack.last > last {
-            return Err(PAST_LAST);
+            return Err(not_in_flight(ErrorCode::InvalidRequest, PAST_LAST));
         }
         Ok(found.map(|(first, _)| *first).collect())
     }

@@ -89,6 +89,17 @@ pub(super) fn copies_records(configs: &ConfigsImage, group: &StrBytes) -> bool {
     group_config(configs, group, key).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
 }
 
+/// Returns the name of the setting that applies to a group: its own key if that is set, or else the
+/// broker's.
+pub(super) fn applied_key(
+    configs: &ConfigsImage,
+    group: &StrBytes,
+    own: Key<i32>,
+    broker: Key<i32>,
+) -> &'static str {
+    if group_config(configs, group, own.name()).is_some() { own.name() } else { broker.name() }
+}
+
 /// Returns a group-level configuration value.
 fn group_config(configs: &ConfigsImage, group: &StrBytes, key: &str) -> Option<StrBytes> {
     configs.value(&ConfigResource::group(group.clone()), key).cloned()

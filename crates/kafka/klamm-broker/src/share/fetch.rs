@@ -4,19 +4,20 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_common::{Ctx, NodeId, ReplyTo, ShareEvent, WaitReason};
-use klamm_log::{FetchData, FetchIsolation};
+use klamm_common::{Ctx, NodeId, Rejection, ReplyTo, ShareEvent, WaitReason};
+use klamm_log::{FetchData, FetchIsolation, ReadError};
 use klamm_wire::messages::share_fetch_response::{AcquiredRecords, PartitionData};
 use klamm_wire::messages::{ResponseKind, ShareFetchResponse};
 use klamm_wire::record::batch::BatchIter;
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::acquire::{Acquired, Acquisition, OffsetRange, count};
-use super::manager::{SharePartitionManager, trace_name};
+use super::manager::{SharePartitionManager, local_replica, trace_name};
 use super::purgatory::{DelayedOperation, Fetched, ShareFetch, WatchKey};
 use super::session::TopicPartitionId;
 use crate::replication::ReplicaManager;
-use crate::replication::partition::fetch::{FetchParams, PartitionFetch, ReadFailure};
+use crate::replication::partition::fetch::{FetchParams, PartitionFetch};
+use crate::replication::partition::fetch_error::ReadFailure;
 use crate::replication::purgatory::OpId;
 use crate::replication::read_from_log::concat_slices;
 use crate::services::BrokerServices;
@@ -26,7 +27,7 @@ use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 struct PartitionRead {
     id: TopicPartitionId,
     offset: i64,
-    data: Result<FetchedRecords, ErrorCode>,
+    data: Result<FetchedRecords, Rejection>,
 }
 
 /// Records read from a log for a share group.
@@ -59,7 +60,9 @@ impl SharePartitionManager {
         for (topic_id, partition) in op.partitions.clone() {
             let key = SharePartitionKey { group: op.group.clone(), topic_id, partition };
             match self.partition(replica_manager, services, ctx, &key) {
-                Err(error) => drop(op.failed.insert((topic_id, partition), error)),
+                Err(rejection) => {
+                    drop(op.failed.insert((topic_id, partition), self.reject(ctx, op.pending, &rejection)))
+                }
                 Ok(cached) => {
                     if !cached.partition.is_active() && cached.loading_for.is_none() {
                         loading.push(key.clone());
@@ -103,7 +106,14 @@ impl SharePartitionManager {
     }
 
     /// Responds with `SHARE_SESSION_LIMIT_REACHED` after a delay of `max_wait_ms`.
-    pub(crate) fn reject_after_delay(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, max_wait_ms: i32) {
+    pub(crate) fn reject_after_delay(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        to: ReplyTo,
+        rejection: &Rejection,
+        max_wait_ms: i32,
+    ) {
+        ctx.reject(to, rejection);
         ctx.wait(WaitReason::ShareSessions);
         let deadline = ctx.now + Duration::from_millis(max_wait_ms.max(0).unsigned_abs().into());
         self.pending_count.insert(
@@ -238,7 +248,7 @@ impl SharePartitionManager {
         let key = SharePartitionKey { group: op.group.clone(), topic_id: id.0, partition: id.1 };
         let fetched = match data {
             Ok(fetched) => fetched,
-            Err(ErrorCode::OffsetOutOfRange) => {
+            Err(rejection) if rejection.code == ErrorCode::OffsetOutOfRange => {
                 let start = replica_manager
                     .replicas
                     .slot_by_id(id.0, id.1)
@@ -249,7 +259,9 @@ impl SharePartitionManager {
                 }
                 return (id.0, entry);
             }
-            Err(error) => return (id.0, entry.with_error_code(error.code())),
+            Err(rejection) => {
+                return (id.0, entry.with_error_code(self.reject(ctx, op.pending, &rejection).code()));
+            }
         };
         let log: Vec<OffsetRange> = fetched
             .batches
@@ -341,13 +353,12 @@ fn read_for_share_group(
     replica_manager: &mut ReplicaManager,
     services: &mut BrokerServices,
     ctx: &mut Ctx<'_>,
-    ((topic, partition), offset): (TopicPartitionId, i64),
+    (id, offset): (TopicPartitionId, i64),
     isolation: FetchIsolation,
     max_bytes: usize,
     min_one_batch: bool,
-) -> Result<FetchedRecords, ErrorCode> {
-    let slot = replica_manager.replicas.slot_by_id(topic, partition).ok_or(ErrorCode::NotLeaderOrFollower)?;
-    let partition = replica_manager.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
+) -> Result<FetchedRecords, Rejection> {
+    let partition = local_replica(replica_manager, services, id)?;
     let params = FetchParams {
         replica: NodeId(-1),
         replica_epoch: -1,
@@ -366,14 +377,20 @@ fn read_for_share_group(
     let dir = partition.dir;
     let data = match partition.read(&*services.storage.disk, &params, &fetch, max_bytes, min_one_batch) {
         Ok(info) => info.data,
-        Err(ReadFailure::Rejected(error)) => return Err(error),
-        Err(ReadFailure::Storage(error)) => {
-            replica_manager.on_log_failure(services, ctx, dir, &error);
-            return Err(error.code());
+        Err(failure) => {
+            let rejection = failure.rejection(partition);
+            if let ReadFailure::Log(ReadError::Log(error)) = &failure {
+                replica_manager.on_log_failure(services, ctx, dir, error);
+            }
+            return Err(rejection);
         }
     };
     let records = concat_slices(&data.records);
-    let batches = BatchIter::new(records.clone()).collect::<Result<Vec<_>, _>>().map_err(|e| e.code)?;
+    let batches = BatchIter::new(records.clone()).collect::<Result<Vec<_>, _>>().map_err(|error| {
+        let reason =
+            format!("the records of {} from offset {offset} are invalid: {}", partition.name, error.message);
+        Rejection::new(error.code, reason)
+    })?;
     let aborted = aborted_batches(&batches, &data);
     Ok(FetchedRecords { records, batches, aborted })
 }

@@ -3,7 +3,9 @@
 
 use klamm_common::state::RecordState;
 use klamm_common::trace::cause::ShareRecordCause;
-use klamm_common::{ConnectionId, Ctx, ShareEvent, TimerTable, TopicPartition, WaitReason};
+use klamm_common::{
+    ConnectionId, Ctx, Rejection, Removed, ShareEvent, TimerTable, TopicPartition, WaitReason,
+};
 use klamm_log::{ReadError, special_timestamp};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
@@ -15,10 +17,13 @@ use super::partition::SharePartition;
 use super::partition_metadata_client::PartitionMetadataClient;
 use super::persister::{Callback, Persister};
 use super::purgatory::{DelayedOperation, Pending, PendingId, WatchKey};
-use super::session::{SessionKey, ShareSessionCache, TopicPartitionId};
+use super::reasons::{report_delivery_limit, report_expired_locks, state_failure};
+use super::session::{SessionKey, ShareSessionCache, TopicPartitionId, session_not_found};
 use crate::config::BrokerConfig;
 use crate::replication::ReplicaManager;
+use crate::replication::partition::Partition;
 use crate::replication::purgatory::{OpId, Purgatory};
+use crate::replication::rejections::{MissingReplica, read_failure, replica_removed, unknown_topic_id};
 use crate::services::BrokerServices;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
 use klamm_coordinator::share_coordinator::request::{ShareStateRequest, ShareStateResult};
@@ -93,7 +98,7 @@ impl SharePartitionManager {
         key: &SessionKey,
         partitions: &[TopicPartitionId],
         connection: Option<ConnectionId>,
-    ) -> Result<Vec<TopicPartitionId>, ErrorCode> {
+    ) -> Result<Vec<TopicPartitionId>, Rejection> {
         self.sessions.create(key.clone(), partitions, connection, self.config.max_sessions)?;
         Ok(self.sessions.get_mut(key).map(|session| session.partitions()).unwrap_or_default())
     }
@@ -109,7 +114,7 @@ impl SharePartitionManager {
         epoch: i32,
         added: &[TopicPartitionId],
         forgotten: &SortedSet<TopicPartitionId>,
-    ) -> Result<Vec<TopicPartitionId>, ErrorCode> {
+    ) -> Result<Vec<TopicPartitionId>, Rejection> {
         let session = self.sessions.advance_epoch(key, epoch)?;
         session.update(added, forgotten);
         Ok(session.partitions())
@@ -120,9 +125,9 @@ impl SharePartitionManager {
         self.sessions.partitions(key)
     }
 
-    /// Whether a member has a session.
-    pub(crate) fn has_session(&self, key: &SessionKey) -> bool {
-        self.sessions.contains(key)
+    /// Checks that a member has a session.
+    pub(crate) fn check_session(&self, key: &SessionKey) -> Result<(), Rejection> {
+        if self.sessions.contains(key) { Ok(()) } else { Err(session_not_found(key)) }
     }
 
     /// Returns the number of pending requests.
@@ -172,6 +177,8 @@ impl SharePartitionManager {
             return;
         }
         trace_changes(services, ctx, key, &changes, ShareRecordCause::LockTimedOut);
+        report_expired_locks(services, ctx, key, &changes, limits.lock_ms);
+        report_delivery_limit(services, ctx, &self.config, key, &changes);
         self.persist(services, ctx, key, changes, |changes| {
             Callback::Applied(key.clone(), instance, changes)
         });
@@ -255,18 +262,13 @@ impl SharePartitionManager {
         services: &mut BrokerServices,
         ctx: &mut Ctx<'_>,
         key: &SharePartitionKey,
-    ) -> Result<&mut CachedSharePartition, ErrorCode> {
+    ) -> Result<&mut CachedSharePartition, Rejection> {
         if !self.partitions.contains_key(key) {
-            let name = TopicPartition {
-                topic: services.metadata().topic_name(key.topic_id).ok_or(ErrorCode::UnknownTopicId)?,
-                partition: key.partition,
-            };
-            let slot =
-                replica_manager.local_partition(services, &name).map_err(|rejection| rejection.code)?;
-            let partition = replica_manager.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
-            if !partition.is_leader() {
-                return Err(ErrorCode::NotLeaderOrFollower);
-            }
+            let topic =
+                services.metadata().topic_name(key.topic_id).ok_or_else(|| unknown_topic_id(key.topic_id))?;
+            let partition =
+                replica_manager.replica(services, &TopicPartition { topic, partition: key.partition })?;
+            partition.check_leader()?;
             let leader_epoch = partition.leader_epoch;
             let instance = self.next_id;
             self.next_id += 1;
@@ -286,7 +288,7 @@ impl SharePartitionManager {
                 callback,
             );
         }
-        self.partitions.get_mut(key).ok_or(ErrorCode::NotLeaderOrFollower)
+        self.partitions.get_mut(key).ok_or_else(replica_removed)
     }
 
     fn on_response(
@@ -303,16 +305,18 @@ impl SharePartitionManager {
                 self.on_loaded(replica_manager, services, ctx, &key, instance, &response)
             }
             Callback::Changes(key, instance, changes, response_slot) => {
-                let written = response.error == ErrorCode::None;
+                let failure = state_failure(services, &key, "written", &response);
+                let written = failure.is_none();
                 let mut moved = false;
                 if let Some(cached) = self.get_instance(&key, instance) {
                     moved = cached.partition.complete_transitions(&changes, written, ctx.now);
                     self.schedule_lock_expiry(&key);
                 }
                 if written {
+                    report_delivery_limit(services, ctx, &self.config, &key, &changes);
                     self.send_dead_letters(replica_manager, services, ctx, &key, instance, &changes);
                 }
-                let error = persister_error(response.error);
+                let error = failure.as_ref().map_or(ErrorCode::None, |rejection| rejection.code);
                 if !written {
                     self.fence(replica_manager, services, ctx, &key, error);
                 }
@@ -320,6 +324,9 @@ impl SharePartitionManager {
                     self.wake(&key);
                 }
                 if let Some((pending, slot)) = response_slot {
+                    if let Some(rejection) = &failure {
+                        self.reject(ctx, pending, rejection);
+                    }
                     self.on_acknowledgements_persisted(
                         services,
                         ctx,
@@ -385,21 +392,19 @@ impl SharePartitionManager {
         let max_deliveries = self.config.limits(services.image(), &key.group).max_deliveries;
         let Some(cached) = self.get_instance(key, instance) else { return };
         let leader_epoch = cached.partition.leader_epoch;
-        let loaded = match response.error {
-            ErrorCode::None => {
-                start_offset(replica_manager, services, ctx, key, leader_epoch, response.start_offset)
-                    .and_then(|start| {
-                        let loaded = cached.partition.load(
-                            response.state_epoch,
-                            start,
-                            &response.batches,
-                            max_deliveries,
-                        );
-                        if loaded { Ok(start) } else { Err(ErrorCode::UnknownServerError) }
-                    })
-            }
-            error => Err(persister_error(error)),
+        let loaded = match state_failure(services, key, "read", response) {
+            Some(rejection) => Err(rejection),
+            None => start_offset(replica_manager, services, ctx, key, leader_epoch, response.start_offset),
         };
+        let loaded = loaded.and_then(|start| {
+            if cached.partition.load(response.state_epoch, start, &response.batches, max_deliveries) {
+                return Ok(start);
+            }
+            let (group, name) = (&key.group, trace_name(services, key));
+            let reason =
+                format!("the stored state of group {group} for {name} has invalid batches for the start offset {start}");
+            Err(Rejection::new(ErrorCode::UnknownServerError, reason))
+        });
         let loading_for = cached.loading_for.take();
         match loaded {
             Ok(start_offset) => {
@@ -412,11 +417,13 @@ impl SharePartitionManager {
                 // have reached the queue, so send them again.
                 self.send_dead_letters(replica_manager, services, ctx, key, instance, &response.batches);
             }
-            Err(error) => {
+            Err(rejection) => {
                 if let Some(DelayedOperation::Fetch(op)) =
                     loading_for.and_then(|id| self.pending_count.get_mut(id))
                 {
-                    op.failed.insert((key.topic_id, key.partition), error);
+                    op.failed.insert((key.topic_id, key.partition), rejection.code);
+                    let pending = op.pending;
+                    self.reject(ctx, pending, &rejection);
                 }
                 self.drop_partition(
                     replica_manager,
@@ -444,6 +451,8 @@ impl SharePartitionManager {
         }
         let Some((key, live)) = self.sessions.disconnect(connection) else { return };
         if live {
+            let session = Removed::ShareSession { group: key.0.clone(), member: key.1.clone() };
+            ctx.report_removal(session, "the connection that had opened it closed");
             self.release_session(services, ctx, &key, "connection closed".into());
         }
         let group = key.0;
@@ -487,6 +496,26 @@ impl SharePartitionManager {
     }
 }
 
+/// Returns this broker's replica of a share-partition.
+pub(super) fn local_replica<'a>(
+    replica_manager: &'a ReplicaManager,
+    services: &BrokerServices,
+    (topic_id, partition): TopicPartitionId,
+) -> Result<&'a Partition, Rejection> {
+    let replicas = &replica_manager.replicas;
+    replicas.slot_by_id(topic_id, partition).and_then(|slot| replicas.get(slot)).ok_or_else(|| {
+        let metadata = services.metadata();
+        let rejection = match metadata.topic_name(topic_id).map(|topic| TopicPartition { topic, partition }) {
+            Some(name) => {
+                let missing = replica_manager.find_replica(services, &name).err();
+                missing.unwrap_or(MissingReplica::NotHosted).rejection(metadata, &name)
+            }
+            None => unknown_topic_id(topic_id),
+        };
+        rejection.with_code(ErrorCode::NotLeaderOrFollower)
+    })
+}
+
 /// Returns a share-partition's start offset: the stored one, or else the one that the group's
 /// offset reset strategy selects.
 fn start_offset(
@@ -496,20 +525,14 @@ fn start_offset(
     key: &SharePartitionKey,
     leader_epoch: i32,
     stored: i64,
-) -> Result<i64, ErrorCode> {
+) -> Result<i64, Rejection> {
     if stored != UNINITIALIZED_START_OFFSET {
         return Ok(stored);
     }
     let reset = offset_reset(&services.image().configs, &key.group);
-    let slot = replica_manager
-        .replicas
-        .slot_by_id(key.topic_id, key.partition)
-        .ok_or(ErrorCode::NotLeaderOrFollower)?;
-    let partition = replica_manager.replicas.get(slot).ok_or(ErrorCode::NotLeaderOrFollower)?;
-    if !partition.is_leader() {
-        return Err(ErrorCode::NotLeaderOrFollower);
-    }
-    partition.check_epoch(Some(leader_epoch))?;
+    let partition = local_replica(replica_manager, services, (key.topic_id, key.partition))?;
+    partition.check_leader()?;
+    partition.check_epoch(Some(leader_epoch)).map_err(|error| error.rejection(partition))?;
     let timestamp = match reset {
         OffsetReset::Latest => return Ok(partition.log.high_watermark()),
         OffsetReset::Earliest => special_timestamp::EARLIEST,
@@ -518,31 +541,24 @@ fn start_offset(
     let dir = partition.dir;
     match partition.log.fetch_offset_by_timestamp(&*services.storage.disk, timestamp) {
         Ok(Some(found)) if found.offset >= 0 => Ok(found.offset),
-        Ok(_) => Err(ErrorCode::OffsetNotAvailable),
+        Ok(_) => {
+            let reason = format!(
+                "share.auto.offset.reset of group {} selects the timestamp {timestamp}, and {} has no record at or after it",
+                key.group, partition.name
+            );
+            Err(Rejection::new(ErrorCode::OffsetNotAvailable, reason))
+        }
         Err(error) => {
-            let code = error.code();
+            let rejection = read_failure(&partition.name, &error);
             if let ReadError::Log(error) = error {
                 replica_manager.on_log_failure(services, ctx, dir, &error);
             }
-            Err(code)
+            Err(rejection)
         }
     }
 }
 
-/// Maps a share coordinator error to the error returned to the member
-/// (`SharePartition.fetchPersisterError`).
-const fn persister_error(error: ErrorCode) -> ErrorCode {
-    match error {
-        ErrorCode::NotCoordinator
-        | ErrorCode::CoordinatorNotAvailable
-        | ErrorCode::CoordinatorLoadInProgress => ErrorCode::CoordinatorNotAvailable,
-        ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch => ErrorCode::NotLeaderOrFollower,
-        ErrorCode::None | ErrorCode::GroupIdNotFound | ErrorCode::UnknownTopicOrPartition => error,
-        _ => ErrorCode::UnknownServerError,
-    }
-}
-
-/// Returns the topic partition of a share-partition, for trace events.
+/// Returns the topic partition of a share-partition, for trace events and reasons.
 pub(super) fn trace_name(services: &BrokerServices, key: &SharePartitionKey) -> TopicPartition {
     let topic =
         services.metadata().topic_name(key.topic_id).unwrap_or_else(|| StrBytes::from_static_str("?"));

@@ -24,6 +24,7 @@ pub(crate) mod partition_metadata_client;
 mod pending;
 pub(crate) mod persister;
 pub(crate) mod purgatory;
+mod reasons;
 mod record_state;
 pub(crate) mod session;
 #[cfg(test)]

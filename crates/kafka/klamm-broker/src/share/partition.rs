@@ -10,7 +10,7 @@ use std::time::Duration;
 use klamm_common::Timestamp;
 use klamm_common::state::RecordState;
 use klamm_sorted::SortedMap;
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
 use super::batch::InFlightBatch;
 use super::record_state::InFlightState;
@@ -41,13 +41,6 @@ impl Limits {
     pub(super) fn lock_from(&self, now: Timestamp) -> Timestamp {
         now + Duration::from_millis(self.lock_ms)
     }
-}
-
-/// The error of a rejected acknowledgement.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct AcknowledgeError {
-    pub(crate) error: ErrorCode,
-    pub(crate) message: &'static str,
 }
 
 /// The initialization state of a share-partition.

@@ -2,7 +2,7 @@
 //! acknowledgement results (`KafkaApis.handleShareFetchRequest`, `handleShareAcknowledgeRequest`).
 
 use klamm_common::trace::cause::ShareRecordCause;
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Blocker, Ctx, Rejection, ReplyTo};
 use klamm_wire::messages::share_acknowledge_response::{
     self as acknowledge_response, ShareAcknowledgeTopicResponse,
 };
@@ -12,10 +12,11 @@ use klamm_wire::messages::share_fetch_response::{
 use klamm_wire::messages::{BrokerId, ResponseKind, ShareAcknowledgeResponse, ShareFetchResponse};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::manager::{SharePartitionManager, trace_changes, trace_renewed};
+use super::manager::{SharePartitionManager, trace_changes, trace_name, trace_renewed};
 use super::persister::Callback;
 use super::purgatory::{Acknowledged, Fetched, PartitionAcknowledgements, Pending, PendingId, RequestKind};
-use super::session::{FINAL_EPOCH, SessionKey, TopicPartitionId, next_epoch};
+use super::reasons::failed_acknowledgement;
+use super::session::{FINAL_EPOCH, SessionKey, TopicPartitionId, next_epoch, session_not_found};
 use crate::services::BrokerServices;
 use klamm_coordinator::UNKNOWN_PARTITION;
 use klamm_coordinator::share_coordinator::key::SharePartitionKey;
@@ -33,6 +34,12 @@ impl SharePartitionManager {
         self.next_id += 1;
         self.pending.insert(id, Pending { to, session, epoch, kind, acknowledged: Vec::new() });
         id
+    }
+
+    /// States why the response to a pending request will have an error, and returns its code.
+    #[cold]
+    pub(super) fn reject(&self, ctx: &mut Ctx<'_>, id: PendingId, rejection: &Rejection) -> ErrorCode {
+        self.pending.get(&id).map_or(rejection.code, |pending| ctx.reject(pending.to, rejection))
     }
 
     /// Applies a member's acknowledgements and persists them in the share coordinator. The caller
@@ -54,8 +61,12 @@ impl SharePartitionManager {
                 (Err(error), _) => result = Some((error, None)),
                 (Ok(acks), _) if acks.is_empty() => result = Some((ErrorCode::None, None)),
                 (Ok(_), None) => {
-                    let message = StrBytes::from_static_str(UNKNOWN_PARTITION);
-                    result = Some((ErrorCode::UnknownTopicOrPartition, Some(message)));
+                    let name = trace_name(services, &key);
+                    let reason = format!("the broker has not loaded the state of group {group} for {name}");
+                    let rejection = Rejection::new(ErrorCode::UnknownTopicOrPartition, reason)
+                        .with_message(UNKNOWN_PARTITION)
+                        .blocked_by(Blocker::Partition(name));
+                    result = Some((self.reject(ctx, pending, &rejection), rejection.message()));
                 }
                 (Ok(acks), Some(cached)) => {
                     let instance = cached.instance;
@@ -65,9 +76,9 @@ impl SharePartitionManager {
                         trace_renewed(services, ctx, &key, &member, &renewed);
                     }
                     match changes {
-                        Err(ack_error) => {
-                            let message = StrBytes::from_static_str(ack_error.message);
-                            result = Some((ack_error.error, Some(message)));
+                        Err(rejection) => {
+                            let rejection = failed_acknowledgement(services, &key, &member, rejection);
+                            result = Some((self.reject(ctx, pending, &rejection), rejection.message()));
                         }
                         Ok(changes) if changes.is_empty() => result = Some((ErrorCode::None, None)),
                         Ok(changes) => {
@@ -119,9 +130,9 @@ impl SharePartitionManager {
     }
 
     /// Responds with a top-level error. The request's acknowledgements are still processed.
-    pub(crate) fn fail(&mut self, ctx: &mut Ctx<'_>, id: PendingId, error: ErrorCode) {
+    pub(crate) fn fail(&mut self, ctx: &mut Ctx<'_>, id: PendingId, rejection: &Rejection) {
         if let Some(Pending { to, kind: RequestKind::Fetch(_), .. }) = self.pending.remove(&id) {
-            let response = ShareFetchResponse::default().with_error_code(error.code());
+            let response = ShareFetchResponse::default().with_error_code(ctx.reject(to, rejection).code());
             ctx.reply(to, ResponseKind::ShareFetch(response));
         }
     }
@@ -149,7 +160,9 @@ impl SharePartitionManager {
                 let fetched = self.filter(&session, epoch, fetched.unwrap_or_default());
                 let data = match fetched {
                     Ok(fetched) => build_fetch_response(services, fetched, acknowledged),
-                    Err(error) => ShareFetchResponse::default().with_error_code(error.code()),
+                    Err(rejection) => {
+                        ShareFetchResponse::default().with_error_code(ctx.reject(to, &rejection).code())
+                    }
                 };
                 ResponseKind::ShareFetch(data.with_acquisition_lock_timeout_ms(lock_ms))
             }
@@ -167,12 +180,19 @@ impl SharePartitionManager {
         key: &SessionKey,
         epoch: i32,
         mut fetched: Vec<Fetched>,
-    ) -> Result<Vec<Fetched>, ErrorCode> {
+    ) -> Result<Vec<Fetched>, Rejection> {
         if epoch <= 0 {
             return Ok(fetched);
         }
-        let session = self.sessions.get_mut(key).filter(|session| session.epoch == next_epoch(epoch));
-        let Some(session) = session else { return Err(ErrorCode::InvalidShareSessionEpoch) };
+        let code = ErrorCode::InvalidShareSessionEpoch;
+        let session = self.sessions.get_mut(key).ok_or_else(|| session_not_found(key).with_code(code))?;
+        if session.epoch != next_epoch(epoch) {
+            let (group, member) = key;
+            let reason = format!(
+                "the share session of member {member} in group {group} received a newer request while this one was waiting"
+            );
+            return Err(Rejection::new(code, reason));
+        }
         fetched.retain(|(topic, data)| {
             let has_records = data.records.as_ref().is_some_and(|records| !records.is_empty());
             session.must_respond((*topic, data.partition_index), has_records, data.error_code != 0)

@@ -4,7 +4,7 @@
 use std::hash::BuildHasherDefault;
 
 use indexmap::IndexMap;
-use klamm_common::ConnectionId;
+use klamm_common::{Blocker, ConnectionId, Rejection, Removed};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 use rustc_hash::FxHasher;
@@ -52,6 +52,13 @@ pub(crate) const fn next_epoch(epoch: i32) -> i32 {
     }
 }
 
+#[cold]
+pub(super) fn session_not_found((group, member): &SessionKey) -> Rejection {
+    let reason = format!("the broker has no share session of member {member} in group {group}");
+    let session = Removed::ShareSession { group: group.clone(), member: member.clone() };
+    Rejection::new(ErrorCode::ShareSessionNotFound, reason).blocked_by(Blocker::Removal(session))
+}
+
 impl ShareSessionCache {
     pub(crate) fn partitions(&self, key: &SessionKey) -> Vec<TopicPartitionId> {
         self.sessions.get(key).map_or_else(Vec::new, |session| session.partitions.keys().copied().collect())
@@ -72,10 +79,13 @@ impl ShareSessionCache {
         partitions: &[TopicPartitionId],
         connection: Option<ConnectionId>,
         max: usize,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         self.remove(&key);
         if self.sessions.len() >= max {
-            return Err(ErrorCode::ShareSessionLimitReached);
+            let count = self.sessions.len();
+            let reason =
+                format!("the broker has {count} share sessions, and group.share.max.share.sessions is {max}");
+            return Err(Rejection::new(ErrorCode::ShareSessionLimitReached, reason));
         }
         let partitions = partitions.iter().map(|id| (*id, false)).collect();
         let session = ShareSession { epoch: next_epoch(INITIAL_EPOCH), connection, partitions };
@@ -95,10 +105,14 @@ impl ShareSessionCache {
         &mut self,
         key: &SessionKey,
         epoch: i32,
-    ) -> Result<&mut ShareSession, ErrorCode> {
-        let session = self.sessions.get_mut(key).ok_or(ErrorCode::ShareSessionNotFound)?;
+    ) -> Result<&mut ShareSession, Rejection> {
+        let session = self.sessions.get_mut(key).ok_or_else(|| session_not_found(key))?;
         if session.epoch != epoch {
-            return Err(ErrorCode::InvalidShareSessionEpoch);
+            let ((group, member), expected) = (key, session.epoch);
+            let reason = format!(
+                "the request has epoch {epoch}, and the share session of member {member} in group {group} expects {expected}"
+            );
+            return Err(Rejection::new(ErrorCode::InvalidShareSessionEpoch, reason));
         }
         session.epoch = next_epoch(epoch);
         Ok(session)

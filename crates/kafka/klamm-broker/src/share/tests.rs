@@ -110,7 +110,7 @@ impl Leader {
         let ack = Acknowledgement { first, last, types: types.to_vec() };
         let (renewed, changes) = self.partition.acknowledge(&member(n), &[ack], LIMITS, self.now);
         self.renewed = renewed;
-        self.write(changes.map_err(|error| error.error)?, true);
+        self.write(changes.map_err(|rejection| rejection.code)?, true);
         Ok(())
     }
 
@@ -213,7 +213,10 @@ fn renewal_is_rejected_when_disabled_for_the_group() {
     for ack in [(0, 1, RENEW), (0, 0, RENEW)] {
         let ack = Acknowledgement { first: ack.0, last: ack.1, types: vec![ack.2] };
         let (renewed, result) = leader.partition.acknowledge("m1", &[ack], none, leader.now);
-        assert_eq!((renewed, result.map_err(|r| r.error)), (vec![], Err(ErrorCode::InvalidRecordState)));
+        assert_eq!(
+            (renewed, result.map_err(|rejection| rejection.code)),
+            (vec![], Err(ErrorCode::InvalidRecordState))
+        );
     }
     leader.acknowledge(1, 0, 1, &[1]).unwrap();
 }

@@ -37,6 +37,16 @@ pub struct ActiveProducer {
     pub current_txn_start_offset: Option<i64>,
 }
 
+/// A producer whose state has been removed because it was inactive.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ExpiredProducer {
+    pub producer_id: i64,
+    /// The age of the timestamp of its last batch, in milliseconds.
+    pub idle_ms: i64,
+    /// `producer.id.expiration.ms`
+    pub expiration_ms: i64,
+}
+
 /// A transaction whose marker has been appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CompletedTxn {
@@ -290,9 +300,18 @@ impl ProducerState {
     }
 
     /// Removes producers that have been inactive for `expiration_ms` and have no open transaction.
-    pub(crate) fn expire(&mut self, now_ms: i64, expiration_ms: i64) {
-        self.producers.retain(|_, entry| !entry.is_expired(now_ms, expiration_ms));
+    pub(crate) fn expire(&mut self, now_ms: i64, expiration_ms: i64) -> Vec<ExpiredProducer> {
+        let mut expired = Vec::new();
+        self.producers.retain(|producer_id, entry| {
+            let is_expired = entry.is_expired(now_ms, expiration_ms);
+            if is_expired {
+                let idle_ms = now_ms.saturating_sub(entry.last_timestamp);
+                expired.push(ExpiredProducer { producer_id: *producer_id, idle_ms, expiration_ms });
+            }
+            !is_expired
+        });
         self.verifications.expire(now_ms, expiration_ms);
+        expired
     }
 
     /// Returns the next time at which [`expire`](Self::expire) removes an entry, in milliseconds.

@@ -6,12 +6,13 @@ pub(crate) mod share_fetch;
 use std::hash::BuildHasherDefault;
 
 use indexmap::IndexMap;
+use klamm_common::{Ctx, Rejection, ReplyTo, TopicPartition};
 use klamm_metadata::features::SHARE_VERSION;
-use klamm_metadata::{AclOperation, Authorizer};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::{ErrorCode, StrBytes};
 use rustc_hash::FxHasher;
 
-use crate::auth_helper::allows_topic;
+use crate::replication::rejections::{unknown_partition, unknown_topic_id};
 use crate::services::{BrokerServices, is_denied};
 use crate::share::acknowledge::{Acknowledgement, RENEW};
 use crate::share::purgatory::PartitionAcknowledgements;
@@ -43,22 +44,30 @@ fn session_key(
     services: &BrokerServices,
     group: Option<&StrBytes>,
     member: Option<&StrBytes>,
-) -> Result<SessionKey, ErrorCode> {
+) -> Result<SessionKey, Rejection> {
     if !enabled(services) {
-        return Err(ErrorCode::UnsupportedVersion);
+        let reason = "share groups are disabled, because the feature share.version is 0";
+        return Err(Rejection::new(ErrorCode::UnsupportedVersion, reason));
     }
     match (group, member.filter(|id| is_member_id_valid(id))) {
         // Copy the strings, because the request's share the connection's read buffer.
         (Some(group), Some(member)) => {
             Ok((StrBytes::from_string(group.to_string()), StrBytes::from_string(member.to_string())))
         }
-        _ => Err(ErrorCode::InvalidRequest),
+        (None, _) => Err(Rejection::new(ErrorCode::InvalidRequest, "the request has no group id")),
+        (_, None) => {
+            let length = member.map_or(0, |id| id.encode_utf16().count());
+            let reason = format!("the member id has {length} characters, and must have 1 to {MAX_MEMBER_ID}");
+            Err(Rejection::new(ErrorCode::InvalidRequest, reason))
+        }
     }
 }
 
 /// Validates the acknowledgements of each partition (`handleAcknowledgements`).
 fn validate_acknowledgements(
     services: &BrokerServices,
+    ctx: &mut Ctx<'_>,
+    request: ReplyTo,
     authorizer: &Authorizer,
     renews: bool,
     acks: impl Iterator<Item = (TopicPartitionId, Vec<Acknowledgement>)>,
@@ -67,7 +76,13 @@ fn validate_acknowledgements(
     let acks: IndexMap<TopicPartitionId, Vec<Acknowledgement>, BuildHasherDefault<FxHasher>> = acks.collect();
     let mut acks: Vec<PartitionAcknowledgements> = acks
         .into_iter()
-        .map(|(id, acks)| (id, validate_partition_acknowledgements(services, authorizer, renews, id, acks)))
+        .map(|(id, acks)| {
+            let checked = match check_acknowledgements(services, renews, id, &acks) {
+                Ok(()) => check_readable(services, ctx, request, authorizer, id),
+                Err(rejection) => Err(ctx.reject(request, &rejection)),
+            };
+            (id, checked.map(|()| acks))
+        })
         .collect();
     // A partition without acknowledgements appears in the response only if another partition has
     // some.
@@ -80,37 +95,55 @@ fn validate_acknowledgements(
 
 /// Validates one partition's acknowledgements before they are applied
 /// (`validateAcknowledgementBatches`).
-fn validate_partition_acknowledgements(
+fn check_acknowledgements(
     services: &BrokerServices,
-    authorizer: &Authorizer,
     renews: bool,
     (topic, partition): TopicPartitionId,
-    acks: Vec<Acknowledgement>,
-) -> Result<Vec<Acknowledgement>, ErrorCode> {
-    let Some(known) = services.image().topics.by_id(topic) else {
-        return Err(ErrorCode::UnknownTopicId);
-    };
+    acks: &[Acknowledgement],
+) -> Result<(), Rejection> {
+    let known = services.image().topics.by_id(topic).ok_or_else(|| unknown_topic_id(topic))?;
     let highest = if renews { RENEW } else { RENEW - 1 };
     let mut previous_last = -1;
-    for batch in &acks {
-        let span = batch.last.wrapping_sub(batch.first);
-        let invalid = batch.first > batch.last
-            || batch.first < previous_last
-            || batch.types.is_empty()
-            || batch.types.len() > 1 && span != batch.types.len() as i64 - 1
-            || batch.types.iter().any(|ack_type| !(0..=highest).contains(ack_type));
-        if invalid {
-            return Err(ErrorCode::InvalidRequest);
-        }
-        previous_last = batch.last;
+    for Acknowledgement { first, last, types } in acks {
+        let problem = if first > last {
+            "ends before it starts".to_owned()
+        } else if *first < previous_last {
+            format!("starts before offset {previous_last}, where the previous one ends")
+        } else if types.is_empty() || types.len() > 1 && last.wrapping_sub(*first) != types.len() as i64 - 1 {
+            format!("has {} types, instead of one in total or one for each offset", types.len())
+        } else if let Some(invalid) = types.iter().find(|ack_type| !(0..=highest).contains(*ack_type)) {
+            format!("has the type {invalid}, and this request allows 0 to {highest}")
+        } else {
+            previous_last = *last;
+            continue;
+        };
+        let name = TopicPartition::new(known.name.clone(), partition);
+        let reason = format!("the acknowledgement of offsets {first} to {last} of {name} {problem}");
+        return Err(Rejection::new(ErrorCode::InvalidRequest, reason));
     }
-    if !allows_topic(authorizer, AclOperation::Read, &known.name)
-        || is_denied(&services.denied_reads, &known.name, partition)
-    {
+    Ok(())
+}
+
+/// Checks that a partition exists and that the principal may read it, and otherwise states why not.
+fn check_readable(
+    services: &BrokerServices,
+    ctx: &mut Ctx<'_>,
+    request: ReplyTo,
+    authorizer: &Authorizer,
+    (topic, partition): TopicPartitionId,
+) -> Result<(), ErrorCode> {
+    let topics = &services.image().topics;
+    let known = topics.by_id(topic).ok_or_else(|| ctx.reject(request, &unknown_topic_id(topic)))?;
+    if is_denied(&services.denied_reads, &known.name, partition) {
+        // The world replaces this error with the injected one, and gives the fault as its reason.
         return Err(ErrorCode::TopicAuthorizationFailed);
     }
-    if partition < 0 || i64::from(partition) >= known.partitions.len() as i64 {
-        return Err(ErrorCode::UnknownTopicOrPartition);
+    if let Err(rejection) = authorizer.check(AclOperation::Read, ResourceType::Topic, &known.name) {
+        return Err(ctx.reject(request, &rejection));
     }
-    Ok(acks)
+    if topics.partition(topic, partition).is_none() {
+        let name = TopicPartition::new(known.name.clone(), partition);
+        return Err(ctx.reject(request, &unknown_partition(services.metadata(), &name)));
+    }
+    Ok(())
 }

@@ -3,7 +3,7 @@
 //!
 //! * v2 lock renewal (KIP-1222)
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 
@@ -21,24 +21,27 @@ pub(crate) fn handle(
     request: ShareAcknowledgeRequest,
 ) {
     let BrokerComponents { services, share, .. } = broker;
-    let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
+    let reject = |ctx: &mut Ctx<'_>, rejection: Rejection| {
+        let error = ctx.reject(rc.reply_to, &rejection);
         let response = ShareAcknowledgeResponse::default().with_error_code(error.code());
         ctx.reply(rc.reply_to, ResponseKind::ShareAcknowledge(response));
     };
     let group = request.group_id.as_ref().map(|group| &group.0);
     let session = match session_key(services, group, request.member_id.as_ref()) {
         Ok(session) => session,
-        Err(error) => return reject(ctx, error),
+        Err(rejection) => return reject(ctx, rejection),
     };
     let epoch = request.share_session_epoch;
     let session_check = match epoch {
-        INITIAL_EPOCH => Err(ErrorCode::InvalidShareSessionEpoch),
-        FINAL_EPOCH if share.has_session(&session) => Ok(()),
-        FINAL_EPOCH => Err(ErrorCode::ShareSessionNotFound),
+        INITIAL_EPOCH => Err(Rejection::new(
+            ErrorCode::InvalidShareSessionEpoch,
+            "the request has epoch 0, but only a ShareFetch request can open a share session",
+        )),
+        FINAL_EPOCH => share.check_session(&session),
         _ => share.update_session(&session, epoch, &[], &Default::default()).map(drop),
     };
-    if let Err(error) = session_check {
-        return reject(ctx, error);
+    if let Err(rejection) = session_check {
+        return reject(ctx, rejection);
     }
     let pending = share.register_request(rc.reply_to, session, epoch, RequestKind::Acknowledge);
     let acks = request.topics.into_iter().flat_map(|topic| {
@@ -54,6 +57,8 @@ pub(crate) fn handle(
     });
     let acks = validate_acknowledgements(
         services,
+        ctx,
+        rc.reply_to,
         &services.authorizer(rc),
         renews(rc.api_version, request.is_renew_ack),
         acks,

@@ -3,17 +3,16 @@
 //!
 //! * v2 lock renewal (KIP-1222), a strict record limit (KIP-1206)
 
-use klamm_common::{Ctx, ReplyTo, RequestContext};
-use klamm_metadata::{AclOperation, Authorizer};
+use klamm_common::{Ctx, Rejection, ReplyTo, RequestContext};
+use klamm_metadata::Authorizer;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::share_fetch_response::PartitionData;
 use klamm_wire::messages::{ResponseKind, ShareFetchRequest, ShareFetchResponse};
 
-use super::{renews, session_key, validate_acknowledgements};
-use crate::auth_helper::allows_topic;
+use super::{check_readable, renews, session_key, validate_acknowledgements};
 use crate::components::BrokerComponents;
-use crate::services::{BrokerServices, is_denied};
+use crate::services::BrokerServices;
 use crate::share::acknowledge::Acknowledgement;
 use crate::share::config::isolation;
 use crate::share::purgatory::{Fetched, RequestKind, ShareFetch};
@@ -32,20 +31,24 @@ pub(crate) fn handle(
     request: ShareFetchRequest,
 ) {
     let BrokerComponents { services, share, replica_manager, .. } = broker;
-    let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
+    let reject = |ctx: &mut Ctx<'_>, rejection: Rejection| {
+        let error = ctx.reject(rc.reply_to, &rejection);
         let response = ShareFetchResponse::default().with_error_code(error.code());
         ctx.reply(rc.reply_to, ResponseKind::ShareFetch(response));
     };
     let group = request.group_id.as_ref().map(|group| &group.0);
     let session = match session_key(services, group, request.member_id.as_ref()) {
         Ok(session) => session,
-        Err(error) => return reject(ctx, error),
+        Err(rejection) => return reject(ctx, rejection),
     };
     let renews = renews(rc.api_version, request.is_renew_ack);
     // A renewal must not also fetch, because the locks could expire while the fetch waits.
     let sizes = [request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms];
     if renews && sizes != [0; 4] {
-        return reject(ctx, ErrorCode::InvalidRequest);
+        let reason = format!(
+            "a request that renews locks must have 0 as MaxBytes, MinBytes, MaxRecords and MaxWaitMs, and this one has {sizes:?}"
+        );
+        return reject(ctx, Rejection::new(ErrorCode::InvalidRequest, reason));
     }
     let epoch = request.share_session_epoch;
     let requested = request.topics.iter().flat_map(|topic| {
@@ -66,21 +69,28 @@ pub(crate) fn handle(
         ReplyTo::Node { .. } => None,
     };
     let partitions = match epoch {
-        INITIAL_EPOCH if acknowledges => return reject(ctx, ErrorCode::InvalidRequest),
+        INITIAL_EPOCH if acknowledges => {
+            let reason = "the request opens a share session with epoch 0, so it cannot have acknowledgements";
+            return reject(ctx, Rejection::new(ErrorCode::InvalidRequest, reason));
+        }
         INITIAL_EPOCH => match share.create_session(&session, &requested, connection) {
             Ok(partitions) => partitions,
-            Err(_) => return share.reject_after_delay(ctx, rc.reply_to, request.max_wait_ms),
+            Err(rejection) => {
+                return share.reject_after_delay(ctx, rc.reply_to, &rejection, request.max_wait_ms);
+            }
         },
-        FINAL_EPOCH if share.has_session(&session) => Vec::new(),
-        FINAL_EPOCH => return reject(ctx, ErrorCode::ShareSessionNotFound),
+        FINAL_EPOCH => match share.check_session(&session) {
+            Ok(()) => Vec::new(),
+            Err(rejection) => return reject(ctx, rejection),
+        },
         _ => match share.update_session(&session, epoch, &requested, &forgotten) {
             Ok(partitions) => partitions,
-            Err(error) => return reject(ctx, error),
+            Err(rejection) => return reject(ctx, rejection),
         },
     };
     let (group, member) = session.clone();
     let authorizer = services.authorizer(rc);
-    let (known, rejected) = resolve(services, &authorizer, partitions);
+    let (known, rejected) = resolve(services, ctx, rc.reply_to, &authorizer, partitions);
     let mut op = ShareFetch {
         pending: share.register_request(rc.reply_to, session, epoch, RequestKind::Fetch(None)),
         connection,
@@ -114,14 +124,16 @@ pub(crate) fn handle(
                 ((topic_id, p.partition_index), batches.collect::<Vec<_>>())
             })
         });
-        let acks = validate_acknowledgements(services, &authorizer, renews, acks);
+        let acks = validate_acknowledgements(services, ctx, rc.reply_to, &authorizer, renews, acks);
         share.acknowledge(services, ctx, op.pending, acks);
     }
     if renews {
         return share.on_fetch_complete(services, ctx, op.pending, Vec::new());
     }
     if !(BATCH_OPTIMIZED..=RECORD_LIMIT).contains(&request.share_acquire_mode) && !op.partitions.is_empty() {
-        return share.fail(ctx, op.pending, ErrorCode::UnknownServerError);
+        let reason =
+            format!("the acquire mode is {}, and only 0 and 1 are valid", request.share_acquire_mode);
+        return share.fail(ctx, op.pending, &Rejection::new(ErrorCode::UnknownServerError, reason));
     }
     share.start_fetch(replica_manager, services, ctx, op, request.max_wait_ms);
 }
@@ -130,25 +142,16 @@ pub(crate) fn handle(
 /// others.
 fn resolve(
     services: &BrokerServices,
+    ctx: &mut Ctx<'_>,
+    request: ReplyTo,
     authorizer: &Authorizer,
     partitions: Vec<TopicPartitionId>,
 ) -> (Vec<TopicPartitionId>, Vec<Fetched>) {
     let (mut known, mut unknown) = (Vec::new(), Vec::new());
     for (topic, partition) in partitions {
-        let topics = &services.image().topics;
-        let error = match topics.by_id(topic) {
-            None => ErrorCode::UnknownTopicId,
-            Some(known)
-                if !allows_topic(authorizer, AclOperation::Read, &known.name)
-                    || is_denied(&services.denied_reads, &known.name, partition) =>
-            {
-                ErrorCode::TopicAuthorizationFailed
-            }
-            Some(_) if topics.partition(topic, partition).is_none() => ErrorCode::UnknownTopicOrPartition,
-            Some(_) => {
-                known.push((topic, partition));
-                continue;
-            }
+        let Err(error) = check_readable(services, ctx, request, authorizer, (topic, partition)) else {
+            known.push((topic, partition));
+            continue;
         };
         let response = PartitionData::default()
             .with_partition_index(partition)

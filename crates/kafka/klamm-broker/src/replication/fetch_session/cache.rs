@@ -1,7 +1,7 @@
 //! A broker's fetch sessions and their eviction policy (`FetchSessionCache`,
 //! `FetchSessionCacheShard`).
 
-use klamm_common::Rng;
+use klamm_common::{Blocker, Rejection, Removed, Rng};
 use klamm_sorted::SortedSet;
 use klamm_wire::ErrorCode;
 use rustc_hash::FxHashMap;
@@ -22,8 +22,8 @@ impl FetchSession {
 #[derive(Debug, Clone)]
 pub(crate) struct Created {
     pub(crate) id: i32,
-    /// The session that was evicted to make room, if any.
-    pub(crate) evicted: Option<FetchSession>,
+    /// The session that was evicted to make room, if any, with the reason.
+    pub(crate) evicted: Option<(FetchSession, String)>,
 }
 
 /// A session's shard, followed by its eviction priority: consumers are evicted before followers,
@@ -38,8 +38,8 @@ pub(crate) struct FetchSessionCache {
     evictable_by_privileged: SortedSet<EvictableKey>,
     /// The number of sessions in each shard.
     shard_sizes: [usize; SHARDS],
-    /// The capacity of each shard.
-    shard_capacity: usize,
+    /// `max.incremental.fetch.session.cache.slots`
+    max_entries: usize,
     /// The shard for the next session.
     next_shard: usize,
     eviction_ms: i64,
@@ -60,7 +60,7 @@ impl FetchSessionCache {
             evictable_by_all: SortedSet::new(),
             evictable_by_privileged: SortedSet::new(),
             shard_sizes: [0; SHARDS],
-            shard_capacity: max_entries / SHARDS,
+            max_entries,
             next_shard: 0,
             eviction_ms,
         }
@@ -83,16 +83,40 @@ impl FetchSessionCache {
         self.sessions.get(&id).map(|session| session.last_fetch_ms)
     }
 
-    /// Checks that an incremental fetch can continue the session.
-    pub(crate) fn check(&self, id: i32, epoch: i32, uses_topic_ids: bool) -> Result<(), ErrorCode> {
-        let session = self.sessions.get(&id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
+    /// Checks that an incremental fetch can continue the session, and returns the session.
+    pub(crate) fn check(
+        &mut self,
+        id: i32,
+        epoch: i32,
+        uses_topic_ids: bool,
+    ) -> Result<&mut FetchSession, Rejection> {
+        let session = self.sessions.get_mut(&id).ok_or_else(|| session_not_found(id))?;
         if session.epoch != epoch {
-            return Err(ErrorCode::InvalidFetchSessionEpoch);
+            let reason =
+                format!("the request has epoch {epoch}, and fetch session {id} expects {}", session.epoch);
+            return Err(Rejection::new(ErrorCode::InvalidFetchSessionEpoch, reason));
         }
         if session.uses_topic_ids != uses_topic_ids {
-            return Err(ErrorCode::FetchSessionTopicIdError);
+            let (used, expected) = if uses_topic_ids { ("ids", "names") } else { ("names", "ids") };
+            let reason = format!(
+                "the request has topic {used}, and fetch session {id} was created with topic {expected}"
+            );
+            return Err(Rejection::new(ErrorCode::FetchSessionTopicIdError, reason));
         }
-        Ok(())
+        Ok(session)
+    }
+
+    /// Returns the rejection for a delayed fetch whose session has ended or advanced to a newer fetch.
+    #[cold]
+    pub(crate) fn superseded(&self, id: i32) -> Rejection {
+        let code = ErrorCode::InvalidFetchSessionEpoch;
+        if self.sessions.contains_key(&id) {
+            return Rejection::new(
+                code,
+                format!("fetch session {id} received a newer request while this one was waiting"),
+            );
+        }
+        session_not_found(id).with_code(code)
     }
 
     /// Creates an empty session for `size` partitions, evicting another if needed. Returns `None`
@@ -109,8 +133,13 @@ impl FetchSessionCache {
         let shard = self.next_shard;
         self.next_shard = (shard + 1) % SHARDS;
         let mut evicted = None;
-        if self.shard_sizes[shard] >= self.shard_capacity {
-            evicted = self.remove(self.evictable(shard, privileged, size, now_ms)?);
+        if self.shard_sizes[shard] >= self.max_entries / SHARDS {
+            let (id, cause) = self.evictable(shard, privileged, size, now_ms)?;
+            let reason = format!(
+                "a new session needed its slot, max.incremental.fetch.session.cache.slots is {}, and {cause}",
+                self.max_entries
+            );
+            evicted = self.remove(id).map(|session| (session, reason));
         }
         let id = loop {
             let id = rng.below(i32::MAX as u64 - 1) as i32 + 1;
@@ -145,18 +174,26 @@ impl FetchSessionCache {
     }
 
     /// Returns the session that a new one may evict: a stale one, or a lower-priority one that is
-    /// old enough.
-    fn evictable(&self, shard: usize, privileged: bool, size: usize, now_ms: i64) -> Option<i32> {
+    /// old enough. Also returns a clause that states which.
+    fn evictable(&self, shard: usize, privileged: bool, size: usize, now_ms: i64) -> Option<(i32, String)> {
         // Search for the least recently used session only when the shard is full, so that fetches
         // need not maintain an order.
         let in_shard = self.sessions.iter().filter(|(_, session)| session.shard == shard);
         let (used, id) = in_shard.map(|(id, session)| (session.last_used_ms, *id)).min()?;
         if now_ms - used > self.eviction_ms {
-            return Some(id);
+            return Some((id, format!("this one was unused for {} ms", now_ms - used)));
         }
         let candidates = if privileged { &self.evictable_by_privileged } else { &self.evictable_by_all };
         let least = *candidates.range((shard, false, 0, 0)..(shard + 1, false, 0, 0)).next()?;
-        if (shard, privileged, size, 0) < least { None } else { Some(least.3) }
+        if (shard, privileged, size, 0) < least {
+            return None;
+        }
+        let (_, is_follower, own_size, id) = least;
+        let cause = match privileged && !is_follower {
+            true => "a follower's session has priority over a consumer's".to_owned(),
+            false => format!("the new session has {size} partitions, and this one had {own_size}"),
+        };
+        Some((id, cause))
     }
 
     /// Updates a session's last-used time and cached size.
@@ -193,4 +230,10 @@ impl FetchSessionCache {
         self.evictable_by_privileged.remove(&key);
         Some(session)
     }
+}
+
+#[cold]
+fn session_not_found(id: i32) -> Rejection {
+    Rejection::new(ErrorCode::FetchSessionIdNotFound, format!("the broker has no fetch session {id}"))
+        .blocked_by(Blocker::Removal(Removed::FetchSession(id)))
 }

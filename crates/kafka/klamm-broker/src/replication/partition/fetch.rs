@@ -2,9 +2,10 @@
 //! to the log end offset for followers.
 
 use klamm_common::NodeId;
-use klamm_log::{Disk, EpochEndOffset, FetchData, FetchIsolation, LogError, ReadError};
-use klamm_wire::{ErrorCode, StrBytes, Uuid};
+use klamm_log::{Disk, EpochEndOffset, FetchData, FetchIsolation, ReadError};
+use klamm_wire::{StrBytes, Uuid};
 
+use crate::replication::partition::fetch_error::{FetchError, ReadFailure};
 use crate::replication::partition::proposal::IsrProposal;
 use crate::replication::partition::{Changes, LeaderEnv, LeaderState, Partition};
 
@@ -82,30 +83,6 @@ pub(crate) struct ReadInfo {
     pub(crate) more: bool,
 }
 
-/// The reason that a read failed.
-#[derive(Debug, Clone)]
-pub(crate) enum ReadFailure {
-    /// The fetch is rejected with this error.
-    Rejected(ErrorCode),
-    /// A storage error occurred.
-    Storage(LogError),
-}
-
-impl From<ReadError> for ReadFailure {
-    fn from(error: ReadError) -> Self {
-        match error {
-            ReadError::Log(error) => Self::Storage(error),
-            error => Self::Rejected(error.code()),
-        }
-    }
-}
-
-impl From<ErrorCode> for ReadFailure {
-    fn from(error: ErrorCode) -> Self {
-        Self::Rejected(error)
-    }
-}
-
 impl LeaderEnv<'_> {
     /// Whether the fetch carries a stale broker epoch, because the follower has registered again
     /// since. Such a fetch must not update the replica's state (KIP-903).
@@ -139,9 +116,13 @@ impl Partition {
             more: false,
         };
         if let Some(epoch) = fetch.last_fetched_epoch {
-            let end = self.log.end_offset_for_epoch(epoch).ok_or(ErrorCode::OffsetOutOfRange)?;
+            let end = self.log.end_offset_for_epoch(epoch).ok_or(FetchError::UnknownLastEpoch(epoch))?;
             if fetch.fetch_offset < offsets.log_start_offset {
-                return Err(ErrorCode::OffsetOutOfRange.into());
+                return Err(ReadFailure::Log(ReadError::OffsetOutOfRange {
+                    offset: fetch.fetch_offset,
+                    log_start_offset: offsets.log_start_offset,
+                    log_end_offset: offsets.log_end_offset,
+                }));
             }
             if end.epoch < epoch || end.end_offset < fetch.fetch_offset {
                 info.diverging = Some(end);
@@ -164,22 +145,18 @@ impl Partition {
 
     /// Checks that this replica may serve the fetch: the leader epoch, its role, and that the
     /// follower is a replica (`Partition.localLogWithEpochOrThrow`).
-    pub(crate) fn check_fetch(&self, params: &FetchParams, fetch: &PartitionFetch) -> Result<(), ErrorCode> {
+    pub(crate) fn check_fetch(&self, params: &FetchParams, fetch: &PartitionFetch) -> Result<(), FetchError> {
         self.check_epoch(fetch.current_leader_epoch)?;
         if params.only_leader && !self.is_leader() {
-            return Err(ErrorCode::NotLeaderOrFollower);
+            return Err(FetchError::NotLeader);
         }
         let is_replica = |state: &LeaderState| state.remote(params.replica).is_some();
         if params.is_from_follower() && !self.leader_state.as_ref().is_some_and(is_replica) {
-            // If the epoch matches, the follower has newer metadata and should retry.
-            return Err(match fetch.current_leader_epoch {
-                Some(_) => ErrorCode::UnknownLeaderEpoch,
-                None => ErrorCode::NotLeaderOrFollower,
-            });
+            let has_epoch = fetch.current_leader_epoch.is_some();
+            return Err(FetchError::NotAFollower { fetcher: params.replica, has_epoch });
         }
         if fetch.max_bytes < 0 {
-            // Kafka's log rejects this with an unexpected exception.
-            return Err(ErrorCode::UnknownServerError);
+            return Err(FetchError::NegativeMaxBytes(fetch.max_bytes));
         }
         Ok(())
     }
@@ -193,12 +170,12 @@ impl Partition {
         leader_end_offset: i64,
         session_id: i32,
         env: LeaderEnv<'_>,
-    ) -> Result<Option<IsrProposal>, ErrorCode> {
+    ) -> Result<Option<IsrProposal>, FetchError> {
         if env.is_stale_broker_epoch(params) {
-            return Err(ErrorCode::NotLeaderOrFollower);
+            return Err(FetchError::StaleBrokerEpoch(params.replica_epoch));
         }
         let Some(replica) = self.leader_state.as_mut().and_then(|l| l.remote_mut(params.replica)) else {
-            return Err(ErrorCode::NotLeaderOrFollower);
+            return Err(FetchError::NotAFollower { fetcher: params.replica, has_epoch: false });
         };
         let (end_before, start_before) = (replica.log_end_offset, replica.log_start_offset);
         replica.session_id = session_id;

@@ -5,6 +5,7 @@
 
 pub(crate) mod append;
 pub(crate) mod fetch;
+pub(crate) mod fetch_error;
 pub(crate) mod future;
 pub(crate) mod high_watermark;
 pub(crate) mod isr;
@@ -14,9 +15,10 @@ pub(crate) mod replica;
 use klamm_common::{Ctx, LegacyBehavior, LegacyBehaviors, NodeId, TopicPartition};
 use klamm_log::{Disk, Log, LogError};
 use klamm_metadata::{ClusterImage, LeaderRecoveryState, PartitionRegistration};
-use klamm_wire::{ErrorCode, Uuid};
+use klamm_wire::Uuid;
 use smallvec::SmallVec;
 
+use self::fetch_error::FetchError;
 use self::future::FutureReplica;
 use self::proposal::IsrState;
 use self::replica::Replica;
@@ -224,13 +226,13 @@ impl Partition {
 
     /// Checks a request's leader epoch against the local one (`Partition.checkCurrentLeaderEpoch`,
     /// KIP-320).
-    pub(crate) const fn check_epoch(&self, known: Option<i32>) -> Result<(), ErrorCode> {
+    pub(crate) const fn check_epoch(&self, known: Option<i32>) -> Result<(), FetchError> {
         if self.legacy.on(LegacyBehavior::NoFetchFencing) {
             return Ok(());
         }
         match known {
-            Some(epoch) if self.leader_epoch > epoch => Err(ErrorCode::FencedLeaderEpoch),
-            Some(epoch) if self.leader_epoch < epoch => Err(ErrorCode::UnknownLeaderEpoch),
+            Some(epoch) if self.leader_epoch > epoch => Err(FetchError::FencedEpoch(epoch)),
+            Some(epoch) if self.leader_epoch < epoch => Err(FetchError::UnknownEpoch(epoch)),
             _ => Ok(()),
         }
     }

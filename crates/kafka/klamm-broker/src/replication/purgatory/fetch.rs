@@ -1,9 +1,10 @@
 //! Fetches that wait for enough bytes (`DelayedFetch`).
 
-use klamm_common::ReplyTo;
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_metadata::Authorizer;
-use klamm_wire::StrBytes;
+use klamm_wire::legacy_errors::error_for_version;
 use klamm_wire::resource_error::Scope;
+use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use crate::replication::partition::Slot;
 use crate::replication::partition::fetch::{FetchParams, PartitionFetch, PartitionRef, TopicRef};
@@ -70,11 +71,29 @@ pub(crate) struct FetchRequester {
     pub(crate) read_access: Option<ReadAccess>,
 }
 
+impl FetchRequester {
+    /// States the reason for `code` if the fetcher is a client, and returns the code. `rejection` is
+    /// not called for another broker.
+    #[cold]
+    pub(crate) fn reject(
+        &self,
+        ctx: &mut Ctx<'_>,
+        code: ErrorCode,
+        rejection: impl FnOnce() -> Rejection,
+    ) -> ErrorCode {
+        if let ReplyTo::Client { .. } = self.reply_to {
+            let sent = error_for_version(code, ApiKey::Fetch, self.api_version);
+            ctx.reject(self.reply_to, &rejection().with_code(sent));
+        }
+        code
+    }
+}
+
 /// The topics that a fetcher may read.
 #[derive(Debug, Clone)]
 pub(crate) enum ReadAccess {
     /// No topics: the fetcher claims to be a follower but lacks `ClusterAction` permission.
-    Denied,
+    Denied(Rejection),
     /// The topics that the authorizer allowed when the fetch arrived.
     Allowed(Box<Authorizer>),
     /// The partitions that no injected error fails, within the fetcher's own restriction.

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use klamm_common::breakpoint::BreakpointKind;
 use klamm_common::config::BrokerConfig;
-use klamm_common::{CallId, Ctx, LegacyBehaviors, NodeId, TimerTable, Timestamp, TopicPartition, WaitReason};
+use klamm_common::{
+    CallId, Ctx, LegacyBehaviors, NodeId, Rejection, TimerTable, Timestamp, TopicPartition, WaitReason,
+};
 use klamm_coordinator::group::{
     GroupCoordinator, PendingDescribeOffsets, PersisterCallback, PersisterRequests, PersisterResults,
 };
@@ -71,10 +73,8 @@ impl Host for BrokerHost<'_> {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, ErrorCode> {
-        self.replica_manager
-            .append_internal(self.services, ctx, partition, batch)
-            .map_err(|rejection| rejection.code)
+    ) -> Result<InternalAppend, Rejection> {
+        self.replica_manager.append_internal(self.services, ctx, partition, batch)
     }
 
     fn append_as(
@@ -83,10 +83,8 @@ impl Host for BrokerHost<'_> {
         partition: &TopicPartition,
         batch: RecordBatch,
         append_as: AppendOptions,
-    ) -> Result<InternalAppend, ErrorCode> {
-        self.replica_manager
-            .append_internal_as(self.services, ctx, partition, batch, append_as)
-            .map_err(|rejection| rejection.code)
+    ) -> Result<InternalAppend, Rejection> {
+        self.replica_manager.append_internal_as(self.services, ctx, partition, batch, append_as)
     }
 
     fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool {

@@ -52,6 +52,13 @@ impl Rejection {
         self
     }
 
+    /// Removes the error message, for a response in which Kafka sends none.
+    #[must_use]
+    pub fn without_message(mut self) -> Self {
+        self.details.message = None;
+        self
+    }
+
     /// Replaces the code, where Kafka maps one error to another. The reason stays.
     #[must_use]
     pub const fn with_code(mut self, code: ErrorCode) -> Self {
@@ -124,6 +131,12 @@ pub enum Removed {
     /// The open transaction with this transactional id, which its coordinator has aborted.
     Transaction(StrBytes),
     TransactionalId(StrBytes),
+    /// The epoch of a transactional producer, which its coordinator has fenced.
+    ProducerEpoch {
+        transactional_id: StrBytes,
+        producer_id: i64,
+        epoch: i16,
+    },
     /// A partition's state of an idempotent producer.
     Producer {
         partition: TopicPartition,

@@ -4,7 +4,7 @@
 //! without a broker.
 
 use klamm_common::config::BrokerConfig;
-use klamm_common::{Ctx, LegacyBehaviors, NodeId, Timestamp, TopicPartition};
+use klamm_common::{Ctx, LegacyBehaviors, NodeId, Rejection, Timestamp, TopicPartition};
 use klamm_log::AppendOptions;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
@@ -50,7 +50,7 @@ pub trait Host {
         ctx: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, ErrorCode>;
+    ) -> Result<InternalAppend, Rejection>;
 
     /// Like [`Host::append`], for a batch that belongs to a transaction. The log's error is
     /// returned unmapped.
@@ -64,7 +64,7 @@ pub trait Host {
         partition: &TopicPartition,
         batch: RecordBatch,
         append_as: AppendOptions,
-    ) -> Result<InternalAppend, ErrorCode>;
+    ) -> Result<InternalAppend, Rejection>;
 
     /// Whether a breakpoint pauses a newly elected coordinator before it loads the partition.
     fn is_paused_before_loading(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition) -> bool;

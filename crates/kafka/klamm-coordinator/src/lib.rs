@@ -14,6 +14,7 @@ pub mod offline;
 mod owned;
 mod partitioner;
 mod pattern;
+mod reason;
 mod record;
 mod runtime;
 pub mod share_coordinator;
@@ -21,6 +22,7 @@ pub mod share_coordinator;
 mod testing;
 pub mod transaction;
 
+use klamm_common::Rejection;
 use klamm_wire::ErrorCode;
 
 pub use host::{CoordinatorEvent, CoordinatorTimer, Host};
@@ -29,3 +31,16 @@ pub use partitioner::partition_for;
 /// Kafka's default message for `Errors.UNKNOWN_TOPIC_OR_PARTITION`.
 pub const UNKNOWN_PARTITION: &str =
     ErrorCode::UnknownTopicOrPartition.message().expect("the error code has a default message");
+
+/// Returns the rejection for a partition that is not in the broker's metadata. `found` is its topic,
+/// if that exists.
+#[cold]
+fn unknown_partition(topic: &str, partition: i32, found: Option<host::Topic>) -> Rejection {
+    let reason = match found {
+        Some(found) => {
+            format!("{topic}-{partition} does not exist: the topic's partition count is {}", found.partitions)
+        }
+        None => format!("topic {topic} does not exist"),
+    };
+    Rejection::new(ErrorCode::UnknownTopicOrPartition, reason)
+}

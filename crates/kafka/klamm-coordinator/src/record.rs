@@ -2,8 +2,10 @@
 //! decoded one batch at a time (`CoordinatorRecordSerde`, `CoordinatorLoaderImpl`).
 
 use bytes::Bytes;
-use klamm_wire::RecordBatch;
+use klamm_common::Rejection;
 use klamm_wire::internal::{Schema, SchemaError};
+use klamm_wire::{ErrorCode, RecordBatch};
+use std::fmt::Display;
 
 /// The maximum decompressed size of a batch, in bytes.
 const MAX_BATCH_SIZE: usize = 256 * 1024 * 1024;
@@ -47,4 +49,10 @@ pub(crate) fn read_value<T: Schema>(value: Option<&Bytes>) -> Option<Option<T>> 
         None => Some(None),
         Some(bytes) => T::from_versioned_bytes(bytes).ok().map(|(value, _)| Some(value)),
     }
+}
+
+/// Returns the rejection for a record or a batch that cannot be serialized.
+#[cold]
+pub(crate) fn encoding_failed(error: impl Display) -> Rejection {
+    Rejection::new(ErrorCode::UnknownServerError, format!("a record could not be serialized: {error}"))
 }

@@ -7,16 +7,17 @@
 //! Differences from Kafka: a version 4 or 5 request with no transactions gets a response. Kafka
 //! never responds to it.
 
-use klamm_common::{Ctx, RequestContext, TopicPartition};
-use klamm_metadata::AclOperation;
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::AddPartitionsToTxnRequest;
 use klamm_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
 
-use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
+use crate::replication::rejections::unknown_partition;
+use crate::services::BrokerServices;
 use klamm_coordinator::host::is_internal;
 use klamm_coordinator::transaction::version::TransactionVersion;
 use klamm_coordinator::transaction::{AddPartitions, AddPartitionsResponseId, AddReply};
@@ -54,22 +55,17 @@ pub(crate) fn handle(
     for transaction in transactions {
         let verify_only = transaction.verify_only;
         let add = partitions_of(transaction, client_version, batch);
-        // Only coordinators write to the internal topics, never clients.
-        let error_for = |partition: &TopicPartition| match client_version {
-            TransactionVersion::V0
-                if is_internal(&partition.topic)
-                    || !allows_topic(&authorizer, AclOperation::Write, &partition.topic) =>
-            {
-                Some(ErrorCode::TopicAuthorizationFailed)
-            }
-            _ if !broker.services.metadata().has_partition(partition) => {
-                Some(ErrorCode::UnknownTopicOrPartition)
-            }
-            _ => None,
+        let check = |partition: &TopicPartition| {
+            check_partition(&broker.services, &authorizer, client_version, partition)
         };
-        if add.partitions().any(|partition| error_for(&partition).is_some()) {
-            let result =
-                add.result(|partition| error_for(partition).unwrap_or(ErrorCode::OperationNotAttempted));
+        if let Some(first) = add.partitions().find_map(|partition| check(&partition).err()) {
+            let not_attempted = first
+                .with_code(ErrorCode::OperationNotAttempted)
+                .in_context("another partition of the request was rejected");
+            let result = add.result(|partition| match check(partition) {
+                Ok(()) => ctx.reject(rc.reply_to, &not_attempted),
+                Err(rejection) => ctx.reject(rc.reply_to, &rejection),
+            });
             broker.coordinators.transactions.add_result(ctx, batch, result);
         } else if verify_only {
             broker.coordinators.transactions.verify_partitions(ctx, &add);
@@ -77,6 +73,27 @@ pub(crate) fn handle(
             let (transactions, host) = &mut broker.transactions();
             transactions.add_partitions(host, ctx, add);
         }
+    }
+}
+
+/// Checks that a partition exists and, in a client's request, that the client may write to it.
+fn check_partition(
+    services: &BrokerServices,
+    authorizer: &Authorizer,
+    client_version: TransactionVersion,
+    partition: &TopicPartition,
+) -> Result<(), Rejection> {
+    let topic = &partition.topic;
+    if client_version == TransactionVersion::V0 {
+        if is_internal(topic) {
+            let reason = format!("{topic} is an internal topic, to which only its coordinator writes");
+            return Err(Rejection::new(ErrorCode::TopicAuthorizationFailed, reason));
+        }
+        authorizer.check(AclOperation::Write, ResourceType::Topic, topic)?;
+    }
+    match services.metadata().has_partition(partition) {
+        true => Ok(()),
+        false => Err(unknown_partition(services.metadata(), partition)),
     }
 }
 

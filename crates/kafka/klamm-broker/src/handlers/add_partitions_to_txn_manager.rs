@@ -9,9 +9,10 @@
 use std::collections::VecDeque;
 
 use klamm_common::{
-    CallId, Ctx, NodeId, ReplyTo, RequestContext, SendError, Timestamp, TopicPartition, TransactionEvent,
-    WaitReason,
+    CallId, Ctx, NodeId, Rejection, ReplyTo, RequestContext, SendError, Timestamp, TopicPartition,
+    TransactionEvent, WaitReason,
 };
+use klamm_coordinator::transaction::blocker_for;
 use klamm_log::VerificationGuard;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::add_partitions_to_txn_request::{
@@ -25,6 +26,7 @@ use klamm_wire::record::inspect::InspectedProduce;
 use klamm_wire::{Api, ApiKey, ErrorCode, Response, StrBytes};
 use rustc_hash::FxHashMap;
 
+use super::group::find_coordinator::no_coordinator;
 use crate::config::BrokerConfig;
 use crate::controller_link::metadata::Metadata;
 use klamm_coordinator::group::txn::TxnCommit;
@@ -82,6 +84,55 @@ pub(crate) struct TransactionData {
     pub(crate) operation: TransactionSupportedOperation,
 }
 
+impl TransactionData {
+    /// Returns the rejection for an error that the coordinator has returned for a partition, with the
+    /// code that the client understands.
+    #[cold]
+    fn rejected_by_coordinator(&self, partition: &TopicPartition, error: ErrorCode) -> Rejection {
+        let Self { transactional_id: id, producer_id, producer_epoch: epoch, .. } = self;
+        let reason = match error {
+            ErrorCode::ProducerFenced => {
+                format!(
+                    "the producer has epoch {epoch}, which is not the current epoch of transactional id {id}"
+                )
+            }
+            ErrorCode::InvalidProducerIdMapping => {
+                format!("the coordinator has no transactional id {id} with producer id {producer_id}")
+            }
+            ErrorCode::TransactionAbortable => {
+                format!("{partition} was not added to the transaction of {id}")
+            }
+            ErrorCode::ConcurrentTransactions => {
+                format!("the coordinator has not finished the last change to the transaction of {id}")
+            }
+            _ => {
+                format!("the coordinator of transactional id {id} returned {} for {partition}", error.name())
+            }
+        };
+        let code = match error {
+            // Producers expect this code instead.
+            ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
+            ErrorCode::TransactionAbortable
+                if self.operation == TransactionSupportedOperation::DefaultError =>
+            {
+                ErrorCode::InvalidTxnState
+            }
+            error => error,
+        };
+        Rejection::new(code, reason).blocked_by(blocker_for(error, id, (*producer_id, *epoch)))
+    }
+
+    /// Returns the same error for all partitions. `detail` is what has become of the verification.
+    #[cold]
+    fn fail(&self, error: ErrorCode, detail: &str) -> PartitionErrors {
+        let id = &self.transactional_id;
+        let rejection =
+            Rejection::new(error, format!("the verification of the transaction of {id} {detail}"))
+                .blocked_by(blocker_for(error, id, (self.producer_id, self.producer_epoch)));
+        error_for_all(self, &rejection)
+    }
+}
+
 /// The verification results for a request's partitions.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct VerificationResults {
@@ -137,7 +188,7 @@ impl Waiter {
 }
 
 /// Errors by partition. Partitions without an entry passed verification.
-pub(crate) type PartitionErrors = SortedMap<TopicPartition, ErrorCode>;
+pub(crate) type PartitionErrors = SortedMap<TopicPartition, Rejection>;
 
 type Batch = SortedMap<StrBytes, (TransactionData, Waiter)>;
 
@@ -174,15 +225,19 @@ impl AddPartitionsToTxnManager {
     ) {
         // The request's copy of the id would keep its whole buffer alive.
         ctx.wait(WaitReason::Verification { transactional_id: txn_data.transactional_id.to_string().into() });
-        let Some(node) = transaction_coordinator(metadata, &txn_data.transactional_id) else {
-            let errors = error_for_all(&txn_data, ErrorCode::CoordinatorNotAvailable);
-            self.completed.push_back((waiter, errors));
-            return;
+        let node = match transaction_coordinator(metadata, &txn_data.transactional_id) {
+            Ok(node) => node,
+            Err(rejection) => {
+                return self.completed.push_back((waiter, error_for_all(&txn_data, &rejection)));
+            }
         };
+        let replaced_by =
+            |epoch| format!("was replaced by that of another request, with producer epoch {epoch}");
         let queued = self.queued.entry(node).or_default();
         if let Some((earlier, _)) = queued.get(&txn_data.transactional_id) {
             if earlier.producer_epoch > txn_data.producer_epoch {
-                let errors = error_for_all(&txn_data, ErrorCode::InvalidProducerEpoch);
+                let errors =
+                    txn_data.fail(ErrorCode::InvalidProducerEpoch, &replaced_by(earlier.producer_epoch));
                 self.completed.push_back((waiter, errors));
                 return;
             }
@@ -193,7 +248,8 @@ impl AddPartitionsToTxnManager {
                 false => ErrorCode::NetworkException,
             };
             if let Some((earlier, waiter)) = queued.remove(&txn_data.transactional_id) {
-                self.completed.push_back((waiter, error_for_all(&earlier, error)));
+                self.completed
+                    .push_back((waiter, earlier.fail(error, &replaced_by(txn_data.producer_epoch))));
             }
         }
         queued.insert(txn_data.transactional_id.clone(), (txn_data, waiter));
@@ -235,26 +291,11 @@ impl AddPartitionsToTxnManager {
         result: &Result<Response, SendError>,
     ) {
         let Some(batch) = self.in_flight.remove(&coordinator) else { return };
-        let response = match result {
-            Ok(Response::Other(kind)) => match &**kind {
-                ResponseKind::AddPartitionsToTxn(response) => Ok(response),
-                _ => Err(ErrorCode::UnknownServerError),
-            },
-            Ok(_) => Err(ErrorCode::UnknownServerError),
-            Err(_) => Err(ErrorCode::NetworkException),
-        };
-        let top_level_error = match response {
-            Ok(response) => Some(error_code(response.error_code)).filter(|e| *e != ErrorCode::None),
-            Err(error) => Some(error),
-        };
+        let response = add_partitions_response(coordinator, result);
         for (txn_data, waiter) in batch.into_values() {
-            let errors = match (response, top_level_error) {
-                // Do not expose the broker's own authorization failure to clients.
-                (_, Some(ErrorCode::ClusterAuthorizationFailed)) => {
-                    error_for_all(&txn_data, ErrorCode::InvalidTxnState)
-                }
-                (_, Some(error)) | (Err(error), None) => error_for_all(&txn_data, error),
-                (Ok(response), None) => errors_of(response, &txn_data),
+            let errors = match &response {
+                Ok(response) => errors_of(response, &txn_data),
+                Err((error, detail)) => txn_data.fail(*error, detail),
             };
             trace(ctx, &txn_data, &errors);
             self.completed.push_back((waiter, errors));
@@ -262,10 +303,43 @@ impl AddPartitionsToTxnManager {
     }
 }
 
-fn transaction_coordinator(metadata: &Metadata, transactional_id: &str) -> Option<NodeId> {
-    let partitions = metadata.partition_count(TRANSACTION_STATE_TOPIC)?;
+/// Returns the coordinator's response, or the error for all of its transactions with what has
+/// happened.
+fn add_partitions_response(
+    coordinator: NodeId,
+    result: &Result<Response, SendError>,
+) -> Result<&AddPartitionsToTxnResponse, (ErrorCode, String)> {
+    let response = match result {
+        Err(error) => {
+            return Err((
+                ErrorCode::NetworkException,
+                format!("got no response from broker {coordinator}: {error}"),
+            ));
+        }
+        Ok(Response::Other(kind)) if let ResponseKind::AddPartitionsToTxn(response) = &**kind => response,
+        Ok(_) => return Err((ErrorCode::UnknownServerError, "got the response of another API".to_owned())),
+    };
+    let failed = |error: ErrorCode| format!("failed on broker {coordinator} with {}", error.name());
+    match error_code(response.error_code) {
+        ErrorCode::None => Ok(response),
+        // Do not expose the broker's own authorization failure to clients.
+        error @ ErrorCode::ClusterAuthorizationFailed => Err((ErrorCode::InvalidTxnState, failed(error))),
+        error => Err((error, failed(error))),
+    }
+}
+
+fn transaction_coordinator(metadata: &Metadata, transactional_id: &str) -> Result<NodeId, Rejection> {
+    let Some(partitions) = metadata.partition_count(TRANSACTION_STATE_TOPIC) else {
+        let reason = format!(
+            "{transactional_id} has no coordinator, because {TRANSACTION_STATE_TOPIC} does not exist"
+        );
+        return Err(Rejection::new(ErrorCode::CoordinatorNotAvailable, reason));
+    };
     let partition = partition_for(transactional_id, partitions);
-    metadata.leader_endpoint(TRANSACTION_STATE_TOPIC, partition).map(|(node, ..)| node)
+    match metadata.leader_endpoint(TRANSACTION_STATE_TOPIC, partition) {
+        Some((node, ..)) => Ok(node),
+        None => Err(no_coordinator(TRANSACTION_STATE_TOPIC, partition, transactional_id)),
+    }
 }
 
 fn transaction(txn_data: &TransactionData) -> AddPartitionsToTxnTransaction {
@@ -290,25 +364,17 @@ fn errors_of(response: &AddPartitionsToTxnResponse, txn_data: &TransactionData) 
     let mut matching =
         results.filter(|result| result.transactional_id.0 == txn_data.transactional_id).peekable();
     if matching.peek().is_none() {
-        return error_for_all(txn_data, ErrorCode::UnknownServerError);
+        return txn_data.fail(ErrorCode::UnknownServerError, "is missing from the coordinator's response");
     }
     let mut errors = PartitionErrors::new();
     for topic in matching.flat_map(|result| &result.topic_results) {
         for partition in &topic.results_by_partition {
-            let error = match error_code(partition.partition_error_code) {
-                ErrorCode::None => continue,
-                // Producers expect this code instead.
-                ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
-                ErrorCode::TransactionAbortable
-                    if txn_data.operation == TransactionSupportedOperation::DefaultError =>
-                {
-                    ErrorCode::InvalidTxnState
-                }
-                error => error,
-            };
-            let topic_partition =
-                TopicPartition { topic: topic.name.0.clone(), partition: partition.partition_index };
-            errors.insert(topic_partition, error);
+            let error = error_code(partition.partition_error_code);
+            if error != ErrorCode::None {
+                let name = TopicPartition::new(topic.name.0.clone(), partition.partition_index);
+                let rejection = txn_data.rejected_by_coordinator(&name, error);
+                errors.insert(name, rejection);
+            }
         }
     }
     errors
@@ -319,8 +385,8 @@ fn error_code(code: i16) -> ErrorCode {
 }
 
 /// Returns the same error for all partitions of the transaction.
-fn error_for_all(txn_data: &TransactionData, error: ErrorCode) -> PartitionErrors {
-    txn_data.partitions.iter().map(|partition| (partition.clone(), error)).collect()
+fn error_for_all(txn_data: &TransactionData, rejection: &Rejection) -> PartitionErrors {
+    txn_data.partitions.iter().map(|partition| (partition.clone(), rejection.clone())).collect()
 }
 
 fn trace(ctx: &mut Ctx<'_>, txn_data: &TransactionData, errors: &PartitionErrors) {
@@ -332,7 +398,7 @@ fn trace(ctx: &mut Ctx<'_>, txn_data: &TransactionData, errors: &PartitionErrors
             partition: partition.clone(),
             producer_id: txn_data.producer_id,
             producer_epoch: txn_data.producer_epoch,
-            error: errors.get(partition).copied().unwrap_or(ErrorCode::None),
+            error: errors.get(partition).map_or(ErrorCode::None, |rejection| rejection.code),
         });
     }
 }

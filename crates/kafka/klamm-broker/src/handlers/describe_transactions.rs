@@ -5,7 +5,6 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_transactions_response::TransactionState;
 use klamm_wire::messages::{DescribeTransactionsRequest, DescribeTransactionsResponse, ResponseKind};
 
@@ -21,15 +20,18 @@ pub(crate) fn handle(
 ) {
     let authorizer = broker.services.authorizer(&rc);
     let states = request.transactional_ids.iter().map(|id| {
-        if !authorizer.allows(AclOperation::Describe, ResourceType::TransactionalId, id) {
-            let error = ErrorCode::TransactionalIdAuthorizationFailed;
-            return TransactionState::default()
+        let described = authorizer
+            .check(AclOperation::Describe, ResourceType::TransactionalId, id)
+            .and_then(|()| broker.coordinators.transactions.describe(id));
+        match described {
+            Ok(mut state) => {
+                state.topics.retain(|topic| can_describe_topic(&authorizer, &topic.topic));
+                state
+            }
+            Err(rejection) => TransactionState::default()
                 .with_transactional_id(id.clone())
-                .with_error_code(error.code());
+                .with_error_code(ctx.reject(rc.reply_to, &rejection).code()),
         }
-        let mut state = broker.coordinators.transactions.describe(id);
-        state.topics.retain(|topic| can_describe_topic(&authorizer, &topic.topic));
-        state
     });
     let response = DescribeTransactionsResponse::default().with_transaction_states(states.collect());
     ctx.reply(rc.reply_to, ResponseKind::DescribeTransactions(response));

@@ -6,12 +6,12 @@
 //! Differences from Kafka: a request that needs a new producer ID block waits for it. Kafka makes
 //! the client retry (`COORDINATOR_LOAD_IN_PROGRESS`).
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{InitProducerIdRequest, InitProducerIdResponse, ProducerId, ResponseKind};
 
 use crate::components::BrokerComponents;
-use klamm_coordinator::transaction::InitProducerId;
+use klamm_coordinator::transaction::{InitProducerId, empty_transactional_id};
 
 /// Allocates a producer ID, or bumps the epoch of a transactional ID.
 pub(crate) fn handle(
@@ -20,17 +20,20 @@ pub(crate) fn handle(
     rc: RequestContext,
     request: InitProducerIdRequest,
 ) {
-    let reject = |ctx: &mut Ctx<'_>, error: ErrorCode| {
+    let reject = |ctx: &mut Ctx<'_>, rejection: Rejection| {
         let response = InitProducerIdResponse::default()
-            .with_error_code(error.code())
+            .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
             .with_producer_id(ProducerId(-1))
             .with_producer_epoch(-1);
         ctx.reply(rc.reply_to, ResponseKind::InitProducerId(response));
     };
     let expected = match (request.producer_id.0, request.producer_epoch) {
         (-1, -1) => None,
-        // The producer ID and epoch must be both set or both unset.
-        (-1, _) | (_, -1) => return reject(ctx, ErrorCode::InvalidRequest),
+        (producer_id @ -1, epoch) | (producer_id, epoch @ -1) => {
+            let reason =
+                format!("the producer id is {producer_id} and the epoch is {epoch}, but only both may be -1");
+            return reject(ctx, Rejection::new(ErrorCode::InvalidRequest, reason));
+        }
         (producer_id, epoch) => Some((producer_id, epoch)),
     };
     let Some(transactional_id) = request.transactional_id else {
@@ -41,7 +44,7 @@ pub(crate) fn handle(
         );
     };
     if transactional_id.is_empty() {
-        return reject(ctx, ErrorCode::InvalidRequest);
+        return reject(ctx, empty_transactional_id());
     }
     let init = InitProducerId {
         to: rc.reply_to,

@@ -7,7 +7,7 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::{AclOperation, ResourceType};
-use klamm_wire::messages::{ListTransactionsRequest, ResponseKind};
+use klamm_wire::messages::{ListTransactionsRequest, ListTransactionsResponse, ResponseKind};
 
 use crate::components::BrokerComponents;
 
@@ -18,7 +18,9 @@ pub(crate) fn handle(
     rc: RequestContext,
     request: &ListTransactionsRequest,
 ) {
-    let mut response = broker.coordinators.transactions.list(ctx, request);
+    let mut response = broker.coordinators.transactions.list(ctx, request).unwrap_or_else(|rejection| {
+        ListTransactionsResponse::default().with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+    });
     let authorizer = broker.services.authorizer(&rc);
     response.transaction_states.retain(|state| {
         authorizer.allows(AclOperation::Describe, ResourceType::TransactionalId, &state.transactional_id)

@@ -23,7 +23,6 @@ mod describe_topic_partitions;
 mod describe_transactions;
 mod describe_user_scram_credentials;
 mod end_txn;
-mod error_text;
 mod fetch;
 pub(crate) mod forward;
 mod get_telemetry_subscriptions;

@@ -6,19 +6,17 @@
 //! * v6 topic ids instead of names, `GROUP_ID_NOT_FOUND` and `STALE_MEMBER_EPOCH` (KIP-1319)
 
 use klamm_common::{Ctx, LegacyBehavior, RequestContext};
-use klamm_metadata::AclOperation;
-use klamm_wire::ErrorCode;
 use klamm_wire::messages::txn_offset_commit_response::TxnOffsetCommitResponseTopic;
 use klamm_wire::messages::{TopicName, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
 use super::add_partitions_to_txn_manager::{
     CommitWaiter, PartitionErrors, TransactionData, TransactionSupportedOperation, Waiter,
 };
+use super::group::offset_topics::OffsetTopic;
 use super::pending_requests::PendingRequests;
-use crate::auth_helper::allows_topic;
 use crate::components::BrokerComponents;
 use klamm_coordinator::group::txn::{self, TxnCommit};
-use klamm_coordinator::group::{coordinator_error, offsets_partition};
+use klamm_coordinator::group::{coordinator_error, empty_group_id, offsets_partition};
 
 /// The first version that identifies topics by ID.
 const FIRST_WITH_IDS: i16 = 6;
@@ -33,36 +31,24 @@ pub(crate) fn handle(
     mut request: TxnOffsetCommitRequest,
 ) {
     let by_id = rc.api_version >= FIRST_WITH_IDS;
-    let unknown = if by_id { ErrorCode::UnknownTopicId } else { ErrorCode::UnknownTopicOrPartition };
     let mut response = TxnOffsetCommitResponse::default();
     let authorizer = broker.services.authorizer(&rc);
     request.topics.retain_mut(|topic| {
-        let id = if by_id { Some(topic.topic_id) } else { broker.services.metadata().topic_id(&topic.name) };
-        let known = id.and_then(|id| broker.services.metadata().topic_name(id).map(|name| (name, id)));
-        let name = known.as_ref().map_or(&topic.name.0, |(name, _)| name);
-        let is_unauthorized =
-            (known.is_some() || !by_id) && !allows_topic(&authorizer, AclOperation::Read, name);
-        let (count, error) = match &known {
-            _ if is_unauthorized => (0, ErrorCode::TopicAuthorizationFailed),
-            Some((name, _)) => {
-                let count = broker.services.metadata().partition_count(name).unwrap_or(0);
-                (count, ErrorCode::UnknownTopicOrPartition)
-            }
-            None => (0, unknown),
-        };
+        let requested_id = by_id.then_some(topic.topic_id);
+        let resolved =
+            OffsetTopic::resolve(broker.services.metadata(), &authorizer, &topic.name, requested_id);
         let mut topic_response = TxnOffsetCommitResponseTopic::default()
             .with_name(topic.name.clone())
-            .with_topic_id(id.unwrap_or_default());
+            .with_topic_id(requested_id.unwrap_or_default());
         topic.partitions.retain(|partition| {
-            let exists = (0..count).contains(&partition.partition_index);
-            if !exists {
-                topic_response.partitions.push(txn::partition_result(partition.partition_index, error));
-            }
-            exists
+            let index = partition.partition_index;
+            let Err(rejection) = resolved.check_partition(index) else { return true };
+            topic_response.partitions.push(txn::partition_result(index, ctx.reject(rc.reply_to, &rejection)));
+            false
         });
+        let known = resolved.known;
         if let Some((name, id)) = &known {
-            // Use the metadata's copy of the name. The name is stored, and the request's copy would
-            // keep the whole request buffer alive.
+            topic_response.topic_id = *id;
             topic.name = TopicName::from(name.clone());
             topic.topic_id = *id;
             topic_response.name = topic.name.clone();
@@ -73,11 +59,11 @@ pub(crate) fn handle(
         known.is_some() && !topic.partitions.is_empty()
     });
     if request.topics.is_empty() {
-        return txn::reply(ctx, rc.reply_to, rc.api_version, response);
+        return txn::reply(ctx, rc.reply_to, response);
     }
     let commit = TxnCommit { request, response, guard: None };
     if commit.request.group_id.is_empty() {
-        return commit.reject(ctx, &rc, ErrorCode::InvalidGroupId);
+        return commit.reject(ctx, &rc, &empty_group_id());
     }
     let operation = TransactionSupportedOperation::of_txn_offset_commit(rc.api_version);
     let bumps_epoch = operation.bumps_epoch();
@@ -96,7 +82,7 @@ pub(crate) fn handle(
         -1,
         bumps_epoch,
     );
-    match started.map_err(|rejection| rejection.code) {
+    match started {
         Ok(None) => commit_now(broker, ctx, &rc, commit),
         Ok(guard)
             if !broker.services.config.settings.legacy.on(LegacyBehavior::VerifyOffsetCommit)
@@ -116,7 +102,7 @@ pub(crate) fn handle(
             let waiter = Waiter::TxnOffsetCommit(Box::new(CommitWaiter { rc, commit, topic_partition }));
             pending_requests.verification.add_or_verify(broker.services.metadata(), ctx, txn_data, waiter);
         }
-        Err(error) => commit.reject(ctx, &rc, coordinator_error(error)),
+        Err(rejection) => commit.reject(ctx, &rc, &coordinator_error(rejection)),
     }
 }
 
@@ -134,7 +120,7 @@ pub(crate) fn on_verified(
 ) {
     let CommitWaiter { rc, commit, topic_partition } = waiter;
     match errors.get(&topic_partition) {
-        Some(error) => commit.reject(ctx, &rc, coordinator_error(*error)),
+        Some(rejection) => commit.reject(ctx, &rc, &coordinator_error(rejection.clone())),
         None => commit_now(broker, ctx, &rc, commit),
     }
 }

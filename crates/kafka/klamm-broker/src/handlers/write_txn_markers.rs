@@ -4,7 +4,7 @@
 //! * v1 flexible
 //! * v2 the `transaction.version` of each marker (KIP-1228); earlier versions imply 0
 
-use klamm_common::{Ctx, RequestContext, TopicPartition};
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::write_txn_markers_request::WritableTxnMarker;
@@ -44,10 +44,13 @@ pub(crate) fn handle(
             let is_local = broker.replica_manager.replicas.slot_by_name(&partition).is_some();
             let is_offsets_topic = partition.topic.as_str() == GROUP_METADATA_TOPIC;
             if is_local && !end.has_valid_producer() {
+                let TxnEnd { producer_id, producer_epoch, .. } = end;
+                let reason =
+                    format!("a marker needs a producer, but has id {producer_id} and epoch {producer_epoch}");
+                let error = ctx.reject(rc.reply_to, &Rejection::new(ErrorCode::UnknownServerError, reason));
                 if !is_offsets_topic {
                     return ctx.reply(rc.reply_to, ResponseKind::WriteTxnMarkers(failed(&request)));
                 }
-                let error = ErrorCode::UnknownServerError;
                 outcomes.push(MarkerOutcome { producer_id: end.producer_id, partition, error });
                 continue;
             }
@@ -61,7 +64,7 @@ pub(crate) fn handle(
                     pending.push(PendingPartition { partition: at, ..written });
                     ErrorCode::None
                 }
-                Err(error) => error,
+                Err(rejection) => ctx.reject(rc.reply_to, &rejection),
             };
             outcomes.push(MarkerOutcome { producer_id: end.producer_id, partition, error });
         }
@@ -69,7 +72,7 @@ pub(crate) fn handle(
     let id = broker.replica_manager.markers.register(rc.reply_to, 1 + offsets_markers.len());
     for (end, partition) in offsets_markers {
         let (groups, host) = &mut broker.groups();
-        groups.complete_transaction(host, ctx, partition, end, id);
+        groups.complete_transaction(host, ctx, partition, end, id, rc.reply_to);
     }
     if pending.is_empty() {
         broker.replica_manager.markers.on_written(ctx, id, outcomes);
@@ -113,14 +116,12 @@ fn append(
     ctx: &mut Ctx<'_>,
     partition: &TopicPartition,
     end: &TxnEnd,
-) -> Result<PendingPartition, ErrorCode> {
-    let slot =
-        broker.replica_manager.replicas.slot_by_name(partition).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+) -> Result<PendingPartition, Rejection> {
+    let replica = broker.replica_manager.local_partition(&broker.services, partition);
+    let slot = replica.map_err(|rejection| rejection.with_code(ErrorCode::UnknownTopicOrPartition))?;
     let (batch, append_as) = end.batch(ctx.wall.millis());
-    let appended = broker
-        .replica_manager
-        .append_internal_as(&mut broker.services, ctx, partition, batch, append_as)
-        .map_err(|rejection| rejection.code)?;
+    let appended =
+        broker.replica_manager.append_internal_as(&mut broker.services, ctx, partition, batch, append_as)?;
     end.trace(ctx, partition, appended.base_offset);
     Ok(PendingPartition { slot, required_offset: appended.next_offset, topic: 0, partition: 0 })
 }

@@ -1,7 +1,8 @@
 //! Aggregates responses that span several groups, whose results may be ready at different times.
 
-use klamm_common::Ctx;
+use klamm_common::{Ctx, Rejection};
 use klamm_sorted::SortedMap;
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::describe_share_group_offsets_response::DescribeShareGroupOffsetsResponseGroup as ShareOffsets;
 use klamm_wire::messages::offset_fetch_response::{
@@ -81,6 +82,11 @@ impl ResponseAggregator {
         self.open.insert(id, PartialResponse { requester, remaining, entries });
         self.respond_if_complete(ctx, id);
         id
+    }
+
+    /// States why an entry of a response has an error, and returns the code.
+    pub(crate) fn reject(&self, ctx: &mut Ctx<'_>, id: ResponseId, rejection: &Rejection) -> ErrorCode {
+        self.open.get(&id).map_or(rejection.code, |partial| ctx.reject(partial.requester.to, rejection))
     }
 
     /// Sets one entry of an OffsetFetch response. Each entry must be set exactly once.

@@ -2,8 +2,9 @@
 //! [`complete`](super::complete) runs it.
 
 use bytes::Bytes;
-use klamm_common::ReplyTo;
+use klamm_common::{Rejection, ReplyTo};
 use klamm_sorted::SortedMap;
+use klamm_wire::StrBytes;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::offset_commit_response::OffsetCommitResponseTopic;
@@ -12,7 +13,6 @@ use klamm_wire::messages::{
     ConsumerGroupHeartbeatResponse, JoinGroupResponse, LeaveGroupResponse, OffsetDeleteResponse,
     ShareGroupHeartbeatResponse, StreamsGroupHeartbeatResponse, SyncGroupResponse, TxnOffsetCommitResponse,
 };
-use klamm_wire::{ErrorCode, StrBytes};
 
 use super::aggregate::ResponseId;
 use super::classic::member::{ParkedRequest, Protocol};
@@ -39,7 +39,11 @@ pub(crate) enum DeferredEvent {
     /// A static member rejoined with a new member id while the group was stable.
     StaticJoin(Box<StaticJoin>),
     /// A Heartbeat response.
-    Heartbeat { to: ReplyTo, error: ErrorCode },
+    Heartbeat {
+        to: ReplyTo,
+        /// `REBALANCE_IN_PROGRESS`, if the member must rejoin.
+        rebalancing: Option<Rejection>,
+    },
     /// A LeaveGroup response.
     Leave { requester: ParkedRequest, response: LeaveGroupResponse },
     /// A ConsumerGroupHeartbeat response.
@@ -92,6 +96,7 @@ pub(crate) enum DeferredEvent {
     Marker {
         /// The WriteTxnMarkers request that carried the marker.
         id: MarkersId,
+        to: ReplyTo,
         /// The producer and partition. The error is set on completion.
         outcome: MarkerOutcome,
     },

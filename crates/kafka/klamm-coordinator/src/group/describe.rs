@@ -1,32 +1,30 @@
 //! DescribeGroups and ListGroups.
 
+use klamm_common::{Ctx, RequestContext};
+use klamm_wire::StrBytes;
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
 use klamm_wire::messages::list_groups_response::ListedGroup;
-use klamm_wire::{ErrorCode, StrBytes};
 
 use super::classic::state::ClassicState;
 use super::groups::Group;
+use super::rejections;
 use super::shard::Shard;
 
 impl Shard {
     /// Describes a group. A missing group is reported as `Dead`, and since version 6 also with an
     /// error (KIP-1043).
-    pub(crate) fn describe(&self, id: &StrBytes, version: i16) -> DescribedGroup {
+    pub(crate) fn describe(&self, ctx: &mut Ctx<'_>, rc: &RequestContext, id: &StrBytes) -> DescribedGroup {
         let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
         let Some(group) = self.groups.classic(id) else {
             let response = response.with_group_state(state_name(ClassicState::Dead));
-            let text = match self.groups.contains(id) {
-                true => format!("Group {id} is not a classic group."),
-                false => format!("Group {id} not found."),
-            };
-            return if version >= 6 {
-                response
-                    .with_error_code(ErrorCode::GroupIdNotFound.code())
-                    .with_error_message(Some(StrBytes::from(text)))
-            } else {
-                response
-            };
+            if rc.api_version < 6 {
+                return response;
+            }
+            let rejection = rejections::not_of_type(id, "classic", self.groups.contains(id));
+            return response
+                .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+                .with_error_message(rejection.message());
         };
         let stable = group.is(ClassicState::Stable);
         let protocol = group.protocol_name().filter(|_| stable);

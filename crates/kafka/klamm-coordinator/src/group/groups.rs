@@ -1,9 +1,10 @@
 //! The groups of a shard, of all types (Kafka's `Group`, `Group.GroupType` and
 //! `GroupMetadataManager.groups`).
 
+use klamm_common::Rejection;
 use klamm_common::state::{GroupState, GroupType};
 use klamm_sorted::SortedMap;
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
 use super::classic::group::{CONSUMER_PROTOCOL, ClassicGroup};
 use super::classic::state::ClassicState;
@@ -11,6 +12,7 @@ use super::modern::consumer::group::ConsumerGroup;
 use super::modern::share::group::ShareGroup;
 use super::modern::streams::group::StreamsGroup;
 use super::records::Record;
+use super::rejections;
 
 /// A group of any type.
 #[derive(Debug, Clone, PartialEq)]
@@ -114,20 +116,22 @@ impl Group {
     }
 
     /// Checks that the group can be deleted.
-    pub(crate) fn validate_delete(&self) -> Result<(), ErrorCode> {
-        match self {
-            Self::Classic(group) => group.validate_delete(),
-            group if group.is_empty() => Ok(()),
-            Self::Consumer(_) | Self::Share(_) | Self::Streams(_) => Err(ErrorCode::NonEmptyGroup),
-        }
+    pub(crate) fn validate_delete(&self) -> Result<(), Rejection> {
+        let members = match self {
+            Self::Classic(group) => return group.validate_delete(),
+            Self::Consumer(group) => group.members().len(),
+            Self::Share(group) => group.members().len(),
+            Self::Streams(group) => group.members().len(),
+        };
+        if self.is_empty() { Ok(()) } else { Err(rejections::non_empty_group(self.id(), members)) }
     }
 
     /// Checks that individual offsets of the group can be deleted.
-    pub(crate) fn validate_offset_delete(&self) -> Result<(), ErrorCode> {
+    pub(crate) fn validate_offset_delete(&self) -> Result<(), Rejection> {
         match self {
             Self::Classic(group) => group.validate_offset_delete(),
             Self::Consumer(_) | Self::Streams(_) => Ok(()),
-            Self::Share(_) => Err(ErrorCode::GroupIdNotFound),
+            Self::Share(group) => Err(rejections::share_group_has_no_commits(group.id())),
         }
     }
 }

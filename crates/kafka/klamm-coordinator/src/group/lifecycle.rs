@@ -1,7 +1,7 @@
 //! Loading and unloading of a shard.
 
 use klamm_common::GroupEvent;
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
 use super::classic::state::ClassicState;
 use super::env::Env;
@@ -62,6 +62,7 @@ impl Shard {
     /// `NOT_COORDINATOR`.
     pub(crate) fn unload(mut self, env: &mut Env<'_, '_>) {
         let partition = self.partition;
+        let failure = WriteFailure { rejection: env.log.unloaded(), in_log: true };
         env.cancel_timer(GroupTimer::ExpireOffsets { partition });
         for (id, group) in self.groups.take() {
             let mut group = match group {
@@ -97,17 +98,16 @@ impl Shard {
             for member in group.members_mut() {
                 let member_id = member.id.clone();
                 if let Some(parked) = member.joining.take() {
-                    super::reply::join_error(env.ctx, parked, member_id, ErrorCode::NotCoordinator);
+                    super::reply::join_error(env.ctx, parked, member_id, &failure.rejection);
                 }
                 if let Some(parked) = member.syncing.take() {
-                    super::reply::sync_error(env.ctx, parked, ErrorCode::NotCoordinator);
+                    super::reply::sync_error(env.ctx, parked, &failure.rejection);
                 }
             }
         }
         // The groups have been removed, so no deferred event can start another rebalance.
         while let Some(deferred) = env.log.pop_abandoned() {
-            let failure = WriteFailure { error: ErrorCode::NotCoordinator, in_log: true };
-            self.complete_deferred(env, deferred, Err(failure));
+            self.complete_deferred(env, deferred, Err(&failure));
         }
     }
 }

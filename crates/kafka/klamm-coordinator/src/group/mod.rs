@@ -23,6 +23,8 @@ mod lifecycle;
 pub(crate) mod modern;
 mod offsets;
 pub(crate) mod records;
+mod rejections;
+mod removal;
 mod reply;
 mod service;
 mod shard;
@@ -36,13 +38,13 @@ use std::time::Duration;
 
 use klamm_common::config::BrokerConfig;
 use klamm_common::trace::cause::RemovalCause;
-use klamm_common::{Ctx, RequestContext, TopicPartition};
-use klamm_wire::{ErrorCode, StrBytes, Uuid};
+use klamm_common::{Ctx, Rejection, RequestContext, TopicPartition};
+use klamm_wire::{StrBytes, Uuid};
 
 use crate::host::{CoordinatorEvent, GROUP_METADATA_TOPIC, Host};
 use crate::partition_for;
 pub use crate::runtime::coordinator_error;
-use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
+use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, NotServing, OwnedPartition, StateTopic};
 
 pub use classic::assignment::{assigned_partitions, owned_partitions, subscription_topics};
 pub use inspect::{AssignedPartitions, GroupInspection, GroupMemberInspection};
@@ -51,6 +53,7 @@ pub use modern::share::pending::{
 };
 pub use offsets::fetch::GroupFetch;
 pub use offsets::txn;
+pub use rejections::empty_group_id;
 pub use timer::GroupTimer;
 pub use view::{GroupDetails, GroupLookup, GroupView};
 
@@ -201,7 +204,7 @@ impl GroupCoordinator {
         host: &'a mut dyn Host,
         ctx: &'a mut Ctx<'c>,
         partition: i32,
-    ) -> Result<(&'a mut Shard, Env<'a, 'c>), ErrorCode> {
+    ) -> Result<(&'a mut Shard, Env<'a, 'c>), NotServing> {
         let OwnedPartition { log, state } = self.shards.serving_mut(partition)?;
         Ok((state, Env { host, ctx, config: &self.config, aggregator: &mut self.aggregator, log }))
     }
@@ -212,8 +215,14 @@ impl GroupCoordinator {
         host: &'a mut dyn Host,
         ctx: &'a mut Ctx<'c>,
         group: &str,
-    ) -> Result<(&'a mut Shard, Env<'a, 'c>), ErrorCode> {
-        self.serving(host, ctx, self.partition_for(group))
+    ) -> Result<(&'a mut Shard, Env<'a, 'c>), Rejection> {
+        self.serving(host, ctx, self.partition_for(group)).map_err(|shard| shard.rejection("group", group))
+    }
+
+    /// Returns the shard that owns a group, for a request that changes nothing.
+    fn read_shard_of(&self, group: &str) -> Result<&Shard, Rejection> {
+        let owned = self.shards.serving(self.partition_for(group));
+        owned.map(|owned| &owned.state).map_err(|shard| shard.rejection("group", group))
     }
 
     /// Like [`Self::shard_of`], but rejects an empty group id with `INVALID_GROUP_ID`.
@@ -222,8 +231,8 @@ impl GroupCoordinator {
         host: &'a mut dyn Host,
         ctx: &'a mut Ctx<'c>,
         group: &str,
-    ) -> Result<(&'a mut Shard, Env<'a, 'c>), ErrorCode> {
-        if group.is_empty() { Err(ErrorCode::InvalidGroupId) } else { self.shard_of(host, ctx, group) }
+    ) -> Result<(&'a mut Shard, Env<'a, 'c>), Rejection> {
+        if group.is_empty() { Err(empty_group_id()) } else { self.shard_of(host, ctx, group) }
     }
 }
 

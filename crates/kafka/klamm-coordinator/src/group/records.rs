@@ -3,13 +3,14 @@
 //! `kafka-dump-log --offsets-decoder`.
 
 use bytes::Bytes;
+use klamm_common::Rejection;
 use klamm_wire::internal::offsets::{
     GroupMetadataKey, GroupMetadataValue, GroupRecordKey, LegacyOffsetCommitKey, MemberMetadata,
     OffsetCommitKey, OffsetCommitValue,
 };
 use klamm_wire::internal::{Schema, SchemaError};
 use klamm_wire::record::builder::BatchBuilder;
-use klamm_wire::{ErrorCode, KafkaVersion, RecordBatch, StrBytes};
+use klamm_wire::{KafkaVersion, RecordBatch, StrBytes};
 
 use super::classic::group::ClassicGroup;
 use super::classic::member::{Member, Protocol};
@@ -19,7 +20,7 @@ use super::modern::share::records::ShareRecord;
 use super::modern::streams::records::StreamsRecord;
 use super::offsets::store::OffsetAndMetadata;
 use crate::owned::{to_owned_bytes, to_owned_str};
-use crate::record::decode_batch;
+use crate::record::{decode_batch, encoding_failed};
 
 /// The version that Kafka writes since 2.3 (`GROUP_METADATA_VALUE_VERSION`).
 const GROUP_METADATA_VALUE_VERSION: i16 = 3;
@@ -49,6 +50,19 @@ pub(crate) enum Record {
     Share { group: StrBytes, record: ShareRecord },
     /// A record of a streams group.
     Streams { group: StrBytes, record: StreamsRecord },
+}
+
+impl Record {
+    /// Returns the name of the record in a reason, such as `the record of group g`.
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            Self::Offset { group, .. } => format!("the offsets of group {group}"),
+            Self::Group { group, .. } => format!("the record of group {group}"),
+            Self::Consumer { group, .. } | Self::Share { group, .. } | Self::Streams { group, .. } => {
+                format!("the records of group {group}")
+            }
+        }
+    }
 }
 
 /// The value of a classic group's metadata record.
@@ -129,7 +143,7 @@ pub(crate) fn encode(
     records: &[Record],
     wall_ms: i64,
     config: &GroupConfig,
-) -> Result<RecordBatch, ErrorCode> {
+) -> Result<RecordBatch, Rejection> {
     let batch = BatchBuilder::new().compression(config.compression, None);
     encode_into(batch, records, wall_ms, config.release)
 }
@@ -141,7 +155,7 @@ pub(crate) fn encode_transactional(
     config: &GroupConfig,
     producer_id: i64,
     producer_epoch: i16,
-) -> Result<RecordBatch, ErrorCode> {
+) -> Result<RecordBatch, Rejection> {
     let batch = BatchBuilder::new().compression(config.compression, None);
     let batch = batch.producer(producer_id, producer_epoch, -1).transactional();
     encode_into(batch, records, wall_ms, config.release)
@@ -152,12 +166,12 @@ fn encode_into(
     records: &[Record],
     wall_ms: i64,
     release: KafkaVersion,
-) -> Result<RecordBatch, ErrorCode> {
+) -> Result<RecordBatch, Rejection> {
     for record in records {
-        let (key, value) = encode_record(record, release).map_err(|_| ErrorCode::UnknownServerError)?;
+        let (key, value) = encode_record(record, release).map_err(encoding_failed)?;
         batch.push(wall_ms, Some(&key), value.as_deref(), &[]);
     }
-    batch.build().map_err(|_| ErrorCode::UnknownServerError)
+    batch.build().map_err(encoding_failed)
 }
 
 fn encode_record(record: &Record, release: KafkaVersion) -> Result<(Bytes, Option<Bytes>), SchemaError> {

@@ -1,13 +1,13 @@
 //! Builds and sends group coordinator responses, adapted to each API version.
 
-use klamm_common::{Ctx, GroupEvent, ReplyTo};
+use klamm_common::{Ctx, GroupEvent, Rejection, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::join_group_response::JoinGroupResponseMember;
 use klamm_wire::messages::offset_commit_response::OffsetCommitResponseTopic;
 use klamm_wire::messages::offset_fetch_response::OffsetFetchResponseGroup;
 use klamm_wire::messages::{
-    HeartbeatResponse, JoinGroupResponse, LeaveGroupResponse, OffsetCommitResponse, ResponseKind,
-    SyncGroupResponse,
+    HeartbeatResponse, JoinGroupResponse, LeaveGroupResponse, OffsetCommitResponse, OffsetDeleteResponse,
+    ResponseKind, SyncGroupResponse,
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
@@ -26,7 +26,8 @@ pub(crate) fn join(ctx: &mut Ctx<'_>, parked: ParkedRequest, mut response: JoinG
 }
 
 /// Sends a JoinGroup error response.
-pub(crate) fn join_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, member: StrBytes, error: ErrorCode) {
+pub(crate) fn join_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, member: StrBytes, rejection: &Rejection) {
+    let error = ctx.reject(parked.to, rejection);
     let response = JoinGroupResponse::default().with_member_id(member).with_error_code(error.code());
     join(ctx, parked, response);
 }
@@ -37,12 +38,14 @@ pub(crate) fn sync(ctx: &mut Ctx<'_>, parked: ParkedRequest, response: SyncGroup
 }
 
 /// Sends a SyncGroup error response.
-pub(crate) fn sync_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, error: ErrorCode) {
+pub(crate) fn sync_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, rejection: &Rejection) {
+    let error = ctx.reject(parked.to, rejection);
     sync(ctx, parked, SyncGroupResponse::default().with_error_code(error.code()));
 }
 
 /// Sends a Heartbeat response.
-pub(crate) fn heartbeat(ctx: &mut Ctx<'_>, to: ReplyTo, error: ErrorCode) {
+pub(crate) fn heartbeat(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: Option<&Rejection>) {
+    let error = rejection.map_or(ErrorCode::None, |rejection| ctx.reject(to, rejection));
     ctx.reply(to, ResponseKind::Heartbeat(HeartbeatResponse::default().with_error_code(error.code())));
 }
 
@@ -56,6 +59,18 @@ pub(crate) fn leave(ctx: &mut Ctx<'_>, parked: ParkedRequest, mut response: Leav
         response.members.clear();
     }
     ctx.reply(parked.to, ResponseKind::LeaveGroup(response));
+}
+
+/// Sends a LeaveGroup response with a top-level error.
+pub(crate) fn leave_error(ctx: &mut Ctx<'_>, parked: ParkedRequest, rejection: &Rejection) {
+    let error = ctx.reject(parked.to, rejection);
+    leave(ctx, parked, LeaveGroupResponse::default().with_error_code(error.code()));
+}
+
+/// Sends an OffsetDelete response with a top-level error.
+pub(crate) fn offset_delete_error(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: &Rejection) {
+    let response = OffsetDeleteResponse::default().with_error_code(ctx.reject(to, rejection).code());
+    ctx.reply(to, ResponseKind::OffsetDelete(response));
 }
 
 /// Drops a parked request without a response, as Kafka does. The client waits until its request

@@ -6,7 +6,8 @@
 
 use std::time::Duration;
 
-use klamm_wire::ErrorCode;
+use klamm_common::Rejection;
+use klamm_common::config::group::OFFSETS_COMMIT_TIMEOUT_MS;
 
 use super::deferred::DeferredEvent;
 use super::env::Env;
@@ -15,7 +16,7 @@ use super::shard::Shard;
 use crate::runtime::coordinator_error;
 
 /// The outcome of appending an operation's records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 #[must_use]
 pub(crate) enum WriteOutcome {
     /// There was nothing to write.
@@ -23,14 +24,14 @@ pub(crate) enum WriteOutcome {
     /// The records are in the log.
     Appended,
     /// The append failed, and the deferred event has been completed with the error.
-    Failed(ErrorCode),
+    Failed(Rejection),
 }
 
 /// The reason that a write failed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct WriteFailure {
     /// The error to return to clients.
-    pub(crate) error: ErrorCode,
+    pub(crate) rejection: Rejection,
     /// Whether the records are in the log despite the failure. If so they may still be committed,
     /// so the state must keep reflecting them.
     pub(crate) in_log: bool,
@@ -59,12 +60,21 @@ impl Shard {
                 self.defer(env, deferred);
                 WriteOutcome::Appended
             }
-            Err(error) => {
-                let error = coordinator_error(error);
-                self.complete_deferred(env, deferred, Err(WriteFailure { error, in_log: false }));
-                WriteOutcome::Failed(error)
-            }
+            Err(rejection) => self.fail_write(env, deferred, append_failed(&records, rejection)),
         }
+    }
+
+    /// Completes the deferred event of an operation whose records are not in the log.
+    #[cold]
+    pub(crate) fn fail_write(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        deferred: DeferredEvent,
+        rejection: Rejection,
+    ) -> WriteOutcome {
+        let failure = WriteFailure { rejection, in_log: false };
+        self.complete_deferred(env, deferred, Err(&failure));
+        WriteOutcome::Failed(failure.rejection)
     }
 
     /// Runs `deferred` once all previous writes are committed.
@@ -111,9 +121,20 @@ impl Shard {
     /// because their records may still be committed.
     pub(crate) fn on_write_timeout(&mut self, env: &mut Env<'_, '_>) {
         while let Some(deferred) = env.log.pop_expired(env.ctx.now) {
-            let error = coordinator_error(ErrorCode::RequestTimedOut);
-            self.complete_deferred(env, deferred, Err(WriteFailure { error, in_log: true }));
+            let timed_out = env.log.timed_out(env.config.commit_timeout_ms, OFFSETS_COMMIT_TIMEOUT_MS.name());
+            let failure = WriteFailure { rejection: coordinator_error(timed_out), in_log: true };
+            self.complete_deferred(env, deferred, Err(&failure));
         }
         env.log.update_write_timer(env.host);
+    }
+}
+
+/// Returns the client's rejection for records that the log has rejected.
+#[cold]
+pub(crate) fn append_failed(records: &[Record], rejection: Rejection) -> Rejection {
+    let rejection = coordinator_error(rejection);
+    match records.first() {
+        Some(record) => rejection.in_context(format_args!("{} could not be stored", record.describe())),
+        None => rejection,
     }
 }

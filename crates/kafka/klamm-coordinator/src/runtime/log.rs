@@ -1,12 +1,13 @@
 //! Tracks the loaded, written and committed offsets of one partition of a coordinator's topic.
 
-use klamm_common::{Ctx, Timestamp, TopicPartition, WaitReason};
+use klamm_common::{Blocker, Ctx, Rejection, Timestamp, TopicPartition, WaitReason};
 use klamm_log::AppendOptions;
 use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::deferred_queue::DeferredEventQueue;
 use super::topic::StateTopic;
 use crate::host::{Host, InternalAppend};
+use crate::reason::duration;
 
 /// A coordinator's handle to a partition's log. `W` is the type of deferred events.
 #[derive(Debug, Clone)]
@@ -114,7 +115,7 @@ impl<W> StateLog<W> {
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, ErrorCode> {
+    ) -> Result<InternalAppend, Rejection> {
         let append = host.append(ctx, &self.name(), batch)?;
         Ok(self.appended(append))
     }
@@ -130,7 +131,7 @@ impl<W> StateLog<W> {
         ctx: &mut Ctx<'_>,
         batch: RecordBatch,
         append_as: AppendOptions,
-    ) -> Result<InternalAppend, ErrorCode> {
+    ) -> Result<InternalAppend, Rejection> {
         let append = host.append_as(ctx, &self.name(), batch, append_as)?;
         Ok(self.appended(append))
     }
@@ -176,6 +177,27 @@ impl<W> StateLog<W> {
     /// later.
     pub(crate) fn pop_expired(&mut self, now: Timestamp) -> Option<W> {
         self.pending_events.pop_expired(now)
+    }
+
+    /// Returns `REQUEST_TIMED_OUT` for an expired event. `setting` is the name of its timeout.
+    #[cold]
+    pub(crate) fn timed_out(&self, timeout_ms: impl TryInto<u64>, setting: &str) -> Rejection {
+        let (name, timeout) = (self.name(), duration(timeout_ms));
+        let reason = format!(
+            "a write to {name} was not replicated within {timeout} ({setting}): the high watermark is {}, \
+             and the log end offset is {}",
+            self.committed, self.written
+        );
+        Rejection::new(ErrorCode::RequestTimedOut, reason).blocked_by(Blocker::Partition(name))
+    }
+
+    /// Returns `NOT_COORDINATOR` for the requests that were waiting when the partition was unloaded.
+    #[cold]
+    pub(crate) fn unloaded(&self) -> Rejection {
+        let (name, epoch) = (self.name(), self.epoch);
+        let reason =
+            format!("the broker unloaded {name}, which it led in epoch {epoch}, while the request waited");
+        Rejection::new(ErrorCode::NotCoordinator, reason).blocked_by(Blocker::Partition(name))
     }
 
     /// Pops the next deferred event, committed or not, after a loss of leadership.

@@ -15,5 +15,5 @@ mod topic;
 
 pub use error::coordinator_error;
 pub(crate) use log::{LoadedChunk, StateLog};
-pub(crate) use partitions::{CoordinatorRuntime, LoadProgress, OwnedPartition};
+pub(crate) use partitions::{CoordinatorRuntime, LoadProgress, NotServing, OwnedPartition};
 pub(crate) use topic::StateTopic;

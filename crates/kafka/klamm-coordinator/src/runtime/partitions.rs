@@ -1,6 +1,6 @@
 //! The partitions of a coordinator's topic that this broker leads.
 
-use klamm_common::Ctx;
+use klamm_common::{Blocker, Ctx, Rejection};
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 
@@ -36,6 +36,30 @@ pub(crate) enum LoadProgress {
     Complete,
     /// The log cannot be read, so this broker cannot be its coordinator.
     Unreadable,
+}
+
+/// A partition whose requests this broker cannot serve.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct NotServing {
+    topic: &'static StateTopic,
+    partition: i32,
+    /// Whether this broker leads the partition, and is still loading it.
+    is_loading: bool,
+}
+
+impl NotServing {
+    /// Returns `COORDINATOR_LOAD_IN_PROGRESS` or `NOT_COORDINATOR` for a request about something that
+    /// the partition stores, such as the `group` with this id.
+    #[cold]
+    pub(crate) fn rejection(self, kind: &str, id: &str) -> Rejection {
+        let name = self.topic.partition(self.partition);
+        let (code, state) = match self.is_loading {
+            true => (ErrorCode::CoordinatorLoadInProgress, "is still loading"),
+            false => (ErrorCode::NotCoordinator, "is not the coordinator for"),
+        };
+        Rejection::new(code, format!("the broker {state} {name}, which stores {kind} {id}"))
+            .blocked_by(Blocker::Partition(name))
+    }
 }
 
 impl<S, W> CoordinatorRuntime<S, W> {
@@ -122,17 +146,36 @@ impl<S, W> CoordinatorRuntime<S, W> {
     ///
     /// # Errors
     ///
-    /// Returns `NOT_COORDINATOR` if this broker does not lead the partition, and
-    /// `COORDINATOR_LOAD_IN_PROGRESS` while it is loading.
-    pub(crate) fn serving(&self, partition: i32) -> Result<&OwnedPartition<S, W>, ErrorCode> {
-        let owned = self.owned.get(&partition).ok_or(ErrorCode::NotCoordinator)?;
-        if owned.log.is_serving() { Ok(owned) } else { Err(ErrorCode::CoordinatorLoadInProgress) }
+    /// Returns an error if this broker does not lead the partition, or is still loading it.
+    pub(crate) fn serving(&self, partition: i32) -> Result<&OwnedPartition<S, W>, NotServing> {
+        match self.owned.get(&partition) {
+            Some(owned) if owned.log.is_serving() => Ok(owned),
+            owned => Err(NotServing { topic: self.topic, partition, is_loading: owned.is_some() }),
+        }
     }
 
     /// The mutable version of [`Self::serving`].
-    pub(crate) fn serving_mut(&mut self, partition: i32) -> Result<&mut OwnedPartition<S, W>, ErrorCode> {
-        let owned = self.owned.get_mut(&partition).ok_or(ErrorCode::NotCoordinator)?;
-        if owned.log.is_serving() { Ok(owned) } else { Err(ErrorCode::CoordinatorLoadInProgress) }
+    pub(crate) fn serving_mut(&mut self, partition: i32) -> Result<&mut OwnedPartition<S, W>, NotServing> {
+        let topic = self.topic;
+        let owned =
+            self.owned.get_mut(&partition).ok_or(NotServing { topic, partition, is_loading: false })?;
+        if owned.log.is_serving() {
+            Ok(owned)
+        } else {
+            Err(NotServing { topic, partition, is_loading: true })
+        }
+    }
+
+    /// Checks that a list of everything that this broker coordinates would be complete.
+    ///
+    /// # Errors
+    ///
+    /// Returns `COORDINATOR_LOAD_IN_PROGRESS` while any partition is loading.
+    pub(crate) fn require_all_loaded(&self) -> Result<(), Rejection> {
+        let Some(loading) = self.iter().find(|owned| !owned.log.is_serving()) else { return Ok(()) };
+        let name = loading.log.name();
+        let reason = format!("the broker is still loading {name}, so its list would be incomplete");
+        Err(Rejection::new(ErrorCode::CoordinatorLoadInProgress, reason).blocked_by(Blocker::Partition(name)))
     }
 
     /// Returns all partitions that this broker leads in index order, including those still loading.

@@ -92,12 +92,18 @@ fn batch() -> RecordBatch {
 fn log_is_loaded_in_chunks() {
     let mut stub = StubCoordinator::new(5);
     stub.driver.broker.batches_per_read = 1;
-    assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
+    assert_eq!(
+        stub.partitions.serving(0).err().map(|partition| partition.rejection("group", "g").code),
+        Some(ErrorCode::NotCoordinator)
+    );
     assert_eq!(stub.load(), None, "this broker is not the leader");
     assert!(stub.elect(1));
     for loaded in [2, 4] {
         assert_eq!(stub.load(), Some(LoadProgress::Partial));
-        assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
+        assert_eq!(
+            stub.partitions.serving(0).err().map(|partition| partition.rejection("group", "g").code),
+            Some(ErrorCode::CoordinatorLoadInProgress)
+        );
         assert_eq!(stub.partitions.iter().next().unwrap().state.len(), loaded);
         let now = stub.driver.now();
         assert_eq!(stub.driver.next_due(now, 0), Some(LOAD), "a timer continues the load");
@@ -134,7 +140,10 @@ fn breakpoint_pauses_coordinator_before_loading() {
     let mut stub = StubCoordinator::new(1);
     stub.driver.broker.pauses_loading = true;
     assert!(!stub.elect(1));
-    assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::CoordinatorLoadInProgress));
+    assert_eq!(
+        stub.partitions.serving(0).err().map(|partition| partition.rejection("group", "g").code),
+        Some(ErrorCode::CoordinatorLoadInProgress)
+    );
     assert_eq!(stub.load(), Some(LoadProgress::Complete));
 }
 
@@ -194,5 +203,8 @@ fn resignation_returns_deferred_events() {
     let abandoned: Vec<_> = std::iter::from_fn(|| owned.log.pop_abandoned()).collect();
     assert_eq!(abandoned, ["first", "second"]);
     assert!(stub.driver.broker.timers.is_empty());
-    assert_eq!(stub.partitions.serving(0).err(), Some(ErrorCode::NotCoordinator));
+    assert_eq!(
+        stub.partitions.serving(0).err().map(|partition| partition.rejection("group", "g").code),
+        Some(ErrorCode::NotCoordinator)
+    );
 }

@@ -25,13 +25,13 @@ use klamm_common::{Ctx, ReplyTo, ShareEvent};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::host::{CoordinatorEvent, Host, SHARE_GROUP_STATE_TOPIC};
-use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
+use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, NotServing, OwnedPartition, StateTopic};
 
 pub use timer::ShareCoordinatorTimer;
 
 use config::ShareCoordinatorConfig;
 use key::SharePartitionKey;
-use request::{ResponseAggregator, ResponseBuilder, ShareStateRequest, ShareStateResult};
+use request::{ResponseAggregator, ResponseBuilder, ShareStateRequest};
 use serve::{Env, PendingResult};
 use shard::Shard;
 
@@ -134,17 +134,15 @@ impl ShareCoordinator {
             let key = SharePartitionKey::new(group, topic, partition);
             match self.serving(host, ctx, key.coordinator_partition(self.shards.count())) {
                 Ok((shard, mut env)) => shard.handle(&mut env, key, request, (response_id, slot)),
-                Err(error) => {
-                    let message = match error {
+                Err(shard) => {
+                    let rejection = shard.rejection("the state of", &key.coordinator_key());
+                    let message = match rejection.code {
                         ErrorCode::CoordinatorLoadInProgress => "The share coordinator is loading.",
                         _ => "This is not the correct coordinator.",
                     };
-                    self.aggregator.set_result(
-                        ctx,
-                        response_id,
-                        slot,
-                        ShareStateResult::error(partition, error, message),
-                    );
+                    let result =
+                        self.aggregator.reject(ctx, response_id, partition, &rejection.with_message(message));
+                    self.aggregator.set_result(ctx, response_id, slot, result);
                 }
             }
         }
@@ -194,7 +192,7 @@ impl ShareCoordinator {
             return;
         };
         while let Some(pending) = log.pop_abandoned() {
-            pending.fail(ctx, &mut self.aggregator, ErrorCode::NotCoordinator);
+            pending.fail(ctx, &mut self.aggregator, log.unloaded());
         }
     }
 
@@ -240,7 +238,7 @@ impl ShareCoordinator {
         host: &'e mut dyn Host,
         ctx: &'e mut Ctx<'c>,
         partition: i32,
-    ) -> Result<(&'e mut Shard, Env<'e, 'c>), ErrorCode> {
+    ) -> Result<(&'e mut Shard, Env<'e, 'c>), NotServing> {
         let OwnedPartition { log, state } = self.shards.serving_mut(partition)?;
         Ok((state, Env { host, ctx, config: &self.config, aggregator: &mut self.aggregator, log }))
     }

@@ -1,7 +1,7 @@
 //! Validates a request for one share-partition, and computes its result and the record to write.
 //! Does not modify any state.
 
-use klamm_common::Ctx;
+use klamm_common::{Ctx, Rejection, uuid_text};
 use klamm_wire::ErrorCode;
 
 use super::config::ShareCoordinatorConfig;
@@ -11,9 +11,7 @@ use super::request::{ShareStateRequest, ShareStateResult};
 use super::shard::{Entry, Shard};
 use super::state::{ShareState, StateBatch, UNINITIALIZED_START_OFFSET, combine};
 use crate::host::Host;
-
-/// The error code and message for a rejected request.
-pub(super) type ValidationError = (ErrorCode, &'static str);
+use crate::unknown_partition;
 
 const NEGATIVE_PARTITION: &str = "The partition id cannot be a negative number.";
 const NEGATIVE_LEADER_EPOCH: &str = "The leader epoch cannot be a negative number.";
@@ -21,13 +19,31 @@ const NEGATIVE_STATE_EPOCH: &str = "The state epoch cannot be a negative number.
 const READ_UNINITIALIZED: &str = "Read operation on uninitialized share partition not allowed.";
 const WRITE_UNINITIALIZED: &str = "Write operation on uninitialized share partition not allowed.";
 const INVALID_BATCH: &str = "A state batch has an invalid offset range.";
-const UNKNOWN_PARTITION: ValidationError = (ErrorCode::UnknownTopicOrPartition, crate::UNKNOWN_PARTITION);
-const FENCED_LEADER: ValidationError =
-    (ErrorCode::FencedLeaderEpoch, "The leader epoch in the request is older than the epoch on the broker.");
-const FENCED_STATE: ValidationError = (
-    ErrorCode::FencedStateEpoch,
-    ErrorCode::FencedStateEpoch.message().expect("the error code has a default message"),
-);
+const FENCED_LEADER: &str = "The leader epoch in the request is older than the epoch on the broker.";
+
+/// Checks that the leader epoch of a request is not older than the stored one.
+fn check_leader_epoch(entry: &Entry, key: &SharePartitionKey, requested: i32) -> Result<(), Rejection> {
+    if entry.leader_epoch <= requested {
+        return Ok(());
+    }
+    let (key, known) = (key.coordinator_key(), entry.leader_epoch);
+    let reason = format!("the request has leader epoch {requested}, and the state of {key} has {known}");
+    Err(Rejection::new(ErrorCode::FencedLeaderEpoch, reason).with_message(FENCED_LEADER))
+}
+
+/// Checks that the state epoch of a request is not older than the stored one.
+fn check_state_epoch(
+    entry: Option<&Entry>,
+    key: &SharePartitionKey,
+    requested: i32,
+) -> Result<(), Rejection> {
+    let Some(known) = entry.and_then(|entry| entry.state_epoch).filter(|known| *known > requested) else {
+        return Ok(());
+    };
+    let key = key.coordinator_key();
+    let reason = format!("the request has state epoch {requested}, and the state of {key} has {known}");
+    Err(Rejection::new(ErrorCode::FencedStateEpoch, reason).with_default_message())
+}
 
 impl Shard {
     /// Validates a request: its fields, its leader and state epochs, and that the partition exists.
@@ -36,8 +52,9 @@ impl Shard {
         host: &dyn Host,
         key: &SharePartitionKey,
         request: &ShareStateRequest,
-    ) -> Result<(), ValidationError> {
-        let invalid = |message| Err((ErrorCode::InvalidRequest, message));
+    ) -> Result<(), Rejection> {
+        let invalid =
+            |message: &'static str| Err(Rejection::from_message(ErrorCode::InvalidRequest, message));
         if key.partition < 0 {
             return invalid(NEGATIVE_PARTITION);
         }
@@ -47,18 +64,14 @@ impl Shard {
                 if *state_epoch < 0 {
                     return invalid(NEGATIVE_STATE_EPOCH);
                 }
-                if entry.and_then(|entry| entry.state_epoch).is_some_and(|known| known > *state_epoch) {
-                    return Err(FENCED_STATE);
-                }
+                check_state_epoch(entry, key, *state_epoch)?;
             }
             ShareStateRequest::Read { leader_epoch } => {
                 if *leader_epoch < 0 {
                     return invalid(NEGATIVE_LEADER_EPOCH);
                 }
                 let Some(entry) = entry else { return invalid(READ_UNINITIALIZED) };
-                if entry.leader_epoch > *leader_epoch {
-                    return Err(FENCED_LEADER);
-                }
+                check_leader_epoch(entry, key, *leader_epoch)?;
             }
             ShareStateRequest::Write { state_epoch, leader_epoch, batches, .. } => {
                 if *leader_epoch < 0 {
@@ -68,22 +81,20 @@ impl Shard {
                     return invalid(NEGATIVE_STATE_EPOCH);
                 }
                 let Some(entry) = entry else { return invalid(WRITE_UNINITIALIZED) };
-                if entry.leader_epoch > *leader_epoch {
-                    return Err(FENCED_LEADER);
-                }
-                if entry.state_epoch.is_some_and(|known| known > *state_epoch) {
-                    return Err(FENCED_STATE);
-                }
+                check_leader_epoch(entry, key, *leader_epoch)?;
+                check_state_epoch(Some(entry), key, *state_epoch)?;
                 if batches.iter().any(|batch| batch.first > batch.last || batch.last == i64::MAX) {
                     // Kafka fails here with an unexpected exception.
-                    return Err((ErrorCode::UnknownServerError, INVALID_BATCH));
+                    return Err(Rejection::from_message(ErrorCode::UnknownServerError, INVALID_BATCH));
                 }
             }
             ShareStateRequest::Delete | ShareStateRequest::Summary => {}
         }
-        let topic = host.topic_name(key.topic_id).and_then(|name| host.topic(&name));
+        let name = host.topic_name(key.topic_id);
+        let topic = name.as_ref().and_then(|name| host.topic(name));
         if topic.is_none_or(|topic| topic.partitions <= key.partition) {
-            return Err(UNKNOWN_PARTITION);
+            let name = name.unwrap_or_else(|| uuid_text(key.topic_id));
+            return Err(unknown_partition(&name, key.partition, topic).with_default_message());
         }
         Ok(())
     }

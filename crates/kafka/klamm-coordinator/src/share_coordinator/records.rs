@@ -2,6 +2,8 @@
 //! can read them.
 
 use bytes::Bytes;
+use klamm_common::Rejection;
+use klamm_wire::RecordBatch;
 use klamm_wire::internal::share::{
     ShareRecordKey, ShareSnapshotKey, ShareSnapshotValue, ShareUpdateKey, ShareUpdateValue,
     share_snapshot_value, share_update_value,
@@ -9,10 +11,9 @@ use klamm_wire::internal::share::{
 use klamm_wire::internal::{Schema, SchemaError};
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::compress::Compression;
-use klamm_wire::{ErrorCode, RecordBatch};
 
 use super::state::{ShareState, StateBatch};
-use crate::record::decode_batch;
+use crate::record::{decode_batch, encoding_failed};
 use crate::share_coordinator::key::SharePartitionKey;
 
 /// The version of the snapshot and update values.
@@ -40,13 +41,13 @@ pub(crate) fn encode(
     records: &[Record],
     wall_ms: i64,
     compression: Compression,
-) -> Result<RecordBatch, ErrorCode> {
+) -> Result<RecordBatch, Rejection> {
     let mut batch = BatchBuilder::new().compression(compression, None);
     for record in records {
-        let (key, value) = encode_record(record).map_err(|_| ErrorCode::UnknownServerError)?;
+        let (key, value) = encode_record(record).map_err(encoding_failed)?;
         batch.push(wall_ms, Some(&key), value.as_deref(), &[]);
     }
-    batch.build().map_err(|_| ErrorCode::UnknownServerError)
+    batch.build().map_err(encoding_failed)
 }
 
 fn encode_record(Record { key, change }: &Record) -> Result<(Bytes, Option<Bytes>), SchemaError> {

@@ -1,11 +1,12 @@
 //! The share coordinator's per-partition requests and results. All five APIs have the same
 //! structure: topics, partitions, and one operation per partition.
 
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
+use super::key::SharePartitionKey;
 use super::state::StateBatch;
 
 /// A request for one share-partition.
@@ -76,6 +77,14 @@ impl ShareStateResult {
         let message = Some(StrBytes::from_static_str(message));
         Self { error, message, ..Self::ok(partition) }
     }
+
+    /// Returns the rejection for a client whose request depends on this failed result.
+    #[cold]
+    pub fn rejection(&self, key: &SharePartitionKey) -> Rejection {
+        let detail = self.message.as_deref().unwrap_or(self.error.name());
+        let reason = format!("the request for the state of {} failed: {detail}", key.coordinator_key());
+        Rejection::new(self.error, reason)
+    }
 }
 
 /// The results for one topic.
@@ -120,6 +129,25 @@ impl ResponseAggregator {
             PartialResponse { to, build_response, topics, results: vec![None; remaining], remaining },
         );
         id
+    }
+
+    /// States why the result for a partition is an error, and returns that result.
+    #[cold]
+    pub(crate) fn reject(
+        &self,
+        ctx: &mut Ctx<'_>,
+        id: ResponseId,
+        partition: i32,
+        rejection: &Rejection,
+    ) -> ShareStateResult {
+        if let Some(partial) = self.open.get(&id) {
+            ctx.reject(partial.to, rejection);
+        }
+        ShareStateResult {
+            error: rejection.code,
+            message: rejection.message(),
+            ..ShareStateResult::ok(partition)
+        }
     }
 
     /// Sets one result, and sends the response if it was the last.

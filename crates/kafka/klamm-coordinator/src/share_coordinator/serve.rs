@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
-use klamm_common::Ctx;
-use klamm_wire::{ErrorCode, Uuid};
+use klamm_common::config::share::SHARE_COORDINATOR_WRITE_TIMEOUT_MS;
+use klamm_common::{Ctx, Rejection};
+use klamm_wire::Uuid;
 
 use super::config::ShareCoordinatorConfig;
 use super::key::SharePartitionKey;
@@ -44,9 +45,9 @@ impl PendingResult {
     }
 
     /// Replaces the result with an error, because the writes that it depends on were not committed.
-    pub(super) fn fail(self, ctx: &mut Ctx<'_>, aggregator: &mut ResponseAggregator, error: ErrorCode) {
-        let result =
-            ShareStateResult::error(self.result.partition, error, "The share-group state was not committed.");
+    pub(super) fn fail(self, ctx: &mut Ctx<'_>, aggregator: &mut ResponseAggregator, rejection: Rejection) {
+        let rejection = rejection.with_message("The share-group state was not committed.");
+        let result = aggregator.reject(ctx, self.slot.0, self.result.partition, &rejection);
         Self { result, ..self }.result(ctx, aggregator);
     }
 }
@@ -64,15 +65,16 @@ impl Shard {
         let outcome =
             self.validate(env.host, &key, &request).map(|()| self.plan(env.ctx, env.config, &key, request));
         match outcome {
-            Err((error, message)) => {
-                after_writes(env, slot, ShareStateResult::error(partition, error, message))
+            Err(rejection) => {
+                let result = env.aggregator.reject(env.ctx, slot.0, partition, &rejection);
+                after_writes(env, slot, result);
             }
             Ok((None, result)) => after_writes(env, slot, result),
             Ok((Some(change), result)) => match self.append(env, vec![Record { key, change }]) {
                 Ok(()) => defer(env, PendingResult { slot, result }),
-                Err(error) => {
-                    let message = "The share-group state could not be written.";
-                    let result = ShareStateResult::error(partition, error, message);
+                Err(rejection) => {
+                    let rejection = rejection.with_message("The share-group state could not be written.");
+                    let result = env.aggregator.reject(env.ctx, slot.0, partition, &rejection);
                     PendingResult { slot, result }.result(env.ctx, env.aggregator);
                 }
             },
@@ -80,7 +82,7 @@ impl Shard {
     }
 
     /// Appends records as one batch and replays them.
-    fn append(&mut self, env: &mut Env<'_, '_>, records: Vec<Record>) -> Result<(), ErrorCode> {
+    fn append(&mut self, env: &mut Env<'_, '_>, records: Vec<Record>) -> Result<(), Rejection> {
         let appended = encode(&records, env.ctx.wall.millis(), env.config.compression)
             .and_then(|batch| env.log.append(env.host, env.ctx, batch))
             .map_err(coordinator_error)?;
@@ -164,7 +166,9 @@ pub(super) fn on_high_watermark(env: &mut Env<'_, '_>, offset: i64) {
 /// records may still be committed.
 pub(super) fn on_write_timeout(env: &mut Env<'_, '_>) {
     while let Some(pending) = env.log.pop_expired(env.ctx.now) {
-        pending.fail(env.ctx, env.aggregator, coordinator_error(ErrorCode::RequestTimedOut));
+        let timed_out =
+            env.log.timed_out(env.config.write_timeout_ms, SHARE_COORDINATOR_WRITE_TIMEOUT_MS.name());
+        pending.fail(env.ctx, env.aggregator, coordinator_error(timed_out));
     }
     env.log.update_write_timer(env.host);
 }

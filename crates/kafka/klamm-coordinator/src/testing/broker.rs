@@ -1,7 +1,7 @@
 //! A fake broker for coordinator tests, with one in-memory log, a timer table and topic metadata.
 
 use klamm_common::config::BrokerConfig;
-use klamm_common::{Ctx, NodeId, TimerTable, Timestamp, TopicPartition};
+use klamm_common::{Ctx, NodeId, Rejection, TimerTable, Timestamp, TopicPartition};
 use klamm_log::AppendOptions;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::WriteTxnMarkersRequest;
@@ -197,10 +197,10 @@ impl Host for FakeBroker {
         _: &mut Ctx<'_>,
         partition: &TopicPartition,
         batch: RecordBatch,
-    ) -> Result<InternalAppend, ErrorCode> {
+    ) -> Result<InternalAppend, Rejection> {
         assert_eq!(partition.partition, 0);
         if let Some(error) = self.append_error {
-            return Err(error);
+            return Err(Rejection::new(error, "the test fails every append"));
         }
         let base_offset = self.log_end;
         let batch = batch.stamped(base_offset, 0);
@@ -218,7 +218,7 @@ impl Host for FakeBroker {
         partition: &TopicPartition,
         batch: RecordBatch,
         _: AppendOptions,
-    ) -> Result<InternalAppend, ErrorCode> {
+    ) -> Result<InternalAppend, Rejection> {
         self.append(ctx, partition, batch)
     }
 

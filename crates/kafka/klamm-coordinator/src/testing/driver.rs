@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use klamm_common::{
-    ConnectionId, Ctx, Effect, EventKind, NodeId, Origin, Principal, ReplyTo, RequestContext, Rng, Timestamp,
-    Trace, WallTime,
+    ConnectionId, Ctx, Effect, EventKind, NodeId, Origin, Principal, Rejection, Removed, ReplyTo,
+    RequestContext, Rng, StatedReason, Timestamp, Trace, WallTime,
 };
 use klamm_sorted::SortedMap;
-use klamm_wire::Response;
 use klamm_wire::messages::ResponseKind;
+use klamm_wire::{ErrorCode, Response};
 
 use super::{FakeBroker, s};
 use crate::host::CoordinatorTimer;
@@ -25,6 +25,7 @@ pub(crate) struct Driver {
     now: Timestamp,
     sent: Token,
     responses: SortedMap<Token, ResponseKind>,
+    reasons: Vec<StatedReason>,
     response_count: u64,
     dropped_count: u64,
 }
@@ -39,6 +40,7 @@ impl Driver {
             now: Timestamp::from_millis(1_000),
             sent: 0,
             responses: SortedMap::new(),
+            reasons: Vec::new(),
             response_count: 0,
             dropped_count: 0,
         }
@@ -49,7 +51,8 @@ impl Driver {
         self.now
     }
 
-    /// Runs one step in a new `Ctx` and stores its responses. Panics on any other effect.
+    /// Runs one step in a new `Ctx` and stores its responses. Panics on any other effect,
+    /// and on an error code without a reason.
     pub(crate) fn step<T>(&mut self, step: impl FnOnce(&mut FakeBroker, &mut Ctx<'_>) -> T) -> T {
         let mut effects = Vec::new();
         let mut next_call = 0;
@@ -63,7 +66,7 @@ impl Driver {
             effects: &mut effects,
             next_call: &mut next_call,
             wait_reason: None,
-            reasons: &mut Vec::new(),
+            reasons: &mut self.reasons,
         };
         let result = step(&mut self.broker, &mut ctx);
         let new = usize::try_from(self.trace.recorded() - recorded)
@@ -77,6 +80,9 @@ impl Driver {
             else {
                 panic!("expected a response, got another effect: {effect:?}");
             };
+            for code in response.error_codes().into_iter().filter(|code| *code != 0) {
+                self.rejection(ordinal, super::error(code));
+            }
             self.response_count += 1;
             assert!(
                 self.responses.insert(ordinal, *response).is_none(),
@@ -139,6 +145,25 @@ impl Driver {
     /// Returns a request's response, if it has one.
     pub(crate) fn response(&self, token: Token) -> Option<&ResponseKind> {
         self.responses.get(&token)
+    }
+
+    /// Returns the first rejection of a request with this error code. Panics if there is none.
+    pub(crate) fn rejection(&self, token: Token, error: ErrorCode) -> &Rejection {
+        let found = self.reasons.iter().find_map(|reason| match reason {
+            StatedReason::Rejection { request: ReplyTo::Client { ordinal, .. }, rejection } => {
+                (*ordinal == token && rejection.code == error).then_some(rejection)
+            }
+            _ => None,
+        });
+        found.unwrap_or_else(|| panic!("request {token} has no reason for {}", error.name()))
+    }
+
+    /// Returns the reason for the latest removal of something.
+    pub(crate) fn removal(&self, wanted: &Removed) -> Option<&str> {
+        self.reasons.iter().rev().find_map(|stated| match stated {
+            StatedReason::Removal { removed, reason } if removed == wanted => Some(reason.as_str()),
+            _ => None,
+        })
     }
 
     pub(crate) fn has_response(&self, token: Token) -> bool {

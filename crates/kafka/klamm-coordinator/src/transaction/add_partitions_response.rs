@@ -1,10 +1,13 @@
 //! Aggregates AddPartitionsToTxn responses. Since version 4 a request can name several
 //! transactions.
 
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::add_partitions_to_txn_response::AddPartitionsToTxnResult;
 use klamm_wire::messages::{AddPartitionsToTxnResponse, ResponseKind};
+use klamm_wire::{ApiKey, ErrorCode};
+
+use super::rejections::reject_for_version;
 
 /// The id of a partial AddPartitionsToTxn response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,9 +60,15 @@ impl AddPartitionsResponses {
         self.respond_if_complete(ctx, id);
     }
 
-    /// Returns the API version of a response.
-    pub(super) fn version(&self, id: AddPartitionsResponseId) -> i16 {
-        self.open.get(&id).map_or(0, |partial| partial.version)
+    /// States why an entry of a response has an error, and returns the code for its API version.
+    pub(super) fn reject(
+        &self,
+        ctx: &mut Ctx<'_>,
+        id: AddPartitionsResponseId,
+        rejection: Rejection,
+    ) -> ErrorCode {
+        let Some(partial) = self.open.get(&id) else { return rejection.code };
+        reject_for_version(ctx, partial.to, (ApiKey::AddPartitionsToTxn, partial.version), rejection)
     }
 
     fn respond_if_complete(&mut self, ctx: &mut Ctx<'_>, id: AddPartitionsResponseId) {

@@ -4,20 +4,21 @@
 use std::time::Duration;
 
 use klamm_common::state::TransactionState;
-use klamm_common::{Ctx, TransactionEvent};
+use klamm_common::{Blocker, Ctx, Rejection, Removed, TransactionEvent};
 use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
 
 use super::change::{CompletionAction, PendingChange};
-use super::init_producer_id;
 use super::metadata::TxnTransitMetadata;
 use super::{TOPIC, TransactionCoordinator, records, server_version};
+use super::{init_producer_id, rejections};
 use crate::host::Host;
+use crate::reason::duration;
 use crate::runtime::StateLog;
 
 /// Maps an error from the log to the error that a client receives. As in Kafka,
 /// `appendTransactionToLog` has its own mapping.
-const fn coordinator_error(error: ErrorCode) -> ErrorCode {
-    match error {
+fn coordinator_error(rejection: Rejection) -> Rejection {
+    let code = match rejection.code {
         ErrorCode::UnknownTopicOrPartition
         | ErrorCode::NotEnoughReplicas
         | ErrorCode::NotEnoughReplicasAfterAppend
@@ -25,7 +26,8 @@ const fn coordinator_error(error: ErrorCode) -> ErrorCode {
         ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => ErrorCode::NotCoordinator,
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => ErrorCode::UnknownServerError,
         other => other,
-    }
+    };
+    rejection.with_code(code)
 }
 
 impl TransactionCoordinator {
@@ -43,11 +45,11 @@ impl TransactionCoordinator {
         let partition = self.partition_for(transactional_id);
         let rejection = match self.shards.serving(partition) {
             Ok(owned) if owned.log.epoch() == epoch && owned.state.contains_key(transactional_id) => None,
-            Ok(_) => Some(ErrorCode::NotCoordinator),
-            Err(error) => Some(error),
+            Ok(_) => Some(rejections::reloaded(transactional_id)),
+            Err(shard) => Some(shard.rejection("transactional id", transactional_id)),
         };
-        if let Some(error) = rejection {
-            return self.run_completion_action(host, ctx, action, Err(error));
+        if let Some(rejection) = rejection {
+            return self.run_completion_action(host, ctx, action, Err(rejection));
         }
         let batch = records::encode(transactional_id, &transit, server_version(host), ctx.wall.millis());
         let timeout = Duration::from_millis(u64::try_from(transit.timeout_ms).unwrap_or(0));
@@ -62,14 +64,16 @@ impl TransactionCoordinator {
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         partition: i32,
-        batch: Result<RecordBatch, ErrorCode>,
+        batch: Result<RecordBatch, Rejection>,
         timeout: Duration,
         change: PendingChange,
     ) -> bool {
-        let written = self.shards.serving_mut(partition).and_then(|owned| {
-            owned.log.append(host, ctx, batch?)?;
-            Ok(&mut owned.log)
-        });
+        let owned = self.shards.serving_mut(partition);
+        let written =
+            owned.map_err(|shard| shard.rejection("transactional id", change.first_id())).and_then(|owned| {
+                owned.log.append(host, ctx, batch?)?;
+                Ok(&mut owned.log)
+            });
         match written {
             Ok(log) => {
                 log.defer(ctx.now + timeout, change);
@@ -82,8 +86,8 @@ impl TransactionCoordinator {
                 }
                 true
             }
-            Err(error) => {
-                self.on_write_failed(host, ctx, partition, change, coordinator_error(error));
+            Err(rejection) => {
+                self.on_write_failed(host, ctx, partition, change, rejection);
                 false
             }
         }
@@ -111,13 +115,11 @@ impl TransactionCoordinator {
             if has_enough_replicas {
                 self.on_committed(host, ctx, partition, change);
             } else {
-                self.on_failed_after_append(
-                    host,
-                    ctx,
-                    partition,
-                    change,
-                    ErrorCode::NotEnoughReplicasAfterAppend,
-                );
+                let name = TOPIC.partition(partition);
+                let reason = format!("the ISR of {name} shrank below min.insync.replicas after the append");
+                let rejection = Rejection::new(ErrorCode::NotEnoughReplicasAfterAppend, reason)
+                    .blocked_by(Blocker::Partition(name));
+                self.on_failed_after_append(host, ctx, partition, change, rejection);
             }
         }
         if completed_any && let Some(log) = self.log(partition) {
@@ -128,8 +130,13 @@ impl TransactionCoordinator {
     /// Fails the changes whose write timeout has expired. They may still be committed later, but
     /// only the next coordinator will see them.
     pub(super) fn on_write_timeout(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, partition: i32) {
-        while let Some(change) = self.log(partition).and_then(|log| log.pop_expired(ctx.now)) {
-            self.on_failed_after_append(host, ctx, partition, change, ErrorCode::RequestTimedOut);
+        while let Some(log) = self.log(partition)
+            && let Some(change) = log.pop_expired(ctx.now)
+        {
+            // Only a removal of expired ids has another timeout, and no client waits for that.
+            let timeout_ms = change.transits.first().map_or(0, |(_, transit)| transit.timeout_ms);
+            let rejection = log.timed_out(timeout_ms, "transaction.timeout.ms");
+            self.on_failed_after_append(host, ctx, partition, change, rejection);
         }
         if let Some(log) = self.log(partition) {
             log.update_write_timer(host);
@@ -144,10 +151,10 @@ impl TransactionCoordinator {
         ctx: &mut Ctx<'_>,
         partition: i32,
         change: PendingChange,
-        error: ErrorCode,
+        rejection: Rejection,
     ) {
         let reloads = self.config.repairs_write && !matches!(change.action, CompletionAction::Complete(_));
-        self.on_write_failed(host, ctx, partition, change, coordinator_error(error));
+        self.on_write_failed(host, ctx, partition, change, rejection);
         if reloads && let Some(epoch) = self.log(partition).map(|log| log.epoch()) {
             self.on_election(host, ctx, partition, epoch);
         }
@@ -165,16 +172,22 @@ impl TransactionCoordinator {
         for (id, transit) in transits {
             let Ok(owned) = self.shards.serving_mut(partition) else { return };
             let Some(metadata) = owned.state.get_mut(&id) else {
-                result = Err(ErrorCode::NotCoordinator);
+                result = Err(rejections::reloaded(&id));
                 continue;
             };
             let (from, to) = (metadata.current.state, transit.state);
             let (producer_id, producer_epoch) = (transit.producer_id, transit.producer_epoch);
+            let before = (metadata.current.producer_id, metadata.current.producer_epoch);
             if to == TransactionState::Dead {
                 owned.state.remove(&id);
-            } else if let Err(error) = metadata.complete_transition(transit) {
-                result = Err(error);
+                let idle = duration(self.config.id_expiration_ms);
+                let reason = format!("it had no transaction for {idle} (transactional.id.expiration.ms)");
+                ctx.report_removal(Removed::TransactionalId(id.clone()), reason);
+            } else if let Err(rejection) = metadata.complete_transition(transit) {
+                result = Err(rejection);
                 continue;
+            } else {
+                action.report_fencing(ctx, &id, before, &metadata.current);
             }
             if ctx.tracing() {
                 ctx.trace(TransactionEvent::TransactionState {
@@ -198,11 +211,14 @@ impl TransactionCoordinator {
         ctx: &mut Ctx<'_>,
         partition: i32,
         change: PendingChange,
-        error: ErrorCode,
+        rejection: Rejection,
     ) {
+        let id = change.first_id();
+        let rejection =
+            coordinator_error(rejection).in_context(format_args!("the state of {id} could not be stored"));
         let PendingChange { transits, action } = change;
-        let will_retry =
-            matches!(action, CompletionAction::Complete(_)) && error == ErrorCode::CoordinatorNotAvailable;
+        let will_retry = matches!(action, CompletionAction::Complete(_))
+            && rejection.code == ErrorCode::CoordinatorNotAvailable;
         if let Ok(owned) = self.shards.serving_mut(partition)
             && !will_retry
         {
@@ -212,7 +228,7 @@ impl TransactionCoordinator {
                 }
             }
         }
-        self.run_completion_action(host, ctx, action, Err(error));
+        self.run_completion_action(host, ctx, action, Err(rejection));
     }
 
     /// Runs the completion action of a change.
@@ -221,7 +237,7 @@ impl TransactionCoordinator {
         host: &mut dyn Host,
         ctx: &mut Ctx<'_>,
         action: CompletionAction,
-        result: Result<(), ErrorCode>,
+        result: Result<(), Rejection>,
     ) {
         match action {
             CompletionAction::Init { to, version, producer } => {
@@ -232,7 +248,7 @@ impl TransactionCoordinator {
                 self.complete_end_transaction(host, ctx, &end, bumps_epoch, is_epoch_fence, result);
             }
             CompletionAction::Complete(completion) => {
-                self.on_completion_written(host, ctx, completion, result)
+                self.on_completion_written(host, ctx, completion, &result)
             }
             CompletionAction::Expire => {}
         }

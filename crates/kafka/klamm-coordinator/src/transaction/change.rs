@@ -1,11 +1,13 @@
 //! State transitions that are waiting to be committed, and their completion actions.
 
-use klamm_common::ReplyTo;
 use klamm_common::trace::cause::TransactionCause;
+use klamm_common::{Ctx, Removed, ReplyTo};
 use klamm_wire::StrBytes;
 
-use super::metadata::TxnTransitMetadata;
+use super::metadata::{NO_PRODUCER_EPOCH, TxnTransitMetadata};
 use super::requests::{AddPartitions, EndReply, EndTransaction};
+use crate::owned::to_owned_str;
+use crate::reason::duration;
 
 /// A change that is in the log but not yet committed.
 #[derive(Debug, Clone)]
@@ -13,6 +15,13 @@ pub(crate) struct PendingChange {
     /// The transition of each transactional id. There are several only when ids expire together.
     pub(super) transits: Vec<(StrBytes, TxnTransitMetadata)>,
     pub(super) action: CompletionAction,
+}
+
+impl PendingChange {
+    /// Returns the transactional id, or the first of those that expire together.
+    pub(super) fn first_id(&self) -> &str {
+        self.transits.first().map_or("", |(id, _)| id)
+    }
 }
 
 /// The action to run once a change is committed or has failed.
@@ -49,7 +58,7 @@ impl CompletionAction {
             Self::Init { .. } => TransactionCause::ProducerInitialized,
             Self::Add(_) => TransactionCause::PartitionsAdded,
             Self::End { end, .. } => match (&end.reply, end.commit) {
-                (EndReply::TimedOut, _) => TransactionCause::TimedOut,
+                (EndReply::TimedOut { .. }, _) => TransactionCause::TimedOut,
                 (EndReply::Init { .. }, _) => TransactionCause::FencedByNewProducer,
                 (EndReply::Client { .. }, true) => TransactionCause::CommitRequested,
                 (EndReply::Client { .. }, false) => TransactionCause::AbortRequested,
@@ -57,6 +66,42 @@ impl CompletionAction {
             Self::Complete(_) => TransactionCause::MarkersWritten,
             Self::Expire => TransactionCause::Expired,
         }
+    }
+
+    /// Reports the producer epoch that a committed transition has fenced, and the transaction that
+    /// it has aborted. `before` is the previous producer id and epoch.
+    pub(super) fn report_fencing(
+        &self,
+        ctx: &mut Ctx<'_>,
+        id: &StrBytes,
+        before: (i64, i16),
+        current: &TxnTransitMetadata,
+    ) {
+        const NEW_PRODUCER: &str = "a producer sent InitProducerId with the same transactional id";
+        let (reason, (producer_id, epoch)) = match self {
+            Self::Init { producer, .. } if before != *producer && before.1 != NO_PRODUCER_EPOCH => {
+                (NEW_PRODUCER.to_owned(), before)
+            }
+            Self::End { end, .. } => {
+                let reason = match end.reply {
+                    EndReply::Client { .. } => return,
+                    EndReply::Init { .. } => NEW_PRODUCER.to_owned(),
+                    EndReply::TimedOut { by_fault: true } => {
+                        "an injected fault timed out the transaction".to_owned()
+                    }
+                    EndReply::TimedOut { by_fault: false } => {
+                        let timeout = duration(current.timeout_ms);
+                        format!("the transaction was open for more than {timeout} (transaction.timeout.ms)")
+                    }
+                };
+                ctx.report_removal(Removed::Transaction(to_owned_str(id)), &reason);
+                // The coordinator aborts with the epoch after the producer's.
+                (reason, (end.producer_id, end.producer_epoch.saturating_sub(1)))
+            }
+            _ => return,
+        };
+        let transactional_id = to_owned_str(id);
+        ctx.report_removal(Removed::ProducerEpoch { transactional_id, producer_id, epoch }, reason);
     }
 }
 

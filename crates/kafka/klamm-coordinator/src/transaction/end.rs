@@ -2,8 +2,7 @@
 //! producer fences the old one, or on timeout.
 
 use klamm_common::state::TransactionState;
-use klamm_common::{Ctx, TransactionEvent};
-use klamm_wire::legacy_errors::error_for_version;
+use klamm_common::{Ctx, Rejection, TransactionEvent};
 use klamm_wire::messages::{EndTxnResponse, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
@@ -11,13 +10,13 @@ use super::change::CompletionAction;
 use super::metadata::{NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
 use super::requests::{EndReply, EndTransaction};
 use super::version::TransactionVersion;
-use super::{TransactionCoordinator, init_producer_id};
+use super::{TransactionCoordinator, init_producer_id, rejections};
 use crate::host::Host;
 
 /// The result of validating a request to end a transaction.
 enum EndTxnDecision {
     /// Reject the request.
-    Reject(ErrorCode),
+    Reject(Rejection),
     /// The request is a retry of one that succeeded: repeat the response.
     Retry,
     /// Transition to this state. The flag is `true` if the transaction may have had no partitions
@@ -38,29 +37,46 @@ impl EndTransaction {
         if self.commit { TransactionState::CompleteCommit } else { TransactionState::CompleteAbort }
     }
 
+    const fn producer(&self) -> (i64, i16) {
+        (self.producer_id, self.producer_epoch)
+    }
+
+    fn invalid_state(&self, error: ErrorCode, current: &TxnTransitMetadata) -> EndTxnDecision {
+        let action = if self.commit { "committed" } else { "aborted" };
+        let id = &self.transactional_id;
+        let rejection = rejections::invalid_state(error, id, current, action);
+        // With `transaction.version` 2, a fenced epoch looks like a retry of the coordinator's abort.
+        EndTxnDecision::Reject(match self.producer_epoch < current.producer_epoch {
+            true => {
+                rejection.blocked_by(rejections::blocker_for(ErrorCode::ProducerFenced, id, self.producer()))
+            }
+            false => rejection,
+        })
+    }
+
     /// Validates the request under `transaction.version` 0 and 1.
     fn validate(&self, metadata: &TransactionMetadata) -> EndTxnDecision {
-        let current = &metadata.current;
+        let (id, current) = (&self.transactional_id, &metadata.current);
         let epoch_mismatch = self.is_from_client() && self.producer_epoch != current.producer_epoch;
         if current.producer_id != self.producer_id {
-            return EndTxnDecision::Reject(ErrorCode::InvalidProducerIdMapping);
+            return EndTxnDecision::Reject(rejections::other_producer_id(id, current, self.producer()));
         }
         if epoch_mismatch || self.producer_epoch < current.producer_epoch {
-            return EndTxnDecision::Reject(ErrorCode::ProducerFenced);
+            return EndTxnDecision::Reject(rejections::fenced(id, current, self.producer()));
         }
         if has_blocking_transition(metadata) {
-            return EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions);
+            return EndTxnDecision::Reject(rejections::concurrent(id, metadata));
         }
         match current.state {
             TransactionState::Ongoing => EndTxnDecision::Transition(self.prepare_state(), false),
             state if state == self.complete_state() => EndTxnDecision::Retry,
             state if state == self.prepare_state() => {
-                EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions)
+                EndTxnDecision::Reject(rejections::concurrent(id, metadata))
             }
             TransactionState::Dead | TransactionState::PrepareEpochFence => {
-                EndTxnDecision::Reject(ErrorCode::UnknownServerError)
+                self.invalid_state(ErrorCode::UnknownServerError, current)
             }
-            _ => EndTxnDecision::Reject(ErrorCode::InvalidTxnState),
+            _ => self.invalid_state(ErrorCode::InvalidTxnState, current),
         }
     }
 
@@ -68,7 +84,7 @@ impl EndTransaction {
     /// a retry for the previous transaction can be recognized.
     fn validate_v2(&self, metadata: &TransactionMetadata) -> EndTxnDecision {
         use TransactionState as S;
-        let current = &metadata.current;
+        let (id, current) = (&self.transactional_id, &metadata.current);
         let is_fence = is_epoch_fence(metadata);
         let is_current = self.producer_epoch == current.producer_epoch;
         // A client with the previous epoch is retrying, because the response with the new epoch was
@@ -89,13 +105,13 @@ impl EndTransaction {
             }
         };
         if has_blocking_transition(metadata) {
-            return EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions);
+            return EndTxnDecision::Reject(rejections::concurrent(id, metadata));
         }
         if current.producer_id != self.producer_id && !retries_overflow {
-            return EndTxnDecision::Reject(ErrorCode::InvalidProducerIdMapping);
+            return EndTxnDecision::Reject(rejections::other_producer_id(id, current, self.producer()));
         }
         if !is_valid_epoch {
-            return EndTxnDecision::Reject(ErrorCode::ProducerFenced);
+            return EndTxnDecision::Reject(rejections::fenced(id, current, self.producer()));
         }
         match current.state {
             S::Ongoing => EndTxnDecision::Transition(self.prepare_state(), false),
@@ -103,7 +119,7 @@ impl EndTransaction {
                 if current.state == self.complete_state() {
                     EndTxnDecision::Retry
                 } else {
-                    EndTxnDecision::Reject(ErrorCode::InvalidTxnState)
+                    self.invalid_state(ErrorCode::InvalidTxnState, current)
                 }
             }
             // The client cannot know whether a transaction has started, so it may abort when there
@@ -112,10 +128,10 @@ impl EndTransaction {
                 EndTxnDecision::Transition(S::PrepareAbort, true)
             }
             S::PrepareCommit | S::PrepareAbort if current.state == self.prepare_state() => {
-                EndTxnDecision::Reject(ErrorCode::ConcurrentTransactions)
+                EndTxnDecision::Reject(rejections::concurrent(id, metadata))
             }
-            S::Dead | S::PrepareEpochFence => EndTxnDecision::Reject(ErrorCode::UnknownServerError),
-            _ => EndTxnDecision::Reject(ErrorCode::InvalidTxnState),
+            S::Dead | S::PrepareEpochFence => self.invalid_state(ErrorCode::UnknownServerError, current),
+            _ => self.invalid_state(ErrorCode::InvalidTxnState, current),
         }
     }
 }
@@ -141,11 +157,11 @@ impl TransactionCoordinator {
         version: TransactionVersion,
     ) {
         match self.prepare_end(host, ctx, &end, version) {
-            Err(error) => {
-                self.trace_rejected(ctx, &end.transactional_id, "EndTxn", error);
-                respond(ctx, &end.reply, Err(error));
+            Err(rejection) => {
+                self.trace_rejected(ctx, &end.transactional_id, "EndTxn", rejection.code);
+                respond(ctx, &end, Err(rejection));
             }
-            Ok(PreparedEnd::Retry(producer)) => respond(ctx, &end.reply, Ok(producer)),
+            Ok(PreparedEnd::Retry(producer)) => respond(ctx, &end, Ok(producer)),
             Ok(PreparedEnd::Transition { epoch, transit, is_epoch_fence }) => {
                 let bumps_epoch = version.bumps_epoch();
                 let id = end.transactional_id.clone();
@@ -161,17 +177,17 @@ impl TransactionCoordinator {
         ctx: &mut Ctx<'_>,
         end: &EndTransaction,
         version: TransactionVersion,
-    ) -> Result<PreparedEnd, ErrorCode> {
+    ) -> Result<PreparedEnd, Rejection> {
         if end.transactional_id.is_empty() {
-            return Err(ErrorCode::InvalidRequest);
+            return Err(rejections::empty_transactional_id());
         }
         let now_ms = ctx.wall.millis();
         let (epoch, metadata) = self.transaction(&end.transactional_id)?;
-        let metadata = metadata.ok_or(ErrorCode::InvalidProducerIdMapping)?;
+        let metadata = metadata.ok_or_else(|| rejections::unknown_id(&end.transactional_id))?;
         let is_fence = is_epoch_fence(metadata);
         let decision = if version.bumps_epoch() { end.validate_v2(metadata) } else { end.validate(metadata) };
         let (state, no_partition_added) = match decision {
-            EndTxnDecision::Reject(error) => return Err(error),
+            EndTxnDecision::Reject(rejection) => return Err(rejection),
             EndTxnDecision::Retry if version.bumps_epoch() => {
                 return Ok(PreparedEnd::Retry((
                     metadata.current.producer_id,
@@ -191,7 +207,10 @@ impl TransactionCoordinator {
                     if is_fence {
                         metadata.pending = None;
                     }
-                    return Err(ErrorCode::CoordinatorLoadInProgress);
+                    return Err(rejections::no_producer_id(
+                        &end.transactional_id,
+                        "its epochs are exhausted",
+                    ));
                 };
                 next_producer_id = producer_id;
             }
@@ -220,9 +239,9 @@ impl TransactionCoordinator {
         end: &EndTransaction,
         bumps_epoch: bool,
         is_epoch_fence: bool,
-        result: Result<(), ErrorCode>,
+        result: Result<(), Rejection>,
     ) {
-        if let Err(error) = result {
+        if let Err(rejection) = result {
             // With transaction.version 2 the epoch is not bumped before the decision is committed.
             if is_epoch_fence
                 && !bumps_epoch
@@ -230,17 +249,17 @@ impl TransactionCoordinator {
             {
                 metadata.has_failed_epoch_fence = true;
             }
-            return respond(ctx, &end.reply, Err(error));
+            return respond(ctx, end, Err(rejection));
         }
         match self.prepare_completion(ctx, &end.transactional_id) {
-            Err(error) => respond(ctx, &end.reply, Err(error)),
+            Err(rejection) => respond(ctx, end, Err(rejection)),
             Ok(completion) => {
                 let producer = if bumps_epoch {
                     (completion.transit.producer_id, completion.transit.producer_epoch)
                 } else {
                     (NO_PRODUCER_ID, NO_PRODUCER_EPOCH)
                 };
-                respond(ctx, &end.reply, Ok(producer));
+                respond(ctx, end, Ok(producer));
                 self.send_markers(host, ctx, completion);
             }
         }
@@ -291,20 +310,27 @@ enum PreparedEnd {
 /// Responds to the request that ended a transaction. EndTxn clients before version 2 do not support
 /// `PRODUCER_FENCED`. A new producer that caused an abort gets `CONCURRENT_TRANSACTIONS` and
 /// retries.
-fn respond(ctx: &mut Ctx<'_>, reply: &EndReply, result: Result<(i64, i16), ErrorCode>) {
-    match *reply {
-        EndReply::TimedOut => {}
+fn respond(ctx: &mut Ctx<'_>, end: &EndTransaction, result: Result<(i64, i16), Rejection>) {
+    match end.reply {
+        EndReply::TimedOut { .. } => {}
         EndReply::Init { to, version } => {
-            let error = result.err().unwrap_or(ErrorCode::ConcurrentTransactions);
-            init_producer_id::respond(ctx, to, version, Err(error));
+            let rejection = result.err().unwrap_or_else(|| {
+                let (id, error) = (&end.transactional_id, ErrorCode::ConcurrentTransactions);
+                let reason = format!("the coordinator is aborting the open transaction of {id} first");
+                Rejection::new(error, reason).blocked_by(rejections::blocker_for(error, id, end.producer()))
+            });
+            init_producer_id::respond(ctx, to, version, Err(rejection));
         }
         EndReply::Client { to, version } => {
             let (error, (producer_id, epoch)) = match result {
                 Ok(producer) => (ErrorCode::None, producer),
-                Err(error) => (error, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH)),
+                Err(rejection) => {
+                    let error = rejections::reject_for_version(ctx, to, (ApiKey::EndTxn, version), rejection);
+                    (error, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH))
+                }
             };
             let response = EndTxnResponse::default()
-                .with_error_code(error_for_version(error, ApiKey::EndTxn, version).code())
+                .with_error_code(error.code())
                 .with_producer_id(ProducerId(producer_id))
                 .with_producer_epoch(epoch);
             ctx.reply(to, ResponseKind::EndTxn(response));

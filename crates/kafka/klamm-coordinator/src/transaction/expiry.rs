@@ -73,7 +73,7 @@ impl TransactionCoordinator {
             }
         }
         for (transactional_id, transit) in timed_out {
-            self.abort_fenced(host, ctx, transactional_id, &transit);
+            self.abort_fenced(host, ctx, transactional_id, &transit, EndReply::TimedOut { by_fault: false });
         }
         self.schedule_periodic_tasks(host, ctx);
     }
@@ -84,7 +84,13 @@ impl TransactionCoordinator {
             && has_timed_out(metadata, i64::MAX)
             && let Ok(transit) = metadata.prepare_fence()
         {
-            self.abort_fenced(host, ctx, transactional_id.clone(), &transit);
+            self.abort_fenced(
+                host,
+                ctx,
+                transactional_id.clone(),
+                &transit,
+                EndReply::TimedOut { by_fault: true },
+            );
         }
     }
 
@@ -95,13 +101,14 @@ impl TransactionCoordinator {
         ctx: &mut Ctx<'_>,
         transactional_id: StrBytes,
         fence: &TxnTransitMetadata,
+        reply: EndReply,
     ) {
         let end = EndTransaction {
             transactional_id,
             producer_id: fence.producer_id,
             producer_epoch: fence.producer_epoch,
             commit: false,
-            reply: EndReply::TimedOut,
+            reply,
         };
         let version = server_version(host);
         self.end_transaction(host, ctx, end, version);

@@ -1,8 +1,7 @@
 //! InitProducerId for transactional producers (`handleInitProducerId`).
 
 use klamm_common::state::TransactionState;
-use klamm_common::{Ctx, ReplyTo};
-use klamm_wire::legacy_errors::error_for_version;
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_wire::messages::{InitProducerIdResponse, ProducerId, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode};
 
@@ -11,7 +10,7 @@ use super::metadata::{
     NO_PRODUCER_EPOCH, NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata, is_epoch_exhausted,
 };
 use super::requests::{EndReply, EndTransaction, InitProducerId};
-use super::{TransactionCoordinator, server_version};
+use super::{TransactionCoordinator, rejections, server_version};
 use crate::host::{CoordinatorEvent, Host};
 use crate::owned::to_owned_str;
 use crate::runtime::OwnedPartition;
@@ -22,14 +21,14 @@ const MAX_WAITING: usize = 1000;
 /// The reason that no transition was prepared.
 enum PrepareError {
     /// The request is rejected.
-    Rejected(ErrorCode),
+    Rejected(Rejection),
     /// A new producer id is needed, but none is available.
     NoProducerId,
 }
 
-impl From<ErrorCode> for PrepareError {
-    fn from(error: ErrorCode) -> Self {
-        Self::Rejected(error)
+impl From<Rejection> for PrepareError {
+    fn from(rejection: Rejection) -> Self {
+        Self::Rejected(rejection)
     }
 }
 
@@ -38,12 +37,18 @@ impl TransactionCoordinator {
     /// transaction, it is aborted first, and the client gets `CONCURRENT_TRANSACTIONS` and retries.
     pub fn init_producer_id(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, init: InitProducerId) {
         if init.timeout_ms <= 0 || init.timeout_ms > self.config.max_timeout_ms {
-            return respond(ctx, init.to, init.version, Err(ErrorCode::InvalidTransactionTimeout));
+            let reason = format!(
+                "the transaction.timeout.ms of {} is {}, and must be from 1 to {} \
+                 (transaction.max.timeout.ms)",
+                init.transactional_id, init.timeout_ms, self.config.max_timeout_ms
+            );
+            let rejection = Rejection::new(ErrorCode::InvalidTransactionTimeout, reason);
+            return respond(ctx, init.to, init.version, Err(rejection));
         }
         match self.prepare_init(host, ctx, &init) {
-            Err(PrepareError::Rejected(error)) => {
-                self.trace_rejected(ctx, &init.transactional_id, "InitProducerId", error);
-                respond(ctx, init.to, init.version, Err(error));
+            Err(PrepareError::Rejected(rejection)) => {
+                self.trace_rejected(ctx, &init.transactional_id, "InitProducerId", rejection.code);
+                respond(ctx, init.to, init.version, Err(rejection));
             }
             Err(PrepareError::NoProducerId) => self.wait_for_producer_id(host, ctx, init),
             Ok((_, transit)) if transit.state == TransactionState::PrepareEpochFence => {
@@ -79,19 +84,21 @@ impl TransactionCoordinator {
             state.insert(to_owned_str(&init.transactional_id), created);
         }
         let epoch = log.epoch();
-        let Some(metadata) = state.get_mut(&init.transactional_id) else {
-            return Err(ErrorCode::NotCoordinator.into());
+        let id = &init.transactional_id;
+        let Some(metadata) = state.get_mut(id) else {
+            return Err(rejections::reloaded(id).into());
         };
         if metadata.pending.is_some() {
-            return Err(ErrorCode::ConcurrentTransactions.into());
+            return Err(rejections::concurrent(id, metadata).into());
         }
-        if init.expected.is_some_and(|expected| !is_valid_producer_id(metadata, expected)) {
-            return Err(ErrorCode::ProducerFenced.into());
+        if let Some(expected) = init.expected.filter(|expected| !is_valid_producer_id(metadata, *expected)) {
+            let rejection = rejections::other_producer_id(id, &metadata.current, expected);
+            return Err(rejection.with_code(ErrorCode::ProducerFenced).into());
         }
         let expected_epoch = init.expected.map(|(_, epoch)| epoch);
         let transit = match metadata.current.state {
             TransactionState::PrepareAbort | TransactionState::PrepareCommit => {
-                return Err(ErrorCode::ConcurrentTransactions.into());
+                return Err(rejections::concurrent(id, metadata).into());
             }
             TransactionState::CompleteAbort | TransactionState::CompleteCommit | TransactionState::Empty => {
                 let is_current = |epoch: i16| epoch == metadata.current.producer_epoch;
@@ -105,12 +112,13 @@ impl TransactionCoordinator {
                         record_last_epoch,
                     )?
                 } else {
-                    metadata.prepare_increment_epoch(init.timeout_ms, expected_epoch, now_ms)?
+                    metadata.prepare_increment_epoch(id, init.timeout_ms, expected_epoch, now_ms)?
                 }
             }
             TransactionState::Ongoing => metadata.prepare_fence()?,
             TransactionState::Dead | TransactionState::PrepareEpochFence => {
-                return Err(ErrorCode::UnknownServerError.into());
+                let error = ErrorCode::UnknownServerError;
+                return Err(rejections::invalid_state(error, id, &metadata.current, "initialized").into());
             }
         };
         Ok((epoch, transit))
@@ -119,7 +127,9 @@ impl TransactionCoordinator {
     /// Requests a block of producer ids, and queues the request until the block arrives.
     fn wait_for_producer_id(&mut self, host: &mut dyn Host, ctx: &mut Ctx<'_>, init: InitProducerId) {
         if self.waiting_for_ids.len() >= MAX_WAITING {
-            return respond(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
+            let detail = format!("{MAX_WAITING} requests are already waiting for one");
+            let rejection = rejections::no_producer_id(&init.transactional_id, &detail);
+            return respond(ctx, init.to, init.version, Err(rejection));
         }
         self.waiting_for_ids.push_back(init);
         if !host.request_producer_ids(ctx) {
@@ -133,7 +143,9 @@ impl TransactionCoordinator {
             if arrived {
                 self.init_producer_id(host, ctx, init);
             } else {
-                respond(ctx, init.to, init.version, Err(ErrorCode::CoordinatorLoadInProgress));
+                let detail = "could not get more from the controller";
+                let rejection = rejections::no_producer_id(&init.transactional_id, detail);
+                respond(ctx, init.to, init.version, Err(rejection));
             }
         }
     }
@@ -150,13 +162,16 @@ fn is_valid_producer_id(metadata: &TransactionMetadata, (producer_id, epoch): (i
 }
 
 /// Sends an InitProducerId response. Clients before version 4 do not support `PRODUCER_FENCED`.
-pub(super) fn respond(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, result: Result<(i64, i16), ErrorCode>) {
+pub(super) fn respond(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, result: Result<(i64, i16), Rejection>) {
     let (error, (producer_id, epoch)) = match result {
         Ok(producer) => (ErrorCode::None, producer),
-        Err(error) => (error, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH)),
+        Err(rejection) => {
+            let error = rejections::reject_for_version(ctx, to, (ApiKey::InitProducerId, version), rejection);
+            (error, (NO_PRODUCER_ID, NO_PRODUCER_EPOCH))
+        }
     };
     let response = InitProducerIdResponse::default()
-        .with_error_code(error_for_version(error, ApiKey::InitProducerId, version).code())
+        .with_error_code(error.code())
         .with_producer_id(ProducerId(producer_id))
         .with_producer_epoch(epoch);
     ctx.reply(to, ResponseKind::InitProducerId(response));

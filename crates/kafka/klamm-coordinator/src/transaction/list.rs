@@ -1,8 +1,8 @@
 //! ListTransactions and DescribeTransactions (`handleListTransactions`,
 //! `handleDescribeTransactions`).
 
-use klamm_common::Ctx;
 use klamm_common::state::TransactionState;
+use klamm_common::{Ctx, Rejection};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_transactions_response::{self, TopicData};
 use klamm_wire::messages::{
@@ -11,21 +11,27 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::TransactionCoordinator;
+use super::{TransactionCoordinator, rejections};
 use crate::pattern::compile;
 
 impl TransactionCoordinator {
     /// Lists the transactions that match all filters of the request. An empty filter or a negative
-    /// duration matches everything. An invalid pattern returns `INVALID_REGULAR_EXPRESSION`.
-    pub fn list(&self, ctx: &Ctx<'_>, request: &ListTransactionsRequest) -> ListTransactionsResponse {
-        let response = ListTransactionsResponse::default();
+    /// duration matches everything.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error while a partition is loading, or if the pattern is invalid.
+    pub fn list(
+        &self,
+        ctx: &Ctx<'_>,
+        request: &ListTransactionsRequest,
+    ) -> Result<ListTransactionsResponse, Rejection> {
+        self.shards.require_all_loaded()?;
         let pattern = request.transactional_id_pattern.as_deref().filter(|pattern| !pattern.is_empty());
-        if self.shards.iter().any(|owned| !owned.log.is_serving()) {
-            return response.with_error_code(ErrorCode::CoordinatorLoadInProgress.code());
-        }
-        let Ok(pattern) = pattern.map(compile).transpose() else {
-            return response.with_error_code(ErrorCode::InvalidRegularExpression.code());
-        };
+        let pattern = pattern.map(compile).transpose().map_err(|error| {
+            let reason = format!("the pattern for transactional ids is invalid: {error}");
+            Rejection::new(ErrorCode::InvalidRegularExpression, reason)
+        })?;
         let mut states = Vec::new();
         let mut unknown = Vec::new();
         for name in &request.state_filters {
@@ -54,25 +60,29 @@ impl TransactionCoordinator {
                 );
             }
         }
-        response.with_unknown_state_filters(unknown).with_transaction_states(listed)
+        Ok(ListTransactionsResponse::default()
+            .with_unknown_state_filters(unknown)
+            .with_transaction_states(listed))
     }
 
     /// Describes a transactional id.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if this broker does not coordinate such an id.
     pub fn describe(
         &mut self,
         transactional_id: &TransactionalId,
-    ) -> describe_transactions_response::TransactionState {
-        let described = describe_transactions_response::TransactionState::default()
-            .with_transactional_id(transactional_id.clone());
-        let failed = |error: ErrorCode| described.clone().with_error_code(error.code());
+    ) -> Result<describe_transactions_response::TransactionState, Rejection> {
         if transactional_id.is_empty() {
-            return failed(ErrorCode::InvalidRequest);
+            return Err(rejections::empty_transactional_id());
         }
-        let current = match self.transaction(transactional_id) {
-            Err(error) => return failed(error),
-            Ok((_, None)) => return failed(ErrorCode::TransactionalIdNotFound),
-            Ok((_, Some(metadata))) => &metadata.current,
+        let Some(metadata) = self.transaction(transactional_id)?.1 else {
+            return Err(
+                rejections::unknown_id(transactional_id).with_code(ErrorCode::TransactionalIdNotFound)
+            );
         };
+        let current = &metadata.current;
         let mut topics: SortedMap<&StrBytes, Vec<i32>> = SortedMap::new();
         for partition in &current.partitions {
             topics.entry(&partition.topic).or_default().push(partition.partition);
@@ -81,12 +91,13 @@ impl TransactionCoordinator {
             TopicData::default().with_topic(TopicName(topic.clone())).with_partitions(partitions)
         });
         let topics = topics.collect();
-        described
+        Ok(describe_transactions_response::TransactionState::default()
+            .with_transactional_id(transactional_id.clone())
             .with_producer_id(ProducerId(current.producer_id))
             .with_producer_epoch(current.producer_epoch)
             .with_transaction_state(StrBytes::from_static_str(current.state.name()))
             .with_transaction_timeout_ms(current.timeout_ms)
             .with_transaction_start_time_ms(current.start_ms)
-            .with_topics(topics)
+            .with_topics(topics))
     }
 }

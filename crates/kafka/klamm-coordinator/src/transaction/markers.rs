@@ -8,14 +8,14 @@
 use std::time::Duration;
 
 use klamm_common::state::TransactionState;
-use klamm_common::{Ctx, NodeId, SendError, TopicPartition, TransactionEvent};
+use klamm_common::{Ctx, NodeId, Rejection, SendError, TopicPartition, TransactionEvent};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::{ResponseKind, WriteTxnMarkersRequest};
 use klamm_wire::{ErrorCode, Response, StrBytes};
 
 use super::change::{Completion, CompletionAction};
 use super::outbox::Marker;
-use super::{TransactionCoordinator, TransactionTimer};
+use super::{TransactionCoordinator, TransactionTimer, rejections};
 use crate::host::{Host, Leader};
 
 /// The backoff before a retry (the sender's `reconnect.backoff.ms`).
@@ -27,9 +27,9 @@ impl TransactionCoordinator {
         &mut self,
         ctx: &Ctx<'_>,
         transactional_id: &StrBytes,
-    ) -> Result<Completion, ErrorCode> {
+    ) -> Result<Completion, Rejection> {
         let (epoch, metadata) = self.transaction(transactional_id)?;
-        let metadata = metadata.ok_or(ErrorCode::NotCoordinator)?;
+        let metadata = metadata.ok_or_else(|| rejections::reloaded(transactional_id))?;
         let transit = metadata.prepare_complete(ctx.wall.millis())?;
         Ok(Completion { transactional_id: transactional_id.clone(), epoch, transit })
     }
@@ -239,9 +239,9 @@ impl TransactionCoordinator {
         host: &mut dyn Host,
         ctx: &Ctx<'_>,
         completion: Completion,
-        result: Result<(), ErrorCode>,
+        result: &Result<(), Rejection>,
     ) {
-        if result == Err(ErrorCode::CoordinatorNotAvailable) {
+        if result.as_ref().is_err_and(|rejection| rejection.code == ErrorCode::CoordinatorNotAvailable) {
             self.markers.write_retries.push(completion);
             self.schedule_retry(host, ctx);
         }

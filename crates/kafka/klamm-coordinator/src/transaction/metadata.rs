@@ -4,11 +4,12 @@
 //! A transition is prepared, appended to the log, and completed once it is committed. Until then
 //! its target state is *pending*, and no other transition may start.
 
-use klamm_common::TopicPartition;
 use klamm_common::state::TransactionState;
+use klamm_common::{Rejection, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 
+use super::rejections;
 use super::version::TransactionVersion;
 
 /// The sentinel for a missing producer id.
@@ -89,7 +90,7 @@ impl TransactionMetadata {
 
     /// Prepares to fence the producer of an open transaction, by bumping its epoch and aborting the
     /// transaction.
-    pub(crate) fn prepare_fence(&mut self) -> Result<TxnTransitMetadata, ErrorCode> {
+    pub(crate) fn prepare_fence(&mut self) -> Result<TxnTransitMetadata, Rejection> {
         let mut next = self.transit_to(TransactionState::PrepareEpochFence);
         if !self.has_failed_epoch_fence {
             next.producer_epoch = next.producer_epoch.saturating_add(1);
@@ -105,12 +106,13 @@ impl TransactionMetadata {
     /// Returns `PRODUCER_FENCED` if that is neither the current nor the previous epoch.
     pub(crate) fn prepare_increment_epoch(
         &mut self,
+        transactional_id: &StrBytes,
         timeout_ms: i32,
         expected_epoch: Option<i16>,
         now_ms: i64,
-    ) -> Result<TxnTransitMetadata, ErrorCode> {
+    ) -> Result<TxnTransitMetadata, Rejection> {
         if self.is_epoch_exhausted() {
-            return Err(ErrorCode::UnknownServerError);
+            return Err(self.epochs_exhausted());
         }
         let current = &self.current;
         let bumped = current.producer_epoch + 1;
@@ -126,7 +128,9 @@ impl TransactionMetadata {
             Some(expected) if expected == current.last_producer_epoch => {
                 (current.producer_epoch, current.last_producer_epoch)
             }
-            Some(_) => return Err(ErrorCode::ProducerFenced),
+            Some(expected) => {
+                return Err(rejections::fenced(transactional_id, current, (current.producer_id, expected)));
+            }
         };
         let next = TxnTransitMetadata {
             producer_epoch,
@@ -143,7 +147,7 @@ impl TransactionMetadata {
         timeout_ms: i32,
         now_ms: i64,
         record_last_epoch: bool,
-    ) -> Result<TxnTransitMetadata, ErrorCode> {
+    ) -> Result<TxnTransitMetadata, Rejection> {
         let last_producer_epoch =
             if record_last_epoch { self.current.producer_epoch } else { NO_PRODUCER_EPOCH };
         let next = TxnTransitMetadata {
@@ -161,7 +165,7 @@ impl TransactionMetadata {
         added: SortedSet<TopicPartition>,
         now_ms: i64,
         client_version: TransactionVersion,
-    ) -> Result<TxnTransitMetadata, ErrorCode> {
+    ) -> Result<TxnTransitMetadata, Rejection> {
         let mut next = self.transit_to(TransactionState::Ongoing);
         if self.current.state != TransactionState::Ongoing {
             next.start_ms = now_ms;
@@ -182,7 +186,7 @@ impl TransactionMetadata {
         next_producer_id: i64,
         now_ms: i64,
         no_partition_added: bool,
-    ) -> Result<TxnTransitMetadata, ErrorCode> {
+    ) -> Result<TxnTransitMetadata, Rejection> {
         let mut next = self.transit_to(state);
         if client_version.bumps_epoch() {
             // At the maximum epoch only an abort is allowed, which lets the transactional id
@@ -190,7 +194,7 @@ impl TransactionMetadata {
             if next.producer_epoch < i16::MAX {
                 next.producer_epoch += 1;
             } else if state != TransactionState::PrepareAbort {
-                return Err(ErrorCode::UnknownServerError);
+                return Err(self.epochs_exhausted());
             }
             next.last_producer_epoch = self.current.producer_epoch;
         }
@@ -204,7 +208,7 @@ impl TransactionMetadata {
     }
 
     /// Prepares the final transition, which applies once every partition has its marker.
-    pub(crate) fn prepare_complete(&mut self, now_ms: i64) -> Result<TxnTransitMetadata, ErrorCode> {
+    pub(crate) fn prepare_complete(&mut self, now_ms: i64) -> Result<TxnTransitMetadata, Rejection> {
         self.has_failed_epoch_fence = false;
         let state = match self.current.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
@@ -222,7 +226,7 @@ impl TransactionMetadata {
     }
 
     /// Prepares the removal of an expired transactional id.
-    pub(crate) fn prepare_dead(&mut self) -> Result<TxnTransitMetadata, ErrorCode> {
+    pub(crate) fn prepare_dead(&mut self) -> Result<TxnTransitMetadata, Rejection> {
         let mut next = self.transit_to(TransactionState::Dead);
         next.partitions = SortedSet::new();
         self.prepare(next)
@@ -234,11 +238,11 @@ impl TransactionMetadata {
     ///
     /// Returns `UNKNOWN_SERVER_ERROR` and changes nothing if the transition is not valid from the
     /// current state. Kafka throws `IllegalStateException` here.
-    pub(crate) fn complete_transition(&mut self, transit: TxnTransitMetadata) -> Result<(), ErrorCode> {
+    pub(crate) fn complete_transition(&mut self, transit: TxnTransitMetadata) -> Result<(), Rejection> {
         use TransactionState as S;
         let current = &self.current;
         if self.pending != Some(transit.state) {
-            return Err(ErrorCode::UnknownServerError);
+            return Err(self.invalid_transition(&transit));
         }
         let valid = match transit.state {
             S::Empty => {
@@ -268,11 +272,31 @@ impl TransactionMetadata {
             S::Dead | S::PrepareEpochFence => false,
         };
         if !valid {
-            return Err(ErrorCode::UnknownServerError);
+            return Err(self.invalid_transition(&transit));
         }
         self.current = transit;
         self.pending = None;
         Ok(())
+    }
+
+    #[cold]
+    fn epochs_exhausted(&self) -> Rejection {
+        let TxnTransitMetadata { producer_id, producer_epoch, .. } = self.current;
+        let reason = format!("the epoch {producer_epoch} of producer id {producer_id} cannot be increased");
+        Rejection::new(ErrorCode::UnknownServerError, reason)
+    }
+
+    #[cold]
+    fn invalid_transition(&self, next: &TxnTransitMetadata) -> Rejection {
+        let describe = |metadata: &TxnTransitMetadata| {
+            let TxnTransitMetadata { state, producer_id, producer_epoch, .. } = metadata;
+            format!("{} (producer id {producer_id}, epoch {producer_epoch})", state.name())
+        };
+        let (from, to) = (describe(&self.current), describe(next));
+        Rejection::new(
+            ErrorCode::UnknownServerError,
+            format!("the transaction cannot change from {from} to {to}"),
+        )
     }
 
     fn transit_to(&self, state: TransactionState) -> TxnTransitMetadata {
@@ -289,14 +313,14 @@ impl TransactionMetadata {
         }
     }
 
-    fn prepare(&mut self, mut next: TxnTransitMetadata) -> Result<TxnTransitMetadata, ErrorCode> {
+    fn prepare(&mut self, mut next: TxnTransitMetadata) -> Result<TxnTransitMetadata, Rejection> {
         let epoch_is_set = next.producer_epoch >= 0 || next.state == TransactionState::Dead;
         let valid = self.pending.is_none()
             && next.producer_id >= 0
             && epoch_is_set
             && next.state.can_follow(self.current.state);
         if !valid {
-            return Err(ErrorCode::UnknownServerError);
+            return Err(self.invalid_transition(&next));
         }
         next.prev_producer_id = self.current.producer_id;
         self.pending = Some(next.state);

@@ -22,6 +22,7 @@ pub mod metadata;
 mod metrics;
 mod outbox;
 pub(crate) mod records;
+mod rejections;
 mod requests;
 #[cfg(test)]
 mod tests;
@@ -31,9 +32,9 @@ pub mod version;
 use std::collections::VecDeque;
 
 use klamm_common::config::BrokerConfig;
-use klamm_common::{ConnectionId, Ctx, ReplyTo, Timestamp, TransactionEvent};
+use klamm_common::{ConnectionId, Ctx, Rejection, ReplyTo, Timestamp, TransactionEvent};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
 use crate::host::{CoordinatorEvent, Host, TRANSACTION_STATE_TOPIC};
 use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartition, StateTopic};
@@ -41,6 +42,7 @@ use crate::runtime::{CoordinatorRuntime, LoadProgress, LoadedChunk, OwnedPartiti
 pub use add_partitions_response::AddPartitionsResponseId;
 pub use metadata::{TransactionView, TransactionViews};
 pub use metrics::TransactionMetrics;
+pub use rejections::{blocker_for, empty_transactional_id};
 pub use requests::{AddPartitions, AddReply, EndReply, EndTransaction, InitProducerId};
 pub use timer::TransactionTimer;
 
@@ -156,7 +158,7 @@ impl TransactionCoordinator {
     fn transaction(
         &mut self,
         transactional_id: &StrBytes,
-    ) -> Result<(i32, Option<&mut TransactionMetadata>), ErrorCode> {
+    ) -> Result<(i32, Option<&mut TransactionMetadata>), Rejection> {
         let OwnedPartition { log, state } = self.serving(transactional_id)?;
         Ok((log.epoch(), state.get_mut(transactional_id)))
     }
@@ -165,8 +167,9 @@ impl TransactionCoordinator {
     fn serving(
         &mut self,
         transactional_id: &str,
-    ) -> Result<&mut OwnedPartition<Transactions, PendingChange>, ErrorCode> {
-        self.shards.serving_mut(self.partition_for(transactional_id))
+    ) -> Result<&mut OwnedPartition<Transactions, PendingChange>, Rejection> {
+        let owned = self.shards.serving_mut(self.partition_for(transactional_id));
+        owned.map_err(|shard| shard.rejection("transactional id", transactional_id))
     }
 
     /// Handles an election or leader epoch bump for a partition of `__transaction_state`. The log
@@ -191,7 +194,7 @@ impl TransactionCoordinator {
         self.waiting_for_commit.remove(&partition);
         self.load_times.cancel(partition);
         while let Some(PendingChange { action, .. }) = log.pop_abandoned() {
-            self.run_completion_action(host, ctx, action, Err(ErrorCode::NotCoordinator));
+            self.run_completion_action(host, ctx, action, Err(log.unloaded()));
         }
     }
 

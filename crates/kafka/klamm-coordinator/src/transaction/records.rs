@@ -2,20 +2,20 @@
 //! it: `kafka-dump-log --transaction-log-decoder`.
 
 use bytes::Bytes;
-use klamm_common::TopicPartition;
 use klamm_common::state::TransactionState;
+use klamm_common::{Rejection, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::txn::{
     PartitionsSchema, TransactionLogKey, TransactionLogValue, TransactionRecordKey,
 };
 use klamm_wire::internal::{Schema, SchemaError};
 use klamm_wire::record::builder::BatchBuilder;
-use klamm_wire::{ErrorCode, RecordBatch, StrBytes};
+use klamm_wire::{RecordBatch, StrBytes};
 
 use super::metadata::{NO_PRODUCER_EPOCH, TxnTransitMetadata};
 use super::version::TransactionVersion;
 use crate::owned::to_owned_str;
-use crate::record::decode_batch;
+use crate::record::{decode_batch, encoding_failed};
 
 /// Encodes the new state of a transactional id as one batch, in the record version for the
 /// cluster's `transaction.version`.
@@ -24,26 +24,26 @@ pub(crate) fn encode(
     transit: &TxnTransitMetadata,
     version: TransactionVersion,
     wall_ms: i64,
-) -> Result<RecordBatch, ErrorCode> {
+) -> Result<RecordBatch, Rejection> {
     let encoded = encode_key(transactional_id)
         .and_then(|key| Ok((key, value(transit).to_versioned_bytes(version.log_value_version())?)));
-    let (key, value) = encoded.map_err(|_| ErrorCode::UnknownServerError)?;
+    let (key, value) = encoded.map_err(encoding_failed)?;
     let mut batch = BatchBuilder::new();
     batch.push(wall_ms, Some(&key), Some(&value), &[]);
-    batch.build().map_err(|_| ErrorCode::UnknownServerError)
+    batch.build().map_err(encoding_failed)
 }
 
 /// Encodes tombstones as one batch.
 pub(crate) fn encode_tombstones(
     transactional_ids: &[StrBytes],
     wall_ms: i64,
-) -> Result<RecordBatch, ErrorCode> {
+) -> Result<RecordBatch, Rejection> {
     let mut batch = BatchBuilder::new();
     for id in transactional_ids {
-        let key = encode_key(id).map_err(|_| ErrorCode::UnknownServerError)?;
+        let key = encode_key(id).map_err(encoding_failed)?;
         batch.push(wall_ms, Some(&key), None, &[]);
     }
-    batch.build().map_err(|_| ErrorCode::UnknownServerError)
+    batch.build().map_err(encoding_failed)
 }
 
 fn encode_key(transactional_id: &StrBytes) -> Result<Bytes, SchemaError> {

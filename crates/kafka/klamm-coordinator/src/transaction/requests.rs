@@ -52,7 +52,7 @@ impl AddPartitions {
     }
 
     /// Builds the result, with the error that `error_of` returns for each partition.
-    pub fn result(&self, error_of: impl Fn(&TopicPartition) -> ErrorCode) -> AddPartitionsToTxnResult {
+    pub fn result(&self, mut error_of: impl FnMut(&TopicPartition) -> ErrorCode) -> AddPartitionsToTxnResult {
         let topics = self.topics.iter().map(|(topic, ids)| {
             let partitions = ids.iter().map(|id| {
                 let error = error_of(&TopicPartition::new(topic.clone(), *id));
@@ -98,5 +98,8 @@ pub enum EndReply {
         version: i16,
     },
     /// The coordinator, because the transaction timed out.
-    TimedOut,
+    TimedOut {
+        /// Whether an injected fault has ended the transaction before its timeout.
+        by_fault: bool,
+    },
 }

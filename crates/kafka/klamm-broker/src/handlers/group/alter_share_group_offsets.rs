@@ -5,7 +5,7 @@
 //! share coordinator and returns the resulting error.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::{AclOperation, Authorizer};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::messages::alter_share_group_offsets_request::AlterShareGroupOffsetsRequestTopic;
 use klamm_wire::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponsePartition, AlterShareGroupOffsetsResponseTopic,
@@ -17,7 +17,7 @@ use crate::auth_helper::{allows_topic, take_unauthorized};
 use crate::components::BrokerComponents;
 use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::pending_requests::PendingRequests;
-use crate::handlers::share::enabled;
+use crate::handlers::share::check_enabled;
 use crate::services::BrokerServices;
 
 /// Responds once the share coordinators have reinitialized the partitions.
@@ -28,25 +28,28 @@ pub(crate) fn handle(
     rc: &RequestContext,
     mut request: AlterShareGroupOffsetsRequest,
 ) {
-    if enabled(&broker.services) {
-        let authorizer = broker.services.authorizer(rc);
-        let may_read = |authorizer: &Authorizer, topic: &AlterShareGroupOffsetsRequestTopic| {
-            allows_topic(authorizer, AclOperation::Read, &topic.topic_name)
-        };
-        let unauthorized = take_unauthorized(&authorizer, &mut request.topics, may_read);
-        if !unauthorized.is_empty() {
-            let unauthorized =
-                unauthorized.into_iter().map(|topic| unauthorized_topic(&broker.services, topic));
-            pending_requests
-                .authorization_filter
-                .insert(rc.reply_to, UnauthorizedResults::AlterShareGroupOffsets(unauthorized.collect()));
-        }
-        let (groups, host) = &mut broker.groups();
-        return groups.alter_share_offsets(host, ctx, rc, request);
+    if let Err(rejection) = check_enabled(&broker.services) {
+        let error = ctx.reject(rc.reply_to, &rejection);
+        let response = AlterShareGroupOffsetsResponse::default().with_error_code(error.code());
+        return ctx.reply(rc.reply_to, ResponseKind::AlterShareGroupOffsets(response));
     }
-    let response =
-        AlterShareGroupOffsetsResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code());
-    ctx.reply(rc.reply_to, ResponseKind::AlterShareGroupOffsets(response));
+    let authorizer = broker.services.authorizer(rc);
+    let may_read = |authorizer: &Authorizer, topic: &AlterShareGroupOffsetsRequestTopic| {
+        allows_topic(authorizer, AclOperation::Read, &topic.topic_name)
+    };
+    let unauthorized = take_unauthorized(&authorizer, &mut request.topics, may_read);
+    if let Some(first) = unauthorized.first() {
+        ctx.reject(
+            rc.reply_to,
+            &authorizer.rejection(AclOperation::Read, ResourceType::Topic, &first.topic_name),
+        );
+        let unauthorized = unauthorized.into_iter().map(|topic| unauthorized_topic(&broker.services, topic));
+        pending_requests
+            .authorization_filter
+            .insert(rc.reply_to, UnauthorizedResults::AlterShareGroupOffsets(unauthorized.collect()));
+    }
+    let (groups, host) = &mut broker.groups();
+    groups.alter_share_offsets(host, ctx, rc, request);
 }
 
 /// Builds the result for a topic that the principal may not read. It still includes the topic ID.

@@ -8,7 +8,7 @@
 
 use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
 use klamm_common::state::GroupType;
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_metadata::GROUP_VERSION;
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};
@@ -23,9 +23,9 @@ pub(crate) fn handle(
     rc: &RequestContext,
     request: ConsumerGroupHeartbeatRequest,
 ) {
-    if !is_enabled(&broker.services) {
-        let response =
-            ConsumerGroupHeartbeatResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code());
+    if let Err(rejection) = check_enabled(&broker.services) {
+        let error = ctx.reject(rc.reply_to, &rejection);
+        let response = ConsumerGroupHeartbeatResponse::default().with_error_code(error.code());
         return ctx.reply(rc.reply_to, ResponseKind::ConsumerGroupHeartbeat(response));
     }
     let authorizer = broker.services.authorizer(rc);
@@ -34,10 +34,30 @@ pub(crate) fn handle(
     groups.consumer_heartbeat(host, ctx, rc, request);
 }
 
-/// Whether the consumer protocol is enabled both in the broker configuration and by the cluster's
-/// `group.version`.
+/// Checks that the consumer protocol is enabled.
+pub(super) fn check_enabled(services: &BrokerServices) -> Result<(), Rejection> {
+    check_protocol(services, GroupType::Consumer, GROUP_VERSION)
+}
+
 pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
+    check_enabled(services).is_ok()
+}
+
+/// Checks that a rebalance protocol is enabled both in the broker configuration and by the cluster's
+/// `feature`.
+pub(super) fn check_protocol(
+    services: &BrokerServices,
+    protocol: GroupType,
+    feature: &str,
+) -> Result<(), Rejection> {
     let protocols = services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS);
-    protocols.iter().any(|name| GroupType::from_name(name) == Some(GroupType::Consumer))
-        && services.image().features.level(GROUP_VERSION) >= 1
+    let cause = if !protocols.iter().any(|name| GroupType::from_name(name) == Some(protocol)) {
+        format!("{} is {}", GROUP_COORDINATOR_REBALANCE_PROTOCOLS.name(), protocols.join(","))
+    } else if services.image().features.level(feature) < 1 {
+        format!("the feature {feature} is 0")
+    } else {
+        return Ok(());
+    };
+    let reason = format!("the {} rebalance protocol is disabled, because {cause}", protocol.name());
+    Err(Rejection::new(ErrorCode::UnsupportedVersion, reason))
 }

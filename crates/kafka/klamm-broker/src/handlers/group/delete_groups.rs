@@ -7,7 +7,6 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
-use klamm_wire::ErrorCode;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::{DeleteGroupsRequest, GroupId};
 
@@ -30,12 +29,12 @@ pub(crate) fn handle(
         authorizer.allows(AclOperation::Delete, ResourceType::Group, id)
     };
     let unauthorized = take_unauthorized(&authorizer, &mut request.groups_names, may_delete);
-    if !unauthorized.is_empty() {
+    if let Some(first) = unauthorized.first() {
+        let error =
+            ctx.reject(rc.reply_to, &authorizer.rejection(AclOperation::Delete, ResourceType::Group, first));
         // As with authorized groups, each group appears once in the response.
         let unauthorized = distinct(&unauthorized).map(|id| {
-            DeletableGroupResult::default()
-                .with_group_id(id.clone())
-                .with_error_code(ErrorCode::GroupAuthorizationFailed.code())
+            DeletableGroupResult::default().with_group_id(id.clone()).with_error_code(error.code())
         });
         pending_requests
             .authorization_filter

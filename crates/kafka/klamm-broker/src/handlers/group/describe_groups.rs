@@ -6,13 +6,12 @@
 //! Differences from Kafka: a group that is requested twice is described once.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::ResourceType;
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_sorted::{DynSort as _, SortedSet};
 use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::{DescribeGroupsRequest, DescribeGroupsResponse, GroupId, ResponseKind};
 
-use crate::auth_helper::can_describe_group;
 use crate::components::BrokerComponents;
 
 /// The error code for groups that the principal may not describe. Kafka lists these groups first.
@@ -35,12 +34,12 @@ pub(crate) fn handle(
     let with_operations = rc.api_version >= 3 && request.include_authorized_operations;
     let authorizer = broker.services.authorizer(rc);
     let groups = distinct(&request.groups).map(|id| {
-        if !can_describe_group(&authorizer, id) {
+        if let Err(rejection) = authorizer.check(AclOperation::Describe, ResourceType::Group, id) {
             return DescribedGroup::default()
                 .with_group_id(id.clone())
-                .with_error_code(GROUP_AUTHORIZATION_FAILED);
+                .with_error_code(ctx.reject(rc.reply_to, &rejection).code());
         }
-        let group = broker.coordinators.groups.describe(id, rc.api_version);
+        let group = broker.coordinators.groups.describe(ctx, rc, id);
         if with_operations && group.error_code == 0 {
             group.with_authorized_operations(authorizer.authorized_operations(ResourceType::Group, id))
         } else {

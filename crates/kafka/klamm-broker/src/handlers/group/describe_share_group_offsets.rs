@@ -6,7 +6,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::Authorizer;
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::messages::describe_share_group_offsets_request::{
     DescribeShareGroupOffsetsRequestGroup, DescribeShareGroupOffsetsRequestTopic,
 };
@@ -19,11 +19,11 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
+use crate::auth_helper::{can_describe_topic, take_unauthorized};
 use crate::components::BrokerComponents;
 use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::pending_requests::PendingRequests;
-use crate::handlers::share::enabled;
+use crate::handlers::share::check_enabled;
 
 /// Responds once the share coordinators have returned the state of every group.
 pub(crate) fn handle(
@@ -33,38 +33,41 @@ pub(crate) fn handle(
     rc: &RequestContext,
     mut request: DescribeShareGroupOffsetsRequest,
 ) {
-    if enabled(&broker.services) {
-        let authorizer = broker.services.authorizer(rc);
-        if authorizer.is_enforced() {
-            pending_requests
-                .authorization_filter
-                .insert(rc.reply_to, split_unauthorized(authorizer, &mut request.groups));
-        }
-        let (groups, host) = &mut broker.groups();
-        return groups.describe_share_offsets(host, ctx, rc, request.groups);
+    if let Err(rejection) = check_enabled(&broker.services) {
+        let error = ctx.reject(rc.reply_to, &rejection);
+        let failed_groups = request.groups.into_iter().map(|group| {
+            DescribeShareGroupOffsetsResponseGroup::default()
+                .with_group_id(group.group_id)
+                .with_error_code(error.code())
+        });
+        let response = DescribeShareGroupOffsetsResponse::default().with_groups(failed_groups.collect());
+        return ctx.reply(rc.reply_to, ResponseKind::DescribeShareGroupOffsets(response));
     }
-    let failed_groups = request.groups.into_iter().map(|group| {
-        DescribeShareGroupOffsetsResponseGroup::default()
-            .with_group_id(group.group_id)
-            .with_error_code(ErrorCode::UnsupportedVersion.code())
-    });
-    let response = DescribeShareGroupOffsetsResponse::default().with_groups(failed_groups.collect());
-    ctx.reply(rc.reply_to, ResponseKind::DescribeShareGroupOffsets(response));
+    let authorizer = broker.services.authorizer(rc);
+    if authorizer.is_enforced() {
+        let unauthorized = split_unauthorized(ctx, rc, authorizer, &mut request.groups);
+        pending_requests.authorization_filter.insert(rc.reply_to, unauthorized);
+    }
+    let (groups, host) = &mut broker.groups();
+    groups.describe_share_offsets(host, ctx, rc, request.groups);
 }
 
 /// Removes the groups and topics that the principal may not describe from the request, and returns
 /// their error results.
 fn split_unauthorized(
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
     authorizer: Authorizer,
     groups: &mut Vec<DescribeShareGroupOffsetsRequestGroup>,
 ) -> UnauthorizedResults {
     let (mut topics, mut failed_groups, mut position) = (Vec::new(), Vec::new(), 0..);
     groups.retain_mut(|group| {
         let position = position.next().unwrap_or_default();
-        if !can_describe_group(&authorizer, &group.group_id) {
+        if let Err(rejection) = authorizer.check(AclOperation::Describe, ResourceType::Group, &group.group_id)
+        {
             let response = DescribeShareGroupOffsetsResponseGroup::default()
                 .with_group_id(group.group_id.clone())
-                .with_error_code(ErrorCode::GroupAuthorizationFailed.code());
+                .with_error_code(ctx.reject(rc.reply_to, &rejection).code());
             failed_groups.push((position, response));
             return false;
         }
@@ -72,6 +75,13 @@ fn split_unauthorized(
             let denied_topics = take_unauthorized(&authorizer, topics, |authorizer, topic| {
                 can_describe_topic(authorizer, &topic.topic_name)
             });
+            if let Some(first) = denied_topics.first() {
+                let name = &first.topic_name;
+                ctx.reject(
+                    rc.reply_to,
+                    &authorizer.rejection(AclOperation::Describe, ResourceType::Topic, name),
+                );
+            }
             denied_topics.into_iter().map(unauthorized_topic).collect()
         });
         topics.push(denied_topics);

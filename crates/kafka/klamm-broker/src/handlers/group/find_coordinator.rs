@@ -11,14 +11,14 @@
 
 use std::time::Duration;
 
-use klamm_common::{Ctx, RequestContext, Timestamp, WaitReason};
+use klamm_common::{Blocker, Ctx, Rejection, RequestContext, Timestamp, TopicPartition, WaitReason};
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_wire::messages::find_coordinator_response::Coordinator;
 use klamm_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorResponse, ResponseKind};
 use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use crate::components::BrokerComponents;
-use crate::handlers::error_text::INVALID_REQUEST;
+use crate::controller_link::auto_topic_creation::replication_factor_of;
 use crate::handlers::pending_requests::{PendingRequests, Timer};
 use crate::services::BrokerServices;
 use klamm_coordinator::host::{GROUP_METADATA_TOPIC, SHARE_GROUP_STATE_TOPIC, TRANSACTION_STATE_TOPIC};
@@ -33,18 +33,8 @@ const SHARE: i8 = 2;
 /// The maximum time that a response waits for the internal topic to be created.
 const TOPIC_WAIT: Duration = Duration::from_secs(1);
 
-/// The result of a coordinator lookup.
-enum Lookup {
-    /// The coordinator's ID, host and port.
-    Found(BrokerId, StrBytes, i32),
-    /// The lookup failed with this error code and message.
-    Failed(ErrorCode, &'static str),
-    /// The key type is not supported. Contains the error message.
-    UnsupportedKeyType(&'static str),
-}
-
-const UNAVAILABLE: Lookup =
-    Lookup::Failed(ErrorCode::CoordinatorNotAvailable, "The coordinator is not available.");
+/// The coordinator's ID, host and port, or the rejection with its message for a batched response.
+type Lookup = Result<(BrokerId, StrBytes, i32), Rejection>;
 
 /// Responds from this broker's metadata.
 pub(crate) fn handle(
@@ -119,13 +109,15 @@ fn respond(
     request: FindCoordinatorRequest,
 ) {
     let (key_type, authorizer) = (request.key_type, &services.authorizer(rc));
+    let mut lookup = |key: &str| {
+        find(services, rc, authorizer, key_type, key)
+            .inspect_err(|rejection| _ = ctx.reject(rc.reply_to, rejection))
+    };
     let response = if rc.api_version < 4 {
-        unbatched_response(find(services, rc, authorizer, key_type, &request.key))
+        unbatched_response(lookup(&request.key))
     } else {
-        let coordinators = request.coordinator_keys.into_iter().map(|key| {
-            let found = find(services, rc, authorizer, key_type, &key);
-            batched_entry(found).with_key(key)
-        });
+        let coordinators =
+            request.coordinator_keys.into_iter().map(|key| batched_entry(lookup(&key)).with_key(key));
         FindCoordinatorResponse::default().with_coordinators(coordinators.collect())
     };
     ctx.reply(rc.reply_to, ResponseKind::FindCoordinator(response));
@@ -139,21 +131,20 @@ pub(crate) fn is_share_lookup(request: &FindCoordinatorRequest, version: i16) ->
 /// Whether the principal may look up at least one of the keys. The internal topic is created only
 /// in that case.
 fn may_find_any(authorizer: &Authorizer, rc: &RequestContext, request: &FindCoordinatorRequest) -> bool {
-    let may_find = |key: &str| authorization_error(authorizer, request.key_type, key).is_none();
+    let may_find = |key: &str| authorize(authorizer, request.key_type, key).is_ok();
     match rc.api_version {
         ..4 => may_find(&request.key),
         _ => !authorizer.is_enforced() || request.coordinator_keys.iter().any(|key| may_find(key)),
     }
 }
 
-/// Returns the authorization error for looking up `key`, or `None` if it is authorized.
-fn authorization_error(authorizer: &Authorizer, key_type: i8, key: &str) -> Option<ErrorCode> {
-    let (resource, error) = match key_type {
-        GROUP => (ResourceType::Group, ErrorCode::GroupAuthorizationFailed),
-        TRANSACTION => (ResourceType::TransactionalId, ErrorCode::TransactionalIdAuthorizationFailed),
-        _ => return None,
-    };
-    (!authorizer.allows(AclOperation::Describe, resource, key)).then_some(error)
+/// Checks that the principal may look up `key`.
+fn authorize(authorizer: &Authorizer, key_type: i8, key: &str) -> Result<(), Rejection> {
+    match key_type {
+        GROUP => authorizer.check(AclOperation::Describe, ResourceType::Group, key),
+        TRANSACTION => authorizer.check(AclOperation::Describe, ResourceType::TransactionalId, key),
+        _ => Ok(()),
+    }
 }
 
 /// Returns the internal topic whose partition leaders are the coordinators for this key type.
@@ -173,62 +164,83 @@ fn find(
     key_type: i8,
     key: &str,
 ) -> Lookup {
-    if let Some(error) = authorization_error(authorizer, key_type, key) {
-        return Lookup::Failed(error, error.message().unwrap_or_default());
-    }
+    authorize(authorizer, key_type, key)?;
+    let invalid = |reason| Rejection::new(ErrorCode::InvalidRequest, reason);
     let (topic, share_partition) = match key_type {
         GROUP => (GROUP_METADATA_TOPIC, None),
         TRANSACTION => (TRANSACTION_STATE_TOPIC, None),
-        SHARE => match SharePartitionKey::parse(key).filter(|_| rc.api_version >= 6) {
+        SHARE if rc.api_version < 6 => {
+            let version = rc.api_version;
+            return Err(invalid(format!(
+                "finding a share coordinator needs version 6, and the request has {version}"
+            )));
+        }
+        SHARE => match SharePartitionKey::parse(key) {
             Some(parsed) => (SHARE_GROUP_STATE_TOPIC, Some(parsed)),
-            None => return Lookup::Failed(ErrorCode::InvalidRequest, INVALID_REQUEST),
+            None => {
+                return Err(invalid(format!("the key {key} does not have the form group:topicId:partition")));
+            }
         },
-        _ => return Lookup::UnsupportedKeyType(INVALID_REQUEST),
+        // In batched responses Kafka sets an error message only for an unsupported key type.
+        _ => return Err(invalid(format!("the key type {key_type} is unknown")).with_default_message()),
     };
-    let Some(partitions) = services.metadata().partition_count(topic) else { return UNAVAILABLE };
+    let Some(partitions) = services.metadata().partition_count(topic) else {
+        return Err(not_created(services, topic));
+    };
     let partition = match share_partition {
         Some(parsed) => parsed.coordinator_partition(partitions),
         None => partition_for(key, partitions),
     };
     match services.metadata().leader_endpoint(topic, partition) {
-        Some((node, host, port)) => Lookup::Found(BrokerId(node.0), host, port),
-        None => UNAVAILABLE,
+        Some((node, host, port)) => Ok((BrokerId(node.0), host, port)),
+        None => Err(no_coordinator(topic, partition, key)),
+    }
+}
+
+/// Returns `COORDINATOR_NOT_AVAILABLE` for a key whose partition of an internal topic has no leader.
+#[cold]
+pub(crate) fn no_coordinator(topic: &'static str, partition: i32, key: &str) -> Rejection {
+    let name = TopicPartition::new(StrBytes::from_static_str(topic), partition);
+    let reason = format!("the coordinator of {key} is the leader of {name}, which has no available leader");
+    Rejection::new(ErrorCode::CoordinatorNotAvailable, reason).blocked_by(Blocker::Partition(name))
+}
+
+/// Returns `COORDINATOR_NOT_AVAILABLE` for an internal topic that does not exist.
+#[cold]
+fn not_created(services: &BrokerServices, topic: &'static str) -> Rejection {
+    let error = ErrorCode::CoordinatorNotAvailable;
+    let name = StrBytes::from_static_str(topic);
+    let rejection = services.controller_link.auto_topics.not_created_yet(&name, error);
+    match replication_factor_of(&services.config, services.image(), topic) {
+        Some((setting, factor)) => {
+            rejection.in_context(format_args!("coordinators need the topic {topic}, with {setting}={factor}"))
+        }
+        None => rejection,
     }
 }
 
 fn unbatched_response(found: Lookup) -> FindCoordinatorResponse {
     match found {
-        Lookup::Found(node, host, port) => FindCoordinatorResponse::default()
+        Ok((node, host, port)) => FindCoordinatorResponse::default()
             .with_node_id(node)
             .with_host(host)
             .with_port(port)
             .with_error_message(Some(StrBytes::from_static_str("NONE"))),
-        Lookup::Failed(error, message) => FindCoordinatorResponse::default()
+        Err(rejection) => FindCoordinatorResponse::default()
             .with_node_id(BrokerId(-1))
             .with_port(-1)
-            .with_error_code(error.code())
-            .with_error_message(Some(StrBytes::from_static_str(message))),
-        Lookup::UnsupportedKeyType(message) => {
-            unbatched_response(Lookup::Failed(ErrorCode::InvalidRequest, message))
-        }
+            .with_error_code(rejection.code.code())
+            .with_error_message(rejection.with_default_message().message()),
     }
 }
 
 fn batched_entry(found: Lookup) -> Coordinator {
     match found {
-        Lookup::Found(node, host, port) => {
-            Coordinator::default().with_node_id(node).with_host(host).with_port(port)
-        }
-        // In batched responses Kafka sets an error message only for an unsupported key type.
-        Lookup::Failed(error, _) => Coordinator::default()
+        Ok((node, host, port)) => Coordinator::default().with_node_id(node).with_host(host).with_port(port),
+        Err(rejection) => Coordinator::default()
             .with_node_id(BrokerId(-1))
             .with_port(-1)
-            .with_error_code(error.code())
-            .with_error_message(Some(StrBytes::default())),
-        Lookup::UnsupportedKeyType(message) => Coordinator::default()
-            .with_node_id(BrokerId(-1))
-            .with_port(-1)
-            .with_error_code(ErrorCode::InvalidRequest.code())
-            .with_error_message(Some(StrBytes::from_static_str(message))),
+            .with_error_code(rejection.code.code())
+            .with_error_message(Some(rejection.message().unwrap_or_default())),
     }
 }

@@ -28,7 +28,9 @@ pub(crate) fn handle(
             }
             ListGroupsResponse::default().with_groups(groups)
         }
-        Err(error) => ListGroupsResponse::default().with_error_code(error.code()),
+        Err(rejection) => {
+            ListGroupsResponse::default().with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+        }
     };
     ctx.reply(rc.reply_to, ResponseKind::ListGroups(response));
 }

@@ -3,14 +3,12 @@
 //! Differences from Kafka: none known.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::AclOperation;
-use klamm_wire::ErrorCode;
 use klamm_wire::messages::offset_delete_response::{
     OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };
 use klamm_wire::messages::{OffsetDeleteRequest, OffsetDeleteResponse};
 
-use crate::auth_helper::allows_topic;
+use super::offset_topics::OffsetTopic;
 use crate::components::BrokerComponents;
 
 /// Responds once the tombstones are committed. Unknown partitions are rejected here.
@@ -23,25 +21,17 @@ pub(crate) fn handle(
     let mut response = OffsetDeleteResponse::default();
     let authorizer = broker.services.authorizer(rc);
     request.topics.retain_mut(|topic| {
-        let (count, error) = match allows_topic(&authorizer, AclOperation::Read, &topic.name) {
-            true => {
-                let count = broker.services.metadata().partition_count(&topic.name).unwrap_or(0);
-                (count, ErrorCode::UnknownTopicOrPartition)
-            }
-            false => (0, ErrorCode::TopicAuthorizationFailed),
-        };
+        let resolved = OffsetTopic::resolve(broker.services.metadata(), &authorizer, &topic.name, None);
         let mut partitions = Vec::new();
         topic.partitions.retain(|partition| {
             let index = partition.partition_index;
-            let exists = (0..count).contains(&index);
-            if !exists {
-                partitions.push(
-                    OffsetDeleteResponsePartition::default()
-                        .with_partition_index(index)
-                        .with_error_code(error.code()),
-                );
-            }
-            exists
+            let Err(rejection) = resolved.check_partition(index) else { return true };
+            partitions.push(
+                OffsetDeleteResponsePartition::default()
+                    .with_partition_index(index)
+                    .with_error_code(ctx.reject(rc.reply_to, &rejection).code()),
+            );
+            false
         });
         if !partitions.is_empty() {
             let rejected = OffsetDeleteResponseTopic::default()

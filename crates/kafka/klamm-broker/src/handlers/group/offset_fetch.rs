@@ -8,7 +8,7 @@
 //! Differences from Kafka: if a group is requested twice, only the first entry gets a result.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::Authorizer;
+use klamm_metadata::{AclOperation, Authorizer, ResourceType};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopics;
 use klamm_wire::messages::offset_fetch_response::{
@@ -17,10 +17,11 @@ use klamm_wire::messages::offset_fetch_response::{
 use klamm_wire::messages::{GroupId, OffsetFetchRequest, TopicName};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::auth_helper::{can_describe_group, can_describe_topic, take_unauthorized};
+use crate::auth_helper::{can_describe_topic, take_unauthorized};
 use crate::components::BrokerComponents;
 use crate::handlers::authorization_filter::UnauthorizedResults;
 use crate::handlers::pending_requests::PendingRequests;
+use crate::replication::rejections::unknown_topic_id;
 use crate::services::BrokerServices;
 use klamm_coordinator::group::GroupFetch;
 
@@ -46,7 +47,7 @@ pub(crate) fn handle(
             .map(|group| GroupFetch {
                 member: group.member_id,
                 member_epoch: group.member_epoch,
-                ..group_fetch(&broker.services, &authorizer, version, group.group_id.0, group.topics)
+                ..group_fetch(&broker.services, ctx, rc, &authorizer, group.group_id.0, group.topics)
             })
             .collect()
     } else {
@@ -58,12 +59,12 @@ pub(crate) fn handle(
             });
             topic.collect()
         });
-        vec![group_fetch(&broker.services, &authorizer, version, request.group_id.0, topics)]
+        vec![group_fetch(&broker.services, ctx, rc, &authorizer, request.group_id.0, topics)]
     };
     if authorizer.is_enforced() {
         pending_requests
             .authorization_filter
-            .insert(rc.reply_to, split_unauthorized(authorizer, &mut groups));
+            .insert(rc.reply_to, split_unauthorized(ctx, rc, authorizer, &mut groups));
     }
     let (coordinator, host) = &mut broker.groups();
     coordinator.fetch(host, ctx, rc, request.require_stable, groups);
@@ -71,20 +72,25 @@ pub(crate) fn handle(
 
 /// Removes the groups that the principal may not describe from the request, and returns their error
 /// results.
-fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<GroupFetch>) -> UnauthorizedResults {
+fn split_unauthorized(
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
+    authorizer: Authorizer,
+    groups: &mut Vec<GroupFetch>,
+) -> UnauthorizedResults {
     let (mut all_topics, mut rejected, mut position) = (Vec::new(), Vec::new(), 0..);
     groups.retain(|group| {
         let position = position.next().unwrap_or_default();
-        let authorized = can_describe_group(&authorizer, &group.group);
-        if authorized {
+        let Err(rejection) = authorizer.check(AclOperation::Describe, ResourceType::Group, &group.group)
+        else {
             all_topics.push(group.topics.is_none());
-        } else {
-            let response = OffsetFetchResponseGroup::default()
-                .with_group_id(GroupId(group.group.clone()))
-                .with_error_code(ErrorCode::GroupAuthorizationFailed.code());
-            rejected.push((position, response));
-        }
-        authorized
+            return true;
+        };
+        let response = OffsetFetchResponseGroup::default()
+            .with_group_id(GroupId(group.group.clone()))
+            .with_error_code(ctx.reject(rc.reply_to, &rejection).code());
+        rejected.push((position, response));
+        false
     });
     UnauthorizedResults::OffsetFetch { authorizer, all_topics, unauthorized: rejected }
 }
@@ -93,21 +99,23 @@ fn split_unauthorized(authorizer: Authorizer, groups: &mut Vec<GroupFetch>) -> U
 /// the principal may not describe get their error results here.
 fn group_fetch(
     services: &BrokerServices,
+    ctx: &mut Ctx<'_>,
+    rc: &RequestContext,
     authorizer: &Authorizer,
-    version: i16,
     group: StrBytes,
     topics: Option<Vec<OffsetFetchRequestTopics>>,
 ) -> GroupFetch {
     let mut rejected = Vec::new();
     let topics = topics.map(|mut topics| {
-        if version >= 10 {
+        if rc.api_version >= 10 {
             topics.retain_mut(|topic| match services.metadata().topic_name(topic.topic_id) {
                 Some(name) => {
                     topic.name = TopicName::from(name);
                     true
                 }
                 None => {
-                    rejected.push(topic_error(topic, ErrorCode::UnknownTopicId));
+                    rejected
+                        .push(topic_error(topic, ctx.reject(rc.reply_to, &unknown_topic_id(topic.topic_id))));
                     false
                 }
             });
@@ -115,8 +123,10 @@ fn group_fetch(
         let unauthorized = take_unauthorized(authorizer, &mut topics, |authorizer, topic| {
             can_describe_topic(authorizer, &topic.name)
         });
-        rejected
-            .extend(unauthorized.iter().map(|topic| topic_error(topic, ErrorCode::TopicAuthorizationFailed)));
+        for topic in &unauthorized {
+            let rejection = authorizer.rejection(AclOperation::Describe, ResourceType::Topic, &topic.name);
+            rejected.push(topic_error(topic, ctx.reject(rc.reply_to, &rejection)));
+        }
         topics
     });
     GroupFetch { group, member: None, member_epoch: -1, topics, rejected }

@@ -4,11 +4,10 @@
 //! Differences from Kafka: none known.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_wire::ErrorCode;
 use klamm_wire::messages::{ResponseKind, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
 use crate::components::BrokerComponents;
-use crate::handlers::share::{enabled, is_member_id_valid};
+use crate::handlers::share::{check_enabled, check_member_id};
 
 /// Responds once the heartbeat's changes are committed.
 pub(crate) fn handle(
@@ -17,14 +16,12 @@ pub(crate) fn handle(
     rc: &RequestContext,
     request: ShareGroupHeartbeatRequest,
 ) {
-    let error = if !enabled(&broker.services) {
-        ErrorCode::UnsupportedVersion
-    } else if !is_member_id_valid(&request.member_id) {
-        ErrorCode::InvalidRequest
-    } else {
-        let (groups, host) = &mut broker.groups();
-        return groups.share_heartbeat(host, ctx, rc, request);
-    };
-    let response = ShareGroupHeartbeatResponse::default().with_error_code(error.code());
-    ctx.reply(rc.reply_to, ResponseKind::ShareGroupHeartbeat(response));
+    if let Err(rejection) = check_enabled(&broker.services).and_then(|()| check_member_id(&request.member_id))
+    {
+        let error = ctx.reject(rc.reply_to, &rejection);
+        let response = ShareGroupHeartbeatResponse::default().with_error_code(error.code());
+        return ctx.reply(rc.reply_to, ResponseKind::ShareGroupHeartbeat(response));
+    }
+    let (groups, host) = &mut broker.groups();
+    groups.share_heartbeat(host, ctx, rc, request);
 }

@@ -6,18 +6,17 @@
 //! Differences from Kafka: the response has the latest state, even if its records are not committed
 //! yet; Kafka returns the committed state. A group that is requested twice is described once.
 
-use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::ResourceType;
+use klamm_common::{Ctx, Rejection, RequestContext};
+use klamm_metadata::{AclOperation, ResourceType};
 use klamm_sorted::DynSort as _;
 use klamm_wire::messages::streams_group_describe_response::{DescribedGroup, Subtopology};
 use klamm_wire::messages::{
     GroupId, ResponseKind, StreamsGroupDescribeRequest, StreamsGroupDescribeResponse, TopicName,
 };
-use klamm_wire::{ErrorCode, StrBytes};
 
+use super::describe::check_topics;
 use super::describe_groups::{GROUP_AUTHORIZATION_FAILED, distinct};
-use super::streams_group_heartbeat::is_enabled;
-use crate::auth_helper::{can_describe_group, can_describe_topic};
+use super::streams_group_heartbeat::check_enabled;
 use crate::components::BrokerComponents;
 
 /// `TopologyDescriptionStatus`: no description is stored.
@@ -34,42 +33,35 @@ pub(crate) fn handle(
     rc: &RequestContext,
     request: &StreamsGroupDescribeRequest,
 ) {
-    let enabled = is_enabled(&broker.services);
+    let enabled = check_enabled(&broker.services);
     let authorizer = broker.services.authorizer(rc);
     let (groups, _) = &mut broker.groups();
-    let describe = |id: &GroupId| {
-        if enabled && !can_describe_group(&authorizer, id) {
-            DescribedGroup::default().with_group_id(id.clone()).with_error_code(GROUP_AUTHORIZATION_FAILED)
-        } else if enabled {
-            groups.describe_streams(id)
-        } else {
-            let code = ErrorCode::UnsupportedVersion.code();
-            DescribedGroup::default().with_group_id(id.clone()).with_error_code(code)
+    let describe = |id: &GroupId| -> Result<DescribedGroup, Rejection> {
+        enabled.clone()?;
+        authorizer.check(AclOperation::Describe, ResourceType::Group, id)?;
+        let mut group = groups.describe_streams(id)?;
+        let subtopologies =
+            group.topology.iter().flat_map(|topology| topology.subtopologies.iter().flatten());
+        check_topics(&authorizer, subtopologies.flat_map(topics), UNAUTHORIZED_TOPICS_MESSAGE)?;
+        if request.include_authorized_operations {
+            group.authorized_operations = authorizer.authorized_operations(ResourceType::Group, id);
         }
-    };
-    let complete = |mut group: DescribedGroup| {
-        if group.error_code == 0 && request.include_authorized_operations {
-            group.authorized_operations =
-                authorizer.authorized_operations(ResourceType::Group, &group.group_id);
-        }
-        if group.error_code == 0 && request.include_topology_description {
+        if request.include_topology_description {
             group.topology_description_status = NOT_STORED;
         }
-        group
+        Ok(group)
     };
-    let mut groups: Vec<_> = distinct(&request.group_ids).map(describe).map(complete).collect();
+    let groups = distinct(&request.group_ids).map(|id| {
+        describe(id).unwrap_or_else(|rejection| {
+            DescribedGroup::default()
+                .with_group_id(id.clone())
+                .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+                .with_error_message(rejection.message())
+        })
+    });
+    let mut groups: Vec<_> = groups.collect();
     if authorizer.is_enforced() {
         groups.dyn_sort_by_key(|group| group.error_code != GROUP_AUTHORIZATION_FAILED);
-        for group in &mut groups {
-            let subtopologies =
-                group.topology.iter().flat_map(|topology| topology.subtopologies.iter().flatten());
-            if subtopologies.flat_map(topics).any(|topic| !can_describe_topic(&authorizer, topic)) {
-                *group = DescribedGroup::default()
-                    .with_group_id(group.group_id.clone())
-                    .with_error_code(ErrorCode::TopicAuthorizationFailed.code())
-                    .with_error_message(Some(StrBytes::from_static_str(UNAUTHORIZED_TOPICS_MESSAGE)));
-            }
-        }
     }
     let response = StreamsGroupDescribeResponse::default().with_groups(groups);
     ctx.reply(rc.reply_to, ResponseKind::StreamsGroupDescribe(response));

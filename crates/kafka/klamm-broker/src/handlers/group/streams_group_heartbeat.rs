@@ -3,18 +3,17 @@
 //!
 //! * v1 members' changelog offsets, missing client tags, topology descriptions
 
-use klamm_common::config::group::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
 use klamm_common::state::GroupType;
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_coordinator::host::is_internal;
 use klamm_metadata::features::STREAMS_VERSION;
-use klamm_metadata::{Authorizer, topic_name};
+use klamm_metadata::{AclOperation, Authorizer, ResourceType, topic_name};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::streams_group_heartbeat_request::Topology;
 use klamm_wire::messages::{ResponseKind, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use crate::auth_helper::can_describe_topic;
+use super::consumer_group_heartbeat::check_protocol;
 use crate::components::BrokerComponents;
 use crate::services::BrokerServices;
 
@@ -25,35 +24,33 @@ pub(crate) fn handle(
     rc: &RequestContext,
     request: StreamsGroupHeartbeatRequest,
 ) {
-    let rejection = if is_enabled(&broker.services) {
-        let authorizer = broker.services.authorizer(rc);
-        request.topology.as_ref().and_then(|topology| topology_error(&authorizer, topology))
-    } else {
-        Some((ErrorCode::UnsupportedVersion, None))
-    };
-    if let Some((error, text)) = rejection {
+    let authorizer = broker.services.authorizer(rc);
+    let valid = check_enabled(&broker.services).and_then(|()| match &request.topology {
+        Some(topology) => check_topology(&authorizer, topology),
+        None => Ok(()),
+    });
+    if let Err(rejection) = valid {
         let response = StreamsGroupHeartbeatResponse::default()
-            .with_error_code(error.code())
-            .with_error_message(text.map(StrBytes::from_string));
+            .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+            .with_error_message(rejection.message());
         return ctx.reply(rc.reply_to, ResponseKind::StreamsGroupHeartbeat(response));
     }
-    let authorizer = broker.services.authorizer(rc);
     let (groups, host) = &mut broker.groups();
     host.authorizer = authorizer;
     groups.streams_heartbeat(host, ctx, rc, request);
 }
 
-/// Whether streams groups are enabled both in the broker configuration and by the cluster's
-/// `streams.version`.
-pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
-    let protocols = services.config.get(GROUP_COORDINATOR_REBALANCE_PROTOCOLS);
-    protocols.iter().any(|name| GroupType::from_name(name) == Some(GroupType::Streams))
-        && services.image().features.level(STREAMS_VERSION) >= 1
+/// Checks that streams groups are enabled.
+pub(super) fn check_enabled(services: &BrokerServices) -> Result<(), Rejection> {
+    check_protocol(services, GroupType::Streams, STREAMS_VERSION)
 }
 
-/// Returns the error for a topology whose topics are internal, invalid or unauthorized, or `None`
-/// if it is acceptable.
-fn topology_error(authorizer: &Authorizer, topology: &Topology) -> Option<(ErrorCode, Option<String>)> {
+pub(crate) fn is_enabled(services: &BrokerServices) -> bool {
+    check_enabled(services).is_ok()
+}
+
+/// Rejects a topology whose topics are internal, invalid or unauthorized.
+fn check_topology(authorizer: &Authorizer, topology: &Topology) -> Result<(), Rejection> {
     let topics_of = |subtopology: &klamm_wire::messages::streams_group_heartbeat_request::Subtopology| {
         let internal =
             subtopology.repartition_source_topics.iter().chain(&subtopology.state_changelog_topics);
@@ -76,9 +73,8 @@ fn topology_error(authorizer: &Authorizer, topology: &Topology) -> Option<(Error
             let names = names_matching(&|topic| topic_name::validate(topic).is_err())?;
             Some(format!("Topic names {names} are not valid topic names."))
         });
-    match prohibited {
-        Some(text) => Some((ErrorCode::StreamsInvalidTopology, Some(text))),
-        None if topics.iter().all(|topic| can_describe_topic(authorizer, topic)) => None,
-        None => Some((ErrorCode::TopicAuthorizationFailed, None)),
+    if let Some(message) = prohibited {
+        return Err(Rejection::from_message(ErrorCode::StreamsInvalidTopology, message));
     }
+    topics.iter().try_for_each(|topic| authorizer.check(AclOperation::Describe, ResourceType::Topic, topic))
 }

@@ -22,28 +22,27 @@ use crate::handlers::pending_requests::{PendingRequests, Timer};
 impl VerificationResults {
     /// Returns the error for a partition that failed verification.
     pub(super) fn error_for(&self, partition: &TopicPartition) -> Option<Rejection> {
-        let error = *self.errors.get(partition)?;
-        let reason = format!("the verification of the transaction for {partition} failed with {error}");
-        // Clients of every version retry this error without looking for a new leader.
-        let unverified = || {
-            let message = format!(
-                "Unable to verify the partition has been added to the transaction. Underlying error: {error}"
-            );
-            Rejection::from_message(ErrorCode::NotEnoughReplicas, message)
-        };
-        Some(match error {
-            ErrorCode::InvalidTxnState => Rejection::from_message(
-                ErrorCode::InvalidTxnState,
-                "Partition was not added to the transaction".to_owned(),
-            ),
-            ErrorCode::NetworkException if self.returns_network_exception => Rejection::new(error, reason),
-            ErrorCode::NetworkException
-            | ErrorCode::CoordinatorLoadInProgress
+        let rejection = self.errors.get(partition)?.clone().without_message();
+        let error = rejection.code;
+        let is_unverified = match error {
+            ErrorCode::InvalidTxnState => {
+                return Some(rejection.with_message("Partition was not added to the transaction"));
+            }
+            ErrorCode::NetworkException => !self.returns_network_exception,
+            ErrorCode::CoordinatorLoadInProgress
             | ErrorCode::CoordinatorNotAvailable
-            | ErrorCode::NotCoordinator => unverified(),
-            ErrorCode::ConcurrentTransactions if !self.bumps_epoch => unverified(),
-            error => Rejection::new(error, reason),
-        })
+            | ErrorCode::NotCoordinator => true,
+            ErrorCode::ConcurrentTransactions => !self.bumps_epoch,
+            _ => false,
+        };
+        if !is_unverified {
+            return Some(rejection);
+        }
+        // Clients of every version retry this error without looking for a new leader.
+        let message = format!(
+            "Unable to verify the partition has been added to the transaction. Underlying error: {error}"
+        );
+        Some(rejection.with_code(ErrorCode::NotEnoughReplicas).with_message(message))
     }
 }
 
@@ -151,7 +150,7 @@ fn send_verification(
             *sequence,
             bumps_epoch,
         );
-        match started.map_err(|rejection| rejection.code) {
+        match started {
             Ok(None) => {}
             Ok(Some(guard)) => drop(waiter.verification.guards.insert(topic_partition.clone(), guard)),
             Err(error) => drop(waiter.verification.errors.insert(topic_partition.clone(), error)),
@@ -188,7 +187,8 @@ pub(crate) fn on_verified(
     errors: PartitionErrors,
 ) {
     waiter.verification.errors.extend(errors);
-    let concurrent = waiter.verification.errors.values().any(|e| *e == ErrorCode::ConcurrentTransactions);
+    let concurrent =
+        waiter.verification.errors.values().any(|error| error.code == ErrorCode::ConcurrentTransactions);
     let hot = &broker.services.config.hot;
     let limit = hot.add_partitions_retry_backoff_max_ms.min(hot.request_timeout_ms);
     let limit = waiter.started_at + Duration::from_millis(limit.into());

@@ -39,28 +39,36 @@ pub(crate) fn is_member_id_valid(id: &StrBytes) -> bool {
     !id.is_empty() && id.encode_utf16().count() <= MAX_MEMBER_ID
 }
 
+pub(crate) fn check_enabled(services: &BrokerServices) -> Result<(), Rejection> {
+    if enabled(services) {
+        return Ok(());
+    }
+    let reason = "share groups are disabled, because the feature share.version is 0";
+    Err(Rejection::new(ErrorCode::UnsupportedVersion, reason))
+}
+
+pub(crate) fn check_member_id(id: &StrBytes) -> Result<(), Rejection> {
+    if is_member_id_valid(id) {
+        return Ok(());
+    }
+    let length = id.encode_utf16().count();
+    let reason = format!("the member id has {length} characters, and must have 1 to {MAX_MEMBER_ID}");
+    Err(Rejection::new(ErrorCode::InvalidRequest, reason))
+}
+
 /// Validates the request's group and member IDs, and returns them as a session key.
 fn session_key(
     services: &BrokerServices,
     group: Option<&StrBytes>,
     member: Option<&StrBytes>,
 ) -> Result<SessionKey, Rejection> {
-    if !enabled(services) {
-        let reason = "share groups are disabled, because the feature share.version is 0";
-        return Err(Rejection::new(ErrorCode::UnsupportedVersion, reason));
-    }
-    match (group, member.filter(|id| is_member_id_valid(id))) {
-        // Copy the strings, because the request's share the connection's read buffer.
-        (Some(group), Some(member)) => {
-            Ok((StrBytes::from_string(group.to_string()), StrBytes::from_string(member.to_string())))
-        }
-        (None, _) => Err(Rejection::new(ErrorCode::InvalidRequest, "the request has no group id")),
-        (_, None) => {
-            let length = member.map_or(0, |id| id.encode_utf16().count());
-            let reason = format!("the member id has {length} characters, and must have 1 to {MAX_MEMBER_ID}");
-            Err(Rejection::new(ErrorCode::InvalidRequest, reason))
-        }
-    }
+    check_enabled(services)?;
+    let group =
+        group.ok_or_else(|| Rejection::new(ErrorCode::InvalidRequest, "the request has no group id"))?;
+    let member = member.cloned().unwrap_or_default();
+    check_member_id(&member)?;
+    // Copy the strings, because the request's share the connection's read buffer.
+    Ok((StrBytes::from_string(group.to_string()), StrBytes::from_string(member.to_string())))
 }
 
 /// Validates the acknowledgements of each partition (`handleAcknowledgements`).

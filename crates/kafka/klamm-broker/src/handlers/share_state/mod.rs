@@ -16,7 +16,9 @@ macro_rules! state_handler {
             rc: &klamm_common::RequestContext,
             request: &$request,
         ) {
-            if !broker.services.authorizer(rc).allows_cluster(klamm_metadata::AclOperation::ClusterAction) {
+            let authorizer = broker.services.authorizer(rc);
+            if let Err(rejection) = authorizer.check_cluster(klamm_metadata::AclOperation::ClusterAction) {
+                ctx.reject(rc.reply_to, &rejection);
                 let unauthorized = request.topics.iter().map(|topic| {
                     let partitions =
                         topic.partitions.iter().map(|p| super::unauthorized_partition(p.partition));

@@ -4,6 +4,7 @@
 use std::hash::BuildHasherDefault;
 
 use indexmap::IndexMap;
+use klamm_common::Rejection;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 use rustc_hash::FxHasher;
@@ -11,6 +12,7 @@ use rustc_hash::FxHasher;
 use super::assignment::subscription_topics;
 use super::member::{Member, ParkedRequest, Protocol};
 use super::state::ClassicState;
+use crate::group::rejections;
 
 /// The protocol type of consumers. The coordinator can parse their subscriptions.
 pub(crate) const CONSUMER_PROTOCOL: &str = "consumer";
@@ -54,6 +56,8 @@ pub(crate) struct ClassicGroup {
     pub(crate) new_member_added: bool,
     /// The initial rebalance delay in progress, if any.
     pub(crate) initial_delay: Option<InitialDelay>,
+    /// The rebalance timeout with which the latest join or sync phase started, in milliseconds.
+    pub(crate) phase_timeout_ms: i32,
 }
 
 impl ClassicGroup {
@@ -77,6 +81,7 @@ impl ClassicGroup {
             subscribed_topics: None,
             new_member_added: false,
             initial_delay: None,
+            phase_timeout_ms: 0,
         }
     }
 
@@ -428,15 +433,33 @@ impl ClassicGroup {
         votes.into_iter().find(|(_, count)| *count == max_votes).map(|(name, _)| name.clone())
     }
 
-    /// Whether a member with these protocols is compatible with the current members.
-    pub(crate) fn supports_protocols(&self, protocol_type: &StrBytes, protocols: &[Protocol]) -> bool {
+    /// Checks that a member with these protocols is compatible with the current members.
+    pub(crate) fn validate_protocols(
+        &self,
+        protocol_type: &StrBytes,
+        protocols: &[Protocol],
+    ) -> Result<(), Rejection> {
         if self.is(ClassicState::Empty) {
-            return !protocol_type.is_empty() && !protocols.is_empty();
+            if protocol_type.is_empty() || protocols.is_empty() {
+                let reason =
+                    format!("the request for group {} has no protocol type or no protocols", self.id);
+                return Err(Rejection::new(ErrorCode::InconsistentGroupProtocol, reason));
+            }
+            return Ok(());
         }
-        self.protocol_type.as_ref() == Some(protocol_type)
-            && protocols
-                .iter()
-                .any(|p| self.supported_protocols.get(&p.name).copied().unwrap_or(0) == self.members.len())
+        if self.protocol_type.as_ref() != Some(protocol_type) {
+            let expected = self.protocol_type.as_deref().unwrap_or_default();
+            return Err(rejections::other_protocol(&self.id, "protocol type", protocol_type, expected));
+        }
+        let is_common = |name: &&StrBytes| {
+            self.supported_protocols.get(*name).copied().unwrap_or(0) == self.members.len()
+        };
+        let requested = protocols.iter().map(|protocol| &protocol.name);
+        if requested.clone().any(|name| is_common(&name)) {
+            return Ok(());
+        }
+        let common: Vec<&StrBytes> = self.supported_protocols.keys().filter(is_common).collect();
+        Err(rejections::no_common_assignor(&self.id, &requested.collect::<Vec<_>>(), &common))
     }
 
     /// Whether the group's protocol type is `consumer`.
@@ -478,15 +501,25 @@ impl ClassicGroup {
         &self,
         id: &StrBytes,
         instance_id: Option<&StrBytes>,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         if let Some(instance_id) = instance_id {
             match self.static_members.get(instance_id) {
-                None => return Err(ErrorCode::UnknownMemberId),
-                Some(existing) if existing != id => return Err(ErrorCode::FencedInstanceId),
+                None => return Err(rejections::unknown_instance(&self.id, id, instance_id)),
+                Some(existing) if existing != id => {
+                    return Err(rejections::fenced_instance(&self.id, id, instance_id, existing));
+                }
                 Some(_) => {}
             }
         }
-        if self.has_member(id) { Ok(()) } else { Err(ErrorCode::UnknownMemberId) }
+        if self.has_member(id) { Ok(()) } else { Err(rejections::unknown_member(&self.id, id)) }
+    }
+
+    /// Validates the generation of a request.
+    pub(crate) fn validate_generation(&self, generation: i32) -> Result<(), Rejection> {
+        match generation == self.generation {
+            true => Ok(()),
+            false => Err(rejections::illegal_generation(&self.id, generation, self.generation)),
+        }
     }
 
     /// Validates an offset commit. Generation -1 without a member id comes from a consumer with
@@ -496,45 +529,46 @@ impl ClassicGroup {
         member: &StrBytes,
         instance_id: Option<&StrBytes>,
         generation: i32,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         if self.is(ClassicState::Dead) {
-            return Err(ErrorCode::CoordinatorNotAvailable);
+            return Err(rejections::dead_group(&self.id));
         }
         if generation < 0 && self.is(ClassicState::Empty) {
             return Ok(());
         }
         if generation >= 0 || !member.is_empty() || instance_id.is_some() {
             self.validate_member(member, instance_id)?;
-            if generation != self.generation {
-                return Err(ErrorCode::IllegalGeneration);
-            }
+            self.validate_generation(generation)?;
         } else if !self.is(ClassicState::Empty) {
-            return Err(ErrorCode::UnknownMemberId);
+            return Err(rejections::commit_without_member(&self.id));
         }
         if self.is(ClassicState::CompletingRebalance) {
             // The member has the new generation but not its assignment: it must sync before
             // committing.
-            return Err(ErrorCode::RebalanceInProgress);
+            let id = &self.id;
+            let reason = format!("group {id} is rebalancing, and its members have no assignments yet");
+            let rejection = Rejection::new(ErrorCode::RebalanceInProgress, reason);
+            return Err(rejection.blocked_by(rejections::group_blocker(id)));
         }
         Ok(())
     }
 
     /// Checks that the group can be deleted.
-    pub(crate) const fn validate_delete(&self) -> Result<(), ErrorCode> {
+    pub(crate) fn validate_delete(&self) -> Result<(), Rejection> {
         match self.state {
-            ClassicState::Dead => Err(ErrorCode::GroupIdNotFound),
+            ClassicState::Dead => Err(rejections::group_not_found(&self.id)),
             ClassicState::Empty => Ok(()),
-            _ => Err(ErrorCode::NonEmptyGroup),
+            _ => Err(rejections::non_empty_group(&self.id, self.members.len())),
         }
     }
 
     /// Checks that individual offsets of the group can be deleted.
-    pub(crate) fn validate_offset_delete(&self) -> Result<(), ErrorCode> {
+    pub(crate) fn validate_offset_delete(&self) -> Result<(), Rejection> {
         match self.state {
-            ClassicState::Dead => Err(ErrorCode::GroupIdNotFound),
+            ClassicState::Dead => Err(rejections::group_not_found(&self.id)),
             ClassicState::Empty => Ok(()),
             _ if self.uses_consumer_protocol() => Ok(()),
-            _ => Err(ErrorCode::NonEmptyGroup),
+            _ => Err(rejections::non_empty_group(&self.id, self.members.len())),
         }
     }
 }

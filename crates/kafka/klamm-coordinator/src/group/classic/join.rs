@@ -1,6 +1,6 @@
 //! JoinGroup handling for classic groups (Kafka's `GroupMetadataManager.classicGroupJoin*`).
 
-use klamm_common::{GroupEvent, LegacyBehavior, RequestContext, WaitReason};
+use klamm_common::{GroupEvent, LegacyBehavior, Rejection, RequestContext, WaitReason};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::JoinGroupRequest;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -14,9 +14,9 @@ use crate::group::deferred::{DeferredEvent, StaticJoin};
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::{GroupValue, Record};
-use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::{WriteFailure, WriteOutcome};
+use crate::group::{rejections, removal, reply};
 use crate::owned::{to_owned_bytes, to_owned_str};
 
 /// A JoinGroup request in the coordinator's internal form.
@@ -72,20 +72,20 @@ impl Shard {
         if self.groups.consumer(&join.group).is_some_and(|group| !group.is_empty()) {
             return self.join_consumer_group(env, join);
         }
-        if self.groups.group(&join.group).is_some_and(|group| !group.accepts_classic_members()) {
-            return reply::join_error(
-                env.ctx,
-                join.requester,
-                StrBytes::default(),
-                ErrorCode::InconsistentGroupProtocol,
-            );
+        if let Some(group) = self.groups.group(&join.group).filter(|group| !group.accepts_classic_members()) {
+            let (id, kind) = (group.id(), group.kind().name());
+            let reason = format!("group {id} is a {kind} group, which a classic member cannot join");
+            let rejection = Rejection::new(ErrorCode::InconsistentGroupProtocol, reason)
+                .blocked_by(rejections::group_blocker(id));
+            return reply::join_error(env.ctx, join.requester, StrBytes::default(), &rejection);
         }
         if !self.delete_empty_group_for_classic_join(env, &join) {
             return;
         }
         let is_new_group = !self.groups.contains(&join.group);
         if is_new_group && !join.member.is_empty() {
-            return reply::join_error(env.ctx, join.requester, join.member, ErrorCode::UnknownMemberId);
+            let rejection = rejections::unknown_member(&join.group, &join.member);
+            return reply::join_error(env.ctx, join.requester, join.member, &rejection);
         }
         let wall_ms = env.wall_ms();
         let id = join.group.clone();
@@ -96,11 +96,15 @@ impl Shard {
         // A write for a static member replaces this reason, and a response ends it.
         env.ctx.wait(WaitReason::Rebalance { group: id.clone() });
         let write_outcome = if !accepts_joining_member(group, &join.member, env.config.max_size) {
+            let rejection = rejections::group_full(&id, "group.max.size", env.config.max_size);
             let removed = group.remove(&join.member);
-            if let Some(parked) = removed.and_then(|m| m.joining) {
-                reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::GroupMaxSizeReached);
+            if removed.is_some() {
+                removal::report(env.ctx, &id, &join.member, rejection.reason());
             }
-            reply::join_error(env.ctx, join.requester, StrBytes::default(), ErrorCode::GroupMaxSizeReached);
+            if let Some(parked) = removed.and_then(|m| m.joining) {
+                reply::join_error(env.ctx, parked, StrBytes::default(), &rejection);
+            }
+            reply::join_error(env.ctx, join.requester, StrBytes::default(), &rejection);
             WriteOutcome::Nothing
         } else if join.member.is_empty() {
             self.join_new_member(env, join)
@@ -128,19 +132,20 @@ impl Shard {
             return true;
         };
         if !join.member.is_empty() {
-            reply::join_error(env.ctx, join.requester, join.member.clone(), ErrorCode::UnknownMemberId);
+            let rejection = rejections::unknown_member(&join.group, &join.member);
+            reply::join_error(env.ctx, join.requester, join.member.clone(), &rejection);
             return false;
         }
         let records = group.tombstones();
-        if let WriteOutcome::Failed(error) = self.write(env, records, true, DeferredEvent::Noop) {
-            reply::join_error(env.ctx, join.requester, StrBytes::default(), error);
+        if let WriteOutcome::Failed(rejection) = self.write(env, records, true, DeferredEvent::Noop) {
+            reply::join_error(env.ctx, join.requester, StrBytes::default(), &rejection);
             return false;
         }
         true
     }
 
     /// Removes a group that a JoinGroup created, because its first record could not be written.
-    pub(crate) fn revert_new_group(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: ErrorCode) {
+    pub(crate) fn revert_new_group(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: &Rejection) {
         let Some(Group::Classic(mut group)) = self.groups.remove(id) else { return };
         env.cancel_timer(self.join_timer(id));
         env.cancel_timer(self.sync_timer(id));
@@ -148,6 +153,7 @@ impl Shard {
             group.members().map(|m| m.id.clone()).chain(group.pending_members().cloned()).collect();
         for member in &sessions {
             self.cancel_session(env, id, member);
+            removal::report(env.ctx, id, member, error.reason());
         }
         for member in group.members_mut() {
             if let Some(parked) = member.joining.take() {
@@ -164,9 +170,8 @@ impl Shard {
 
     fn join_new_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams) -> WriteOutcome {
         let Some(group) = self.groups.classic_mut(&join.group) else { return WriteOutcome::Nothing };
-        if !group.supports_protocols(&join.protocol_type, &join.protocols) {
-            let error = ErrorCode::InconsistentGroupProtocol;
-            reply::join_error(env.ctx, join.requester, StrBytes::default(), error);
+        if let Err(rejection) = group.validate_protocols(&join.protocol_type, &join.protocols) {
+            reply::join_error(env.ctx, join.requester, StrBytes::default(), &rejection);
             return WriteOutcome::Nothing;
         }
         let prefix = join.instance_id.as_ref().unwrap_or(&join.client_id);
@@ -184,27 +189,34 @@ impl Shard {
         // orphaned member in the group.
         group.add_pending_member(member.clone());
         self.restart_session(env, &join.group, &member, join.session_timeout_ms);
-        reply::join_error(env.ctx, join.requester, member, ErrorCode::MemberIdRequired);
+        let rejection = rejections::member_id_required(&join.group, &member);
+        reply::join_error(env.ctx, join.requester, member, &rejection);
         WriteOutcome::Nothing
     }
 
     fn join_existing_member(&mut self, env: &mut Env<'_, '_>, join: JoinParams) -> WriteOutcome {
         let Some(group) = self.groups.classic(&join.group) else { return WriteOutcome::Nothing };
         let member_id = join.member.clone();
-        if !group.supports_protocols(&join.protocol_type, &join.protocols) {
-            reply::join_error(env.ctx, join.requester, member_id, ErrorCode::InconsistentGroupProtocol);
+        if let Err(rejection) = group.validate_protocols(&join.protocol_type, &join.protocols) {
+            reply::join_error(env.ctx, join.requester, member_id, &rejection);
             return WriteOutcome::Nothing;
         }
         if group.is_pending_member(&member_id) {
-            if join.instance_id.is_some() {
+            if let Some(instance_id) = &join.instance_id {
                 // Only dynamic members are assigned an id to rejoin with.
-                reply::join_error(env.ctx, join.requester, member_id, ErrorCode::UnknownMemberId);
+                let reason = format!(
+                    "{member_id} is the id of a dynamic member of group {}, and the request has the \
+                     group.instance.id {instance_id}",
+                    join.group
+                );
+                let rejection = Rejection::new(ErrorCode::UnknownMemberId, reason);
+                reply::join_error(env.ctx, join.requester, member_id, &rejection);
                 return WriteOutcome::Nothing;
             }
             return self.add_member(env, join, member_id);
         }
-        if let Err(error) = group.validate_member(&member_id, join.instance_id.as_ref()) {
-            reply::join_error(env.ctx, join.requester, member_id, error);
+        if let Err(rejection) = group.validate_member(&member_id, join.instance_id.as_ref()) {
+            reply::join_error(env.ctx, join.requester, member_id, &rejection);
             return WriteOutcome::Nothing;
         }
         let unchanged = group.member(&member_id).is_some_and(|m| m.protocols == join.protocols);
@@ -228,11 +240,12 @@ impl Shard {
                 self.update_member(env, join, "member changed its protocols")
             }
             ClassicState::Empty => {
-                reply::join_error(env.ctx, join.requester, member_id, ErrorCode::UnknownMemberId);
+                let rejection = rejections::unknown_member(&join.group, &member_id);
+                reply::join_error(env.ctx, join.requester, member_id, &rejection);
                 WriteOutcome::Nothing
             }
             ClassicState::Dead => {
-                reply::join_error(env.ctx, join.requester, member_id, ErrorCode::CoordinatorNotAvailable);
+                reply::join_error(env.ctx, join.requester, member_id, &rejections::dead_group(&join.group));
                 WriteOutcome::Nothing
             }
         }
@@ -313,11 +326,13 @@ impl Shard {
         let same_protocol = group.select_protocol().as_ref() == group.protocol_name();
         let record = (state == ClassicState::Stable && same_protocol)
             .then(|| GroupValue::from_group(group, |member| member.assignment.clone()));
+        removal::report_replaced(env.ctx, &join.group, old_id, new_id);
+        let fenced = || rejections::fenced_instance(&join.group, old_id, instance_id, new_id);
         if let Some(parked) = joining {
-            reply::join_error(env.ctx, parked, old_id.clone(), ErrorCode::FencedInstanceId);
+            reply::join_error(env.ctx, parked, old_id.clone(), &fenced());
         }
         if let Some(parked) = syncing {
-            reply::sync_error(env.ctx, parked, ErrorCode::FencedInstanceId);
+            reply::sync_error(env.ctx, parked, &fenced());
         }
         if env.ctx.tracing() {
             env.ctx.trace(GroupEvent::MemberReplaced {
@@ -368,13 +383,13 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         join: StaticJoin,
-        failure: Option<WriteFailure>,
+        failure: Option<&WriteFailure>,
     ) {
         let StaticJoin { group: id, instance_id, old_id, new_id, .. } = join;
         let Some(group) = self.groups.classic_mut(&id) else { return };
         let Some(parked) = group.take_joining(&new_id) else { return };
         let is_leader = group.is_leader(&new_id);
-        let Some(WriteFailure { error, in_log }) = failure else {
+        let Some(WriteFailure { rejection, in_log }) = failure else {
             let response = if parked.version >= 9 {
                 // KIP-814: a returning leader receives the member list but must skip the
                 // assignment.
@@ -386,10 +401,10 @@ impl Shard {
             };
             return reply::join(env.ctx, parked, response);
         };
-        if in_log {
+        if *in_log {
             // The record is in the log, so keep the new id. The client retries and gets another
             // one.
-            return reply::join_error(env.ctx, parked, StrBytes::default(), error);
+            return reply::join_error(env.ctx, parked, StrBytes::default(), rejection);
         }
         group.update_member(
             &new_id,
@@ -401,11 +416,13 @@ impl Shard {
         let (_, syncing) = group.replace_static_member(&instance_id, &new_id, &old_id);
         let response = reply::join_response(group, &StrBytes::default(), false)
             .with_leader(join.old_leader.unwrap_or_default())
-            .with_error_code(error.code());
+            .with_error_code(env.ctx.reject(parked.to, rejection).code());
+        removal::report(env.ctx, &id, &new_id, rejection.reason());
         self.cancel_session(env, &id, &new_id);
         self.restart_session(env, &id, &old_id, join.old_session_timeout_ms);
         if let Some(parked) = syncing {
-            reply::sync_error(env.ctx, parked, ErrorCode::FencedInstanceId);
+            let fenced = rejections::fenced_instance(&id, &new_id, &instance_id, &old_id);
+            reply::sync_error(env.ctx, parked, &fenced);
         }
         reply::join(env.ctx, parked, response);
     }

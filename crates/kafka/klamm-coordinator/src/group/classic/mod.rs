@@ -4,10 +4,10 @@
 pub(crate) mod assignment;
 pub(crate) mod group;
 pub(crate) mod join;
-mod leave;
+pub(crate) mod leave;
 pub(crate) mod member;
 mod rebalance;
 mod sessions;
 pub(crate) mod state;
-mod sync;
+pub(crate) mod sync;
 pub(crate) mod trace;

@@ -3,8 +3,8 @@
 
 use klamm_common::trace::cause::RemovalCause;
 use klamm_sorted::SortedMap;
+use klamm_wire::StrBytes;
 use klamm_wire::messages::JoinGroupResponse;
-use klamm_wire::{ErrorCode, StrBytes};
 
 use super::group::InitialDelay;
 use super::state::ClassicState;
@@ -12,9 +12,9 @@ use super::trace::{trace_removed, trace_state};
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::{GroupValue, Record};
-use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
+use crate::group::{rejections, removal, reply};
 
 /// The minimum delay before the join phase is checked again when no member has rejoined, in
 /// milliseconds.
@@ -60,17 +60,17 @@ impl Shard {
         group.clear_pending_sync();
         env.cancel_timer(sync_timer);
         if from == ClassicState::CompletingRebalance {
-            self.fail_sync(env, id, ErrorCode::RebalanceInProgress);
+            self.fail_sync(env, id, &rejections::rebalancing(id));
         }
         let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
         group.transition_to(ClassicState::PreparingRebalance, env.wall_ms());
         trace_state(env.ctx, group, from, cause);
+        group.phase_timeout_ms = group.rebalance_timeout_ms();
         if from != ClassicState::Empty {
             if group.has_all_members_joined() {
                 return self.complete_join(env, id);
             }
-            let timeout_ms = group.rebalance_timeout_ms();
-            env.set_timer(join_timer, timeout_ms);
+            env.set_timer(join_timer, group.phase_timeout_ms);
             return WriteOutcome::Nothing;
         }
         // The group is new: wait for more members to join.
@@ -123,9 +123,11 @@ impl Shard {
         env.cancel_timer(timer.clone());
         let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
         group.initial_delay = None;
+        let timeout_ms = group.phase_timeout_ms;
         let removed_members = group.remove_where(|member| member.joining.is_none() && !member.is_static());
         for member in &removed_members {
             trace_removed(env.ctx, id, &member.id, RemovalCause::JoinTimeout);
+            removal::report(env.ctx, id, &member.id, removal::missed_rebalance("join again", timeout_ms));
             self.cancel_session(env, id, &member.id);
         }
         let Some(group) = self.groups.classic_mut(id) else { return WriteOutcome::Nothing };
@@ -156,6 +158,7 @@ impl Shard {
         let Some(group) = self.groups.classic_mut(id) else { return };
         group.expect_sync_from_all();
         let rebalance_timeout_ms = group.rebalance_timeout_ms();
+        group.phase_timeout_ms = rebalance_timeout_ms;
         let common = reply::join_response(group, &StrBytes::default(), false);
         // Built once, for the leader. The other members get an empty list.
         let mut members = reply::members(group);
@@ -187,11 +190,18 @@ impl Shard {
             return;
         }
         let unsynced = group.take_pending_sync();
+        let reason = removal::missed_rebalance("send SyncGroup", group.phase_timeout_ms);
         let removed_members = group.remove_where(|member| unsynced.contains(&member.id));
         for member in removed_members {
             trace_removed(env.ctx, id, &member.id, RemovalCause::SyncTimeout);
+            removal::report(env.ctx, id, &member.id, &reason);
             if let Some(parked) = member.joining {
-                reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::UnknownMemberId);
+                reply::join_error(
+                    env.ctx,
+                    parked,
+                    StrBytes::default(),
+                    &rejections::unknown_member(id, &member.id),
+                );
             }
             self.cancel_session(env, id, &member.id);
         }
@@ -205,6 +215,8 @@ impl Shard {
         if group.is_pending_member(member) {
             group.remove(member);
             trace_removed(env.ctx, id, member, RemovalCause::PendingIdExpired);
+            let reason = "it did not join with its assigned member id within its session.timeout.ms";
+            removal::report(env.ctx, id, member, reason);
             if group.is(ClassicState::PreparingRebalance) && group.has_all_members_joined() {
                 let _ = self.complete_join(env, id);
             }
@@ -224,6 +236,9 @@ impl Shard {
         member: &StrBytes,
         cause: RemovalCause,
     ) {
+        if let Some(reason) = self.removal_reason(env, id, member, cause) {
+            removal::report(env.ctx, id, member, reason);
+        }
         self.remove_members(env, id, &SortedMap::from([(member.clone(), cause)]));
         let Some(group) = self.groups.classic(id) else { return };
         let _ = match group.state() {
@@ -252,7 +267,12 @@ impl Shard {
                 trace_removed(env.ctx, id, &removed.id, *cause);
             }
             if let Some(parked) = removed.joining {
-                reply::join_error(env.ctx, parked, StrBytes::default(), ErrorCode::UnknownMemberId);
+                reply::join_error(
+                    env.ctx,
+                    parked,
+                    StrBytes::default(),
+                    &rejections::unknown_member(id, &removed.id),
+                );
             }
             if let Some(parked) = removed.syncing {
                 reply::drop_request(env.ctx, parked, "SyncGroup", id, &removed.id, "the member was removed");

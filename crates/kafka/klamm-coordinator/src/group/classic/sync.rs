@@ -2,10 +2,10 @@
 //! `GroupMetadataManager.classicGroupSync*`, `classicGroupHeartbeat*`).
 
 use bytes::Bytes;
-use klamm_common::{RequestContext, WaitReason};
+use klamm_common::{Rejection, RequestContext, WaitReason};
 use klamm_sorted::SortedMap;
+use klamm_wire::StrBytes;
 use klamm_wire::messages::{HeartbeatRequest, SyncGroupRequest, SyncGroupResponse};
-use klamm_wire::{ErrorCode, StrBytes};
 
 use super::group::ClassicGroup;
 use super::member::ParkedRequest;
@@ -15,8 +15,8 @@ use crate::group::GroupTimer;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::{GroupValue, Record};
-use crate::group::reply;
 use crate::group::shard::Shard;
+use crate::group::{rejections, reply};
 use crate::owned::to_owned_bytes;
 
 impl Shard {
@@ -27,11 +27,12 @@ impl Shard {
         }
         let requester = ParkedRequest { to: rc.reply_to, version: rc.api_version };
         let Some(group) = self.groups.classic_mut(&request.group_id.0) else {
-            return reply::sync_error(env.ctx, requester, ErrorCode::UnknownMemberId);
+            let rejection = rejections::unknown_member(&request.group_id, &request.member_id);
+            return reply::sync_error(env.ctx, requester, &rejection);
         };
         let id = group.id().clone();
-        if let Err(error) = validate_sync(group, &request) {
-            return reply::sync_error(env.ctx, requester, error);
+        if let Err(rejection) = validate_sync(group, &request) {
+            return reply::sync_error(env.ctx, requester, &rejection);
         }
         if matches!(group.state(), ClassicState::CompletingRebalance | ClassicState::Stable)
             && group.mark_synced(&request.member_id)
@@ -58,7 +59,7 @@ impl Shard {
                 reply::sync(env.ctx, requester, assignment_response(group, assignment));
             }
             ClassicState::PreparingRebalance | ClassicState::Empty | ClassicState::Dead => {
-                reply::sync_error(env.ctx, requester, ErrorCode::RebalanceInProgress);
+                reply::sync_error(env.ctx, requester, &rejections::rebalancing(&id));
             }
         }
     }
@@ -83,7 +84,7 @@ impl Shard {
         id: &StrBytes,
         generation: i32,
         assignments: &SortedMap<StrBytes, Bytes>,
-        error: Option<ErrorCode>,
+        error: Option<&Rejection>,
     ) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         // The assignment is stale if another rebalance has started in the meantime.
@@ -105,7 +106,7 @@ impl Shard {
     }
 
     /// Clears the assignments and fails all parked SyncGroup requests.
-    pub(crate) fn fail_sync(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: ErrorCode) {
+    pub(crate) fn fail_sync(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: &Rejection) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         for member in group.members_mut() {
             member.assignment = Bytes::new();
@@ -113,7 +114,7 @@ impl Shard {
         self.send_sync_responses(env, id, Some(error));
     }
 
-    fn send_sync_responses(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: Option<ErrorCode>) {
+    fn send_sync_responses(&mut self, env: &mut Env<'_, '_>, id: &StrBytes, error: Option<&Rejection>) {
         let Some(group) = self.groups.classic_mut(id) else { return };
         let waiting: Vec<(StrBytes, i32, Bytes, ParkedRequest)> = group
             .members_mut()
@@ -126,7 +127,7 @@ impl Shard {
             match (error, self.groups.classic(id)) {
                 (None, Some(group)) => reply::sync(env.ctx, parked, assignment_response(group, assignment)),
                 (Some(error), _) => reply::sync_error(env.ctx, parked, error),
-                (None, None) => reply::sync_error(env.ctx, parked, ErrorCode::UnknownMemberId),
+                (None, None) => reply::sync_error(env.ctx, parked, &rejections::unknown_member(id, &member)),
             }
             // Restart the session: a timeout that fired while the request was parked was ignored.
             self.restart_session(env, id, &member, session_timeout_ms);
@@ -145,52 +146,63 @@ impl Shard {
             return self.heartbeat_consumer_group(env, rc, request);
         }
         match self.validate_heartbeat(request) {
-            Ok((session_timeout_ms, response_error)) => {
+            Ok((session_timeout_ms, rebalancing)) => {
                 self.restart_session(env, id, &request.member_id, session_timeout_ms);
-                self.after_writes(env, DeferredEvent::Heartbeat { to: rc.reply_to, error: response_error });
+                self.after_writes(env, DeferredEvent::Heartbeat { to: rc.reply_to, rebalancing });
             }
-            Err(error) => reply::heartbeat(env.ctx, rc.reply_to, error),
+            Err(rejection) => reply::heartbeat(env.ctx, rc.reply_to, Some(&rejection)),
         }
     }
 
-    fn validate_heartbeat(&self, request: &HeartbeatRequest) -> Result<(i32, ErrorCode), ErrorCode> {
-        let group = self.groups.classic(&request.group_id.0).ok_or(ErrorCode::UnknownMemberId)?;
+    /// Returns the member's session timeout, and `REBALANCE_IN_PROGRESS` if it must rejoin.
+    fn validate_heartbeat(&self, request: &HeartbeatRequest) -> Result<(i32, Option<Rejection>), Rejection> {
+        let id = &request.group_id.0;
+        let unknown = || rejections::unknown_member(id, &request.member_id);
+        let group = self.groups.classic(id).ok_or_else(unknown)?;
         if group.is(ClassicState::Dead) {
-            return Err(ErrorCode::CoordinatorNotAvailable);
+            return Err(rejections::dead_group(id));
         }
         group.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
-        if request.generation_id != group.generation() {
-            return Err(ErrorCode::IllegalGeneration);
-        }
-        let member = group.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
-        let response_error = match group.state() {
-            ClassicState::PreparingRebalance => ErrorCode::RebalanceInProgress,
+        group.validate_generation(request.generation_id)?;
+        let member = group.member(&request.member_id).ok_or_else(unknown)?;
+        let rebalancing = match group.state() {
+            ClassicState::PreparingRebalance => Some(rejections::rebalancing(id)),
             // A consumer starts sending heartbeats as soon as it receives its JoinGroup response.
-            ClassicState::CompletingRebalance | ClassicState::Stable => ErrorCode::None,
-            ClassicState::Empty | ClassicState::Dead => return Err(ErrorCode::UnknownMemberId),
+            ClassicState::CompletingRebalance | ClassicState::Stable => None,
+            ClassicState::Empty | ClassicState::Dead => return Err(unknown()),
         };
-        Ok((member.session_timeout_ms, response_error))
+        Ok((member.session_timeout_ms, rebalancing))
     }
 }
 
-fn validate_sync(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(), ErrorCode> {
+fn validate_sync(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(), Rejection> {
     match group.state() {
-        ClassicState::Dead => return Err(ErrorCode::CoordinatorNotAvailable),
-        ClassicState::Empty => return Err(ErrorCode::UnknownMemberId),
+        ClassicState::Dead => return Err(rejections::dead_group(group.id())),
+        ClassicState::Empty => return Err(rejections::unknown_member(group.id(), &request.member_id)),
         _ => {}
     }
     group.validate_member(&request.member_id, request.group_instance_id.as_ref())?;
-    if request.generation_id != group.generation() {
-        return Err(ErrorCode::IllegalGeneration);
-    }
-    // KIP-559: validate the protocol type and name if the request includes them.
-    let differs = |requested: &Option<StrBytes>, expected: Option<&StrBytes>| {
-        requested.is_some() && expected.is_some() && requested.as_ref() != expected
-    };
-    if differs(&request.protocol_type, group.protocol_type())
-        || differs(&request.protocol_name, group.protocol_name())
-    {
-        return Err(ErrorCode::InconsistentGroupProtocol);
+    group.validate_generation(request.generation_id)?;
+    let protocol_type = group.protocol_type().map(StrBytes::as_str);
+    validate_sync_protocol(request, protocol_type, group.protocol_name().map(StrBytes::as_str))
+}
+
+/// Validates the protocol type and name of a SyncGroup, if it includes them (KIP-559).
+pub(crate) fn validate_sync_protocol(
+    request: &SyncGroupRequest,
+    protocol_type: Option<&str>,
+    protocol_name: Option<&str>,
+) -> Result<(), Rejection> {
+    let fields = [
+        ("protocol type", request.protocol_type.as_deref(), protocol_type),
+        ("protocol", request.protocol_name.as_deref(), protocol_name),
+    ];
+    for (field, requested, expected) in fields {
+        if let (Some(requested), Some(expected)) = (requested, expected)
+            && requested != expected
+        {
+            return Err(rejections::other_protocol(&request.group_id, field, requested, expected));
+        }
     }
     Ok(())
 }

@@ -12,7 +12,6 @@
 pub(crate) mod assignor;
 pub(crate) mod base;
 pub(crate) mod consumer;
-pub(crate) mod error;
 pub(crate) mod hash;
 pub(crate) mod share;
 pub(crate) mod streams;

@@ -1,8 +1,9 @@
 //! OffsetCommit, OffsetDelete, DeleteGroups and offset expiration (the write path of Kafka's
 //! `OffsetMetadataManager`).
 
-use klamm_common::LegacyBehavior;
 use klamm_common::RequestContext;
+use klamm_common::trace::phrases::count;
+use klamm_common::{LegacyBehavior, Rejection, Removed};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::offset_commit_request::OffsetCommitRequestPartition;
@@ -16,7 +17,6 @@ use klamm_wire::messages::{GroupId, OffsetCommitRequest, OffsetDeleteRequest, Of
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::store::{OffsetAndMetadata, View};
-use crate::group::GroupTimer;
 use crate::group::aggregate::ResponseId;
 use crate::group::classic::state::ClassicState;
 use crate::group::config::GroupConfig;
@@ -25,7 +25,10 @@ use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
+use crate::group::write::WriteOutcome;
+use crate::group::{GroupTimer, rejections, reply};
 use crate::owned::to_owned_str;
+use crate::reason::duration;
 
 /// The maximum number of tombstones per batch, which keeps batches below `max.message.bytes`.
 const TOMBSTONES_PER_BATCH: usize = 2_000;
@@ -41,8 +44,8 @@ impl Shard {
         rejected: Vec<OffsetCommitResponseTopic>,
     ) {
         let to = rc.reply_to;
-        if let Err(error) = self.validate_commit(env, rc, &request) {
-            let topics = commit_error(&request, error);
+        if let Err(rejection) = self.validate_commit(env, rc, &request) {
+            let topics = commit_error(&request, env.ctx.reject(to, &rejection));
             return self.complete_deferred(env, DeferredEvent::Commit { to, rejected, topics }, Ok(()));
         }
         let wall_ms = env.wall_ms();
@@ -58,15 +61,15 @@ impl Shard {
             let id = env.config.stored_topic_id(topic.topic_id);
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in topic.partitions {
-                let too_large =
-                    exceeds_length(partition.committed_metadata.as_ref(), env.config.metadata_max_size);
-                let error = if too_large { ErrorCode::OffsetMetadataTooLarge } else { ErrorCode::None };
+                let metadata = partition.committed_metadata.as_ref();
+                let valid = validate_metadata(env.config, &topic.name, partition.partition_index, metadata);
+                let error = valid.err().map_or(ErrorCode::None, |rejection| env.ctx.reject(to, &rejection));
                 partitions.push(
                     OffsetCommitResponsePartition::default()
                         .with_partition_index(partition.partition_index)
                         .with_error_code(error.code()),
                 );
-                if !too_large {
+                if error == ErrorCode::None {
                     records.push(Record::Offset {
                         group: group.clone(),
                         topic: topic.name.0.clone(),
@@ -95,7 +98,7 @@ impl Shard {
         env: &mut Env<'_, '_>,
         rc: &RequestContext,
         request: &OffsetCommitRequest,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let id = &request.group_id.0;
         let generation = request.generation_id_or_member_epoch;
         let Some(group) = self.groups.group(id) else {
@@ -104,8 +107,8 @@ impl Shard {
             let is_new_coordinator = env.host.legacy().on(LegacyBehavior::NewGroupCoordinator);
             return match generation {
                 ..0 => Ok(()),
-                _ if rc.api_version >= 9 && is_new_coordinator => Err(ErrorCode::GroupIdNotFound),
-                _ => Err(ErrorCode::IllegalGeneration),
+                _ if rc.api_version >= 9 && is_new_coordinator => Err(rejections::group_not_found(id)),
+                _ => Err(rejections::group_not_found(id).with_code(ErrorCode::IllegalGeneration)),
             };
         };
         let group = match group {
@@ -121,7 +124,7 @@ impl Shard {
                 return group.validate_offset_commit(request, rc.api_version, fits);
             }
             // A share group stores its offsets at the share coordinator.
-            Group::Share(_) => return Err(ErrorCode::GroupIdNotFound),
+            Group::Share(_) => return Err(rejections::share_group_has_no_commits(id)),
         };
         group.validate_offset_commit(&request.member_id, request.group_instance_id.as_ref(), generation)?;
         if matches!(group.state(), ClassicState::Stable | ClassicState::PreparingRebalance)
@@ -145,19 +148,21 @@ impl Shard {
         let to = rc.reply_to;
         let id = request.group_id.0;
         let valid = match self.groups.group(&id) {
-            None => Err(ErrorCode::GroupIdNotFound),
+            None => Err(rejections::group_not_found(&id)),
             Some(group) => group.validate_offset_delete(),
         };
-        if let Err(error) = valid {
-            let response = OffsetDeleteResponse::default().with_error_code(error.code());
-            return self.complete_deferred(env, DeferredEvent::OffsetDelete { to, response }, Ok(()));
+        if let Err(rejection) = valid {
+            return reply::offset_delete_error(env.ctx, to, &rejection);
         }
         let mut records = Vec::new();
         let mut known: SortedMap<StrBytes, usize> =
             response.topics.iter().enumerate().map(|(i, topic)| (topic.name.0.clone(), i)).collect();
         for topic in request.topics {
             let subscribed = self.groups.group(&id).is_some_and(|group| group.is_subscribed_to(&topic.name));
-            let error = if subscribed { ErrorCode::GroupSubscribedToTopic } else { ErrorCode::None };
+            let error = match subscribed {
+                true => env.ctx.reject(to, &still_subscribed(&id, &topic.name)),
+                false => ErrorCode::None,
+            };
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in topic.partitions {
                 let index = partition.partition_index;
@@ -179,10 +184,12 @@ impl Shard {
             response.topics[at].partitions.extend(partitions);
         }
         let deferred = DeferredEvent::OffsetDelete { to, response };
-        if records.is_empty() {
+        let deleted = records.len();
+        if deleted == 0 {
             self.after_writes(env, deferred);
-        } else {
-            let _ = self.write(env, records, true, deferred);
+        } else if self.write(env, records, true, deferred) == WriteOutcome::Appended {
+            let reason = format!("a client deleted {} (OffsetDelete)", count(deleted, "offset"));
+            env.ctx.report_removal(Removed::Offsets { group: to_owned_str(&id) }, reason);
         }
     }
 
@@ -209,17 +216,20 @@ impl Shard {
     ) {
         let mut records = Vec::new();
         let mut results = Vec::with_capacity(ids.len());
+        let mut deleted = Vec::new();
         for (slot, id) in ids {
             let valid = match self.groups.group(&id) {
-                None => Err(ErrorCode::GroupIdNotFound),
+                None => Err(rejections::group_not_found(&id)),
                 Some(group) => group.validate_delete(),
             };
             if valid.is_ok() {
                 records.extend(self.all_tombstones(&id));
+                deleted.push(to_owned_str(&id));
                 env.cancel_timer(self.join_timer(&id));
                 env.cancel_timer(self.initial_rebalance_timer(&id));
             }
-            let error = valid.err().unwrap_or(ErrorCode::None);
+            let reject = |rejection| env.aggregator.reject(env.ctx, response_id, &rejection);
+            let error = valid.err().map_or(ErrorCode::None, reject);
             let result = DeletableGroupResult::default()
                 .with_group_id(GroupId::from(id))
                 .with_error_code(error.code());
@@ -228,8 +238,11 @@ impl Shard {
         let deferred = DeferredEvent::Delete { response_id, results };
         if records.is_empty() {
             self.after_writes(env, deferred);
-        } else {
-            let _ = self.write(env, records, true, deferred);
+        } else if self.write(env, records, true, deferred) == WriteOutcome::Appended {
+            for group in deleted {
+                env.ctx
+                    .report_removal(Removed::Offsets { group }, "a client deleted the group (DeleteGroups)");
+            }
         }
     }
 
@@ -261,6 +274,7 @@ impl Shard {
     pub(crate) fn expire_offsets(&mut self, env: &mut Env<'_, '_>) {
         let now = env.wall_ms();
         let mut records = Vec::new();
+        let mut reasons = SortedMap::new();
         for (id, group) in self.groups.iter() {
             let base = expiry_base(group);
             let mut all_expired = !self.pending.has_group(id);
@@ -269,15 +283,19 @@ impl Shard {
                 let expired = !is_in_use && expires_at(value, base, env.config).is_some_and(|at| now >= at);
                 if expired {
                     records.push(tombstone(id, topic, partition));
+                    let reason = || expiry_reason(topic, partition, value, base, env.config);
+                    reasons.entry(id.clone()).or_insert_with(reason);
                 } else {
                     all_expired = false;
                 }
             }
             if all_expired && group.is_empty() && !matches!(group, Group::Share(_)) {
                 records.extend(group.tombstones());
+                let reason = || "the group had no members and no committed offsets left".to_owned();
+                reasons.entry(id.clone()).or_insert_with(reason);
             }
         }
-        self.write_tombstones(env, records);
+        self.write_tombstones(env, records, reasons);
         self.schedule_expiry(env);
     }
 
@@ -307,6 +325,8 @@ impl Shard {
     /// Deletes the offsets of deleted topics.
     pub(crate) fn delete_topic_offsets(&mut self, env: &mut Env<'_, '_>, deleted: &[(StrBytes, Uuid)]) {
         let mut records = Vec::new();
+        let mut reasons = SortedMap::new();
+        let reason = |topic| format!("topic {topic} was deleted");
         // Keep the offsets of a topic that was recreated with the same name.
         let is_deleted = |topic: &StrBytes, value: &OffsetAndMetadata| {
             deleted.iter().any(|(name, topic_id)| {
@@ -316,6 +336,7 @@ impl Shard {
         for id in self.offsets.groups() {
             for (topic, partition, value) in self.offsets.of_group(View::Latest, id) {
                 if is_deleted(topic, value) {
+                    reasons.entry(id.clone()).or_insert_with(|| reason(topic));
                     records.push(tombstone(id, topic, partition));
                 }
             }
@@ -325,14 +346,26 @@ impl Shard {
                 records.push(tombstone(group, topic, *partition));
             }
         }
-        self.write_tombstones(env, records);
+        self.write_tombstones(env, records, reasons);
     }
 
-    fn write_tombstones(&mut self, env: &mut Env<'_, '_>, mut records: Vec<Record>) {
+    /// Deletes offsets and groups, and reports the reason for each group.
+    fn write_tombstones(
+        &mut self,
+        env: &mut Env<'_, '_>,
+        mut records: Vec<Record>,
+        reasons: SortedMap<StrBytes, String>,
+    ) {
+        let mut appended_any = false;
         while !records.is_empty() {
             let rest = records.split_off(records.len().min(TOMBSTONES_PER_BATCH));
-            let _ = self.write(env, records, true, DeferredEvent::Noop);
+            appended_any |= self.write(env, records, true, DeferredEvent::Noop) == WriteOutcome::Appended;
             records = rest;
+        }
+        if appended_any {
+            for (group, reason) in reasons {
+                env.ctx.report_removal(Removed::Offsets { group }, reason);
+            }
         }
     }
 }
@@ -378,6 +411,55 @@ fn expires_at(value: &OffsetAndMetadata, base: ExpiryBase, config: &GroupConfig)
     };
     let since = config.imported_at_ms.map_or(since, |imported_at| imported_at.max(since));
     Some(since.saturating_add(retention_ms))
+}
+
+/// Returns the reason for which an offset has expired.
+fn expiry_reason(
+    topic: &StrBytes,
+    partition: i32,
+    value: &OffsetAndMetadata,
+    base: ExpiryBase,
+    config: &GroupConfig,
+) -> String {
+    let (retention_ms, setting) = match value.expire_timestamp {
+        Some(at) => (at.saturating_sub(value.commit_timestamp), "the retention time of the commit"),
+        None => (config.offsets_retention_ms, "offsets.retention.minutes"),
+    };
+    let retention = duration(retention_ms);
+    match base {
+        ExpiryBase::Emptied(_) if value.expire_timestamp.is_none() => {
+            format!("the group had no members for {retention} ({setting})")
+        }
+        _ => format!(
+            "no member subscribed to {topic}, and the offset of {topic}-{partition} was older than \
+             {retention} ({setting})"
+        ),
+    }
+}
+
+#[cold]
+fn still_subscribed(group: &StrBytes, topic: &StrBytes) -> Rejection {
+    let reason = format!("group {group} has members that may consume {topic}");
+    Rejection::new(ErrorCode::GroupSubscribedToTopic, reason).blocked_by(rejections::group_blocker(group))
+}
+
+/// Checks the length of the metadata that is committed with an offset.
+pub(crate) fn validate_metadata(
+    config: &GroupConfig,
+    topic: &StrBytes,
+    partition: i32,
+    metadata: Option<&StrBytes>,
+) -> Result<(), Rejection> {
+    let max = config.metadata_max_size;
+    if !exceeds_length(metadata, max) {
+        return Ok(());
+    }
+    let length = metadata.map_or(0, |metadata| metadata.encode_utf16().count());
+    let reason = format!(
+        "the metadata of the commit for {topic}-{partition} has {length} characters, and \
+         offset.metadata.max.bytes is {max}"
+    );
+    Err(Rejection::new(ErrorCode::OffsetMetadataTooLarge, reason))
 }
 
 fn offset_and_metadata(

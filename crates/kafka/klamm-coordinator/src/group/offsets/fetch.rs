@@ -1,5 +1,7 @@
 //! OffsetFetch (the read path of Kafka's `OffsetMetadataManager`).
 
+use klamm_common::Rejection;
+use klamm_common::trace::phrases::List;
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::TopicName;
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopics;
@@ -13,6 +15,7 @@ use crate::group::aggregate::ResponseId;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::Record;
+use crate::group::rejections;
 use crate::group::shard::Shard;
 
 /// One group's entry in an OffsetFetch request.
@@ -67,13 +70,15 @@ impl Shard {
         fetch: GroupFetch,
     ) {
         if let Some(group) = self.groups.consumer(&fetch.group)
-            && let Err(error) = group.validate_offset_fetch(fetch.member.as_ref(), fetch.member_epoch)
+            && let Err(rejection) = group.validate_offset_fetch(fetch.member.as_ref(), fetch.member_epoch)
         {
+            let error = env.aggregator.reject(env.ctx, response_id, &rejection);
             return env.aggregator.set_fetch_result(env.ctx, response_id, slot, fetch.error(version, error));
         }
         if let Some(group) = self.groups.streams(&fetch.group)
-            && let Err(error) = group.validate_offset_fetch(fetch.member.as_ref(), fetch.member_epoch)
+            && let Err(rejection) = group.validate_offset_fetch(fetch.member.as_ref(), fetch.member_epoch)
         {
+            let error = env.aggregator.reject(env.ctx, response_id, &rejection);
             return env.aggregator.set_fetch_result(env.ctx, response_id, slot, fetch.error(version, error));
         }
         let view = if require_stable { View::Latest } else { View::Committed };
@@ -89,6 +94,9 @@ impl Shard {
                 topic.topic_id = known.as_ref().map(|known| known.id).unwrap_or_default();
                 known.is_some()
             });
+        }
+        if require_stable && let Some(rejection) = self.unstable_rejection(&fetch.group, &topics) {
+            env.aggregator.reject(env.ctx, response_id, &rejection);
         }
         topics.extend(fetch.rejected);
         let group =
@@ -109,6 +117,25 @@ impl Shard {
         } else {
             env.aggregator.set_fetch_result(env.ctx, response_id, slot, group);
         }
+    }
+
+    /// Returns the rejection for the first result with `UNSTABLE_OFFSET_COMMIT`, if there is one.
+    fn unstable_rejection(
+        &self,
+        group: &StrBytes,
+        topics: &[OffsetFetchResponseTopics],
+    ) -> Option<Rejection> {
+        let error = ErrorCode::UnstableOffsetCommit;
+        let (topic, partition) = topics.iter().find_map(|topic| {
+            let unstable = topic.partitions.iter().find(|partition| partition.error_code == error.code())?;
+            Some((&topic.name.0, unstable.partition_index))
+        })?;
+        let producers: Vec<i64> = self.pending.producers(group, topic, partition).into_iter().collect();
+        let reason = format!(
+            "an open transaction of producer id {} has an offset of {topic}-{partition} for group {group}",
+            List(&producers)
+        );
+        Some(Rejection::new(error, reason).blocked_by(rejections::group_blocker(group)))
     }
 
     fn fetch_topic(

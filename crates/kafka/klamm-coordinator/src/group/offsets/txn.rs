@@ -1,7 +1,7 @@
 //! TxnOffsetCommit and transaction markers in `__consumer_offsets` (Kafka's
 //! `OffsetMetadataManager`, KIP-98, KIP-447).
 
-use klamm_common::{Ctx, ReplyTo, RequestContext};
+use klamm_common::{Ctx, Rejection, ReplyTo, RequestContext};
 use klamm_log::{AppendOptions, AppendOrigin, VerificationGuard};
 use klamm_sorted::SortedMap;
 use klamm_wire::legacy_errors::error_for_version;
@@ -13,7 +13,7 @@ use klamm_wire::messages::{ResponseKind, TxnOffsetCommitRequest, TxnOffsetCommit
 use klamm_wire::record::control::EndTxnMarker;
 use klamm_wire::{ApiKey, ErrorCode, RecordBatch, StrBytes, Uuid};
 
-use super::commit::exceeds_length;
+use super::commit::{exceeds_length, validate_metadata};
 use super::store::OffsetAndMetadata;
 use crate::group::classic::group::ClassicGroup;
 use crate::group::classic::state::ClassicState;
@@ -22,12 +22,11 @@ use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::{Record, encode_transactional};
 use crate::group::shard::Shard;
-use crate::group::write::WriteFailure;
-use crate::group::{GroupCoordinator, offsets_partition};
+use crate::group::write::{WriteFailure, append_failed};
+use crate::group::{GroupCoordinator, offsets_partition, rejections};
 use crate::host::Host;
 use crate::marker::{MarkerOutcome, MarkersId, TxnEnd};
 use crate::owned::to_owned_str;
-use crate::runtime::coordinator_error;
 
 /// A TxnOffsetCommit request whose topics have been resolved.
 #[derive(Debug, Clone)]
@@ -42,9 +41,10 @@ pub struct TxnCommit {
 
 impl TxnCommit {
     /// Responds with `error` for all partitions that were not already rejected.
-    pub fn reject(mut self, ctx: &mut Ctx<'_>, rc: &RequestContext, error: ErrorCode) {
+    pub fn reject(mut self, ctx: &mut Ctx<'_>, rc: &RequestContext, rejection: &Rejection) {
+        let error = reject(ctx, rc.reply_to, rc.api_version, rejection);
         merge(&mut self.response, commit_error(&self.request, error));
-        reply(ctx, rc.reply_to, rc.api_version, self.response);
+        reply(ctx, rc.reply_to, self.response);
     }
 }
 
@@ -59,7 +59,7 @@ impl GroupCoordinator {
     ) {
         match self.shard_of_valid_group(host, ctx, &commit.request.group_id) {
             Ok((shard, mut env)) => shard.commit_transactional(&mut env, rc, commit),
-            Err(error) => commit.reject(ctx, rc, error),
+            Err(rejection) => commit.reject(ctx, rc, &rejection),
         }
     }
 
@@ -72,6 +72,7 @@ impl GroupCoordinator {
         partition: i32,
         end: TxnEnd,
         id: MarkersId,
+        to: ReplyTo,
     ) {
         let outcome = MarkerOutcome {
             producer_id: end.producer_id,
@@ -79,10 +80,11 @@ impl GroupCoordinator {
             error: ErrorCode::None,
         };
         match self.serving(host, ctx, partition) {
-            Ok((shard, mut env)) => shard.complete_transaction(&mut env, end, id, outcome),
+            Ok((shard, mut env)) => shard.complete_transaction(&mut env, end, id, to, outcome),
             // The transaction coordinator expects the errors of a partition leader.
-            Err(_) => {
-                let error = ErrorCode::NotLeaderOrFollower;
+            Err(shard) => {
+                let rejection = shard.rejection("the offsets of producer id", &end.producer_id.to_string());
+                let error = ctx.reject(to, &rejection.with_code(ErrorCode::NotLeaderOrFollower));
                 host.marker_written(ctx, id, MarkerOutcome { error, ..outcome });
             }
         }
@@ -93,7 +95,8 @@ impl Shard {
     fn commit_transactional(&mut self, env: &mut Env<'_, '_>, rc: &RequestContext, commit: TxnCommit) {
         let TxnCommit { request, mut response, guard } = commit;
         let (to, version) = (rc.reply_to, rc.api_version);
-        if let Err(error) = self.validate_txn_commit(env, version, &request) {
+        if let Err(rejection) = self.validate_txn_commit(env, version, &request) {
+            let error = reject(env.ctx, to, version, &rejection);
             merge(&mut response, commit_error(&request, error));
             return self.complete_deferred(env, DeferredEvent::TxnCommit { to, version, response }, Ok(()));
         }
@@ -108,11 +111,11 @@ impl Shard {
             let topic_id = topic.topic_id;
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for partition in topic.partitions {
-                let too_large =
-                    exceeds_length(partition.committed_metadata.as_ref(), env.config.metadata_max_size);
-                let error = if too_large { ErrorCode::OffsetMetadataTooLarge } else { ErrorCode::None };
+                let metadata = partition.committed_metadata.as_ref();
+                let valid = validate_metadata(env.config, &topic.name, partition.partition_index, metadata);
+                let error = valid.err().map_or(ErrorCode::None, |rejection| env.ctx.reject(to, &rejection));
                 partitions.push(partition_result(partition.partition_index, error));
-                if !too_large {
+                if error == ErrorCode::None {
                     records.push(Record::Offset {
                         group: group.clone(),
                         topic: topic.name.0.clone(),
@@ -145,9 +148,8 @@ impl Shard {
                 }
                 self.defer(env, deferred);
             }
-            Err(error) => {
-                let failure = WriteFailure { error: coordinator_error(error), in_log: false };
-                self.complete_deferred(env, deferred, Err(failure));
+            Err(rejection) => {
+                let _ = self.fail_write(env, deferred, append_failed(&records, rejection));
             }
         }
     }
@@ -157,10 +159,14 @@ impl Shard {
         env: &Env<'_, '_>,
         version: i16,
         request: &TxnOffsetCommitRequest,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         // Producers from before KIP-1319 only know `ILLEGAL_GENERATION`.
-        let to_legacy_error = |error| error_for_version(error, ApiKey::TxnOffsetCommit, version);
-        match self.groups.group(&request.group_id.0) {
+        let to_legacy_error = |rejection: Rejection| {
+            let code = error_for_version(rejection.code, ApiKey::TxnOffsetCommit, version);
+            rejection.with_code(code)
+        };
+        let id = &request.group_id.0;
+        match self.groups.group(id) {
             Some(Group::Classic(group)) => group.validate_txn_offset_commit(request),
             Some(Group::Consumer(group)) => {
                 let max = env.config.metadata_max_size;
@@ -173,10 +179,9 @@ impl Shard {
                 let fits = |metadata: Option<&StrBytes>| !exceeds_length(metadata, max);
                 group.validate_txn_offset_commit(request, fits).map_err(to_legacy_error)
             }
-            Some(Group::Share(_)) => Err(ErrorCode::GroupIdNotFound),
+            Some(Group::Share(_)) => Err(rejections::share_group_has_no_commits(id)),
             None if request.generation_id_or_member_epoch < 0 => Ok(()),
-            None if version >= 6 => Err(ErrorCode::GroupIdNotFound),
-            None => Err(ErrorCode::IllegalGeneration),
+            None => Err(to_legacy_error(rejections::group_not_found(id))),
         }
     }
 
@@ -185,6 +190,7 @@ impl Shard {
         env: &mut Env<'_, '_>,
         end: TxnEnd,
         id: MarkersId,
+        to: ReplyTo,
         outcome: MarkerOutcome,
     ) {
         let (batch, append_as) = end.batch(env.wall_ms());
@@ -192,9 +198,12 @@ impl Shard {
             Ok(append) => {
                 end.trace(env.ctx, &outcome.partition, append.base_offset);
                 self.replay_marker(append.base_offset, end.producer_id, end.marker.committed);
-                self.defer(env, DeferredEvent::Marker { id, outcome });
+                self.defer(env, DeferredEvent::Marker { id, to, outcome });
             }
-            Err(error) => env.host.marker_written(env.ctx, id, MarkerOutcome { error, ..outcome }),
+            Err(rejection) => {
+                let error = env.ctx.reject(to, &rejection);
+                env.host.marker_written(env.ctx, id, MarkerOutcome { error, ..outcome });
+            }
         }
     }
 
@@ -239,9 +248,9 @@ impl ClassicGroup {
     /// Like [`ClassicGroup::validate_offset_commit`], for a transactional commit. It is also
     /// allowed during a rebalance, and without a member id in any state, because versions before
     /// KIP-447 have no such field.
-    fn validate_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
+    fn validate_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), Rejection> {
         if self.is(ClassicState::Dead) {
-            return Err(ErrorCode::CoordinatorNotAvailable);
+            return Err(rejections::dead_group(self.id()));
         }
         let (generation, instance) =
             (request.generation_id_or_member_epoch, request.group_instance_id.as_ref());
@@ -250,9 +259,7 @@ impl ClassicGroup {
         }
         if generation >= 0 || !request.member_id.is_empty() || instance.is_some() {
             self.validate_member(&request.member_id, instance)?;
-            if generation != self.generation() {
-                return Err(ErrorCode::IllegalGeneration);
-            }
+            self.validate_generation(generation)?;
         }
         Ok(())
     }
@@ -275,14 +282,15 @@ fn offset_and_metadata(
 
 /// Maps a failed marker write to the partition leader error that the transaction coordinator
 /// expects.
-pub(crate) const fn marker_error(failure: WriteFailure) -> ErrorCode {
-    match failure.error {
+pub(crate) fn marker_error(failure: &WriteFailure) -> Rejection {
+    let code = match failure.rejection.code {
         ErrorCode::CoordinatorNotAvailable if failure.in_log => ErrorCode::RequestTimedOut,
         ErrorCode::CoordinatorNotAvailable
         | ErrorCode::CoordinatorLoadInProgress
         | ErrorCode::NotCoordinator => ErrorCode::NotLeaderOrFollower,
-        error => error,
-    }
+        code => code,
+    };
+    failure.rejection.clone().with_code(code)
 }
 
 /// Builds the result for one partition.
@@ -327,16 +335,19 @@ pub(crate) fn fail(response: &mut TxnOffsetCommitResponse, error: ErrorCode) {
     }
 }
 
-/// Sends the response. Before version 2, `COORDINATOR_LOAD_IN_PROGRESS` is replaced because
-/// producers do not handle it.
-pub fn reply(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, mut response: TxnOffsetCommitResponse) {
-    if version < 2 {
-        let loading = ErrorCode::CoordinatorLoadInProgress.code();
-        for partition in response.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
-            if partition.error_code == loading {
-                partition.error_code = ErrorCode::CoordinatorNotAvailable.code();
-            }
+/// States a rejection, and returns the code for the response. Before version 2,
+/// `COORDINATOR_LOAD_IN_PROGRESS` is replaced because producers do not handle it.
+pub(crate) fn reject(ctx: &mut Ctx<'_>, to: ReplyTo, version: i16, rejection: &Rejection) -> ErrorCode {
+    let code = match rejection.code {
+        code @ ErrorCode::CoordinatorLoadInProgress => {
+            error_for_version(code, ApiKey::TxnOffsetCommit, version)
         }
-    }
+        code => code,
+    };
+    ctx.reject(to, &rejection.clone().with_code(code))
+}
+
+/// Sends the response.
+pub fn reply(ctx: &mut Ctx<'_>, to: ReplyTo, response: TxnOffsetCommitResponse) {
     ctx.reply(to, ResponseKind::TxnOffsetCommit(response));
 }

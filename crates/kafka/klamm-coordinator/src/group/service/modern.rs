@@ -3,12 +3,11 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_wire::messages::{
-    ConsumerGroupHeartbeatRequest, ResponseKind, ShareGroupHeartbeatRequest, StreamsGroupHeartbeatRequest,
+    ConsumerGroupHeartbeatRequest, ShareGroupHeartbeatRequest, StreamsGroupHeartbeatRequest,
 };
 
 use crate::group::GroupCoordinator;
 use crate::group::modern::consumer::heartbeat;
-use crate::group::modern::error::ApiError;
 use crate::group::modern::share::heartbeat as share_heartbeat;
 use crate::group::modern::streams::{heartbeat as streams_heartbeat, validate as streams_validate};
 use crate::host::Host;
@@ -23,15 +22,12 @@ impl GroupCoordinator {
         request: ConsumerGroupHeartbeatRequest,
     ) {
         let shard = match heartbeat::validate(&self.config, &request, rc.api_version) {
-            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(ApiError::from),
-            Err(api_error) => Err(api_error),
+            Ok(()) => self.shard_of(host, ctx, &request.group_id),
+            Err(rejection) => Err(rejection),
         };
         match shard {
             Ok((shard, mut env)) => shard.consumer_heartbeat(&mut env, rc, request),
-            Err(api_error) => {
-                let response = heartbeat::error_response(api_error);
-                ctx.reply(rc.reply_to, ResponseKind::ConsumerGroupHeartbeat(response));
-            }
+            Err(rejection) => heartbeat::reply_error(ctx, rc.reply_to, &rejection),
         }
     }
 
@@ -44,15 +40,12 @@ impl GroupCoordinator {
         request: ShareGroupHeartbeatRequest,
     ) {
         let shard = match share_heartbeat::validate(&request) {
-            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(ApiError::from),
-            Err(api_error) => Err(api_error),
+            Ok(()) => self.shard_of(host, ctx, &request.group_id),
+            Err(rejection) => Err(rejection),
         };
         match shard {
             Ok((shard, mut env)) => shard.share_heartbeat(&mut env, rc, request),
-            Err(api_error) => {
-                let response = share_heartbeat::error_response(api_error);
-                ctx.reply(rc.reply_to, ResponseKind::ShareGroupHeartbeat(response));
-            }
+            Err(rejection) => share_heartbeat::reply_error(ctx, rc.reply_to, &rejection),
         }
     }
 
@@ -65,15 +58,12 @@ impl GroupCoordinator {
         request: StreamsGroupHeartbeatRequest,
     ) {
         let shard = match streams_validate::validate(&request) {
-            Ok(()) => self.shard_of(host, ctx, &request.group_id).map_err(ApiError::from),
-            Err(api_error) => Err(api_error),
+            Ok(()) => self.shard_of(host, ctx, &request.group_id),
+            Err(rejection) => Err(rejection),
         };
         match shard {
             Ok((shard, mut env)) => shard.streams_heartbeat(&mut env, rc, request),
-            Err(api_error) => {
-                let response = streams_heartbeat::error_response(api_error);
-                ctx.reply(rc.reply_to, ResponseKind::StreamsGroupHeartbeat(response));
-            }
+            Err(rejection) => streams_heartbeat::reply_error(ctx, rc.reply_to, &rejection),
         }
     }
 }

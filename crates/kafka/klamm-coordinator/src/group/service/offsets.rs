@@ -20,7 +20,8 @@ impl GroupCoordinator {
     ) {
         match self.shard_of(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.commit(&mut env, rc, request, rejected),
-            Err(error) => {
+            Err(rejection) => {
+                let error = ctx.reject(rc.reply_to, &rejection);
                 let response = reply::commit(rejected, commit::commit_error(&request, error));
                 ctx.reply(rc.reply_to, ResponseKind::OffsetCommit(response));
             }
@@ -42,7 +43,8 @@ impl GroupCoordinator {
                 Ok((shard, mut env)) => {
                     shard.fetch_offsets(&mut env, response_id, slot, rc.api_version, require_stable, fetch)
                 }
-                Err(error) => {
+                Err(rejection) => {
+                    let error = ctx.reject(rc.reply_to, &rejection);
                     self.aggregator.set_fetch_result(
                         ctx,
                         response_id,
@@ -65,10 +67,7 @@ impl GroupCoordinator {
     ) {
         match self.shard_of_valid_group(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.delete_offsets(&mut env, rc, request, response),
-            Err(error) => {
-                let response = OffsetDeleteResponse::default().with_error_code(error.code());
-                ctx.reply(rc.reply_to, ResponseKind::OffsetDelete(response));
-            }
+            Err(rejection) => reply::offset_delete_error(ctx, rc.reply_to, &rejection),
         }
     }
 }

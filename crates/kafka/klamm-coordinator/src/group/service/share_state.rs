@@ -1,6 +1,6 @@
 //! Share group operations that call the share coordinator, and the handling of its results.
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Blocker, Ctx, Rejection, RequestContext};
 use klamm_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup as ShareOffsetsRequest;
 use klamm_wire::messages::describe_share_group_offsets_response::DescribeShareGroupOffsetsResponseGroup as ShareOffsets;
 use klamm_wire::{ErrorCode, StrBytes};
@@ -23,30 +23,32 @@ impl GroupCoordinator {
         results: PersisterResults,
     ) {
         let partition = self.partition_for(pending.group());
-        match (pending, self.serving(host, ctx, partition).ok()) {
+        match (pending, self.serving(host, ctx, partition)) {
             (PersisterOperation::DescribeOffsets(pending), _) => {
                 let partitions = share_offsets::partitions_with_computable_lag(host, &results);
                 host.fetch_end_offsets(ctx, partitions, pending, results);
             }
-            (PersisterOperation::Initialize(group), Some((shard, mut env))) => {
+            (PersisterOperation::Initialize(group), Ok((shard, mut env))) => {
                 shard.on_share_state_initialized(&mut env, &group, &results);
             }
-            (PersisterOperation::Delete(deletion), Some((shard, mut env))) => {
+            (PersisterOperation::Delete(deletion), Ok((shard, mut env))) => {
                 shard.on_share_state_deleted(&mut env, deletion, &results);
             }
-            (PersisterOperation::AlterOffsets(alteration), Some((shard, mut env))) => {
+            (PersisterOperation::AlterOffsets(alteration), Ok((shard, mut env))) => {
                 shard.on_share_offsets_altered(&mut env, alteration, &results);
             }
             // The start offsets have changed, even though this broker is no longer the coordinator.
-            (PersisterOperation::AlterOffsets(alteration), None) => alteration.complete(ctx, &results),
-            (PersisterOperation::DeleteOffsets(deletion), Some((shard, mut env))) => {
+            (PersisterOperation::AlterOffsets(alteration), Err(_)) => alteration.complete(ctx, &results),
+            (PersisterOperation::DeleteOffsets(deletion), Ok((shard, mut env))) => {
                 shard.on_share_offsets_deleted(&mut env, deletion, &results);
             }
-            (PersisterOperation::DeleteOffsets(deletion), None) => {
-                deletion.complete_after_resignation(ctx, &results)
+            (PersisterOperation::DeleteOffsets(deletion), Err(shard)) => {
+                let rejection = shard.rejection("group", &deletion.group);
+                deletion.complete_after_resignation(ctx, &results, rejection);
             }
-            (pending @ (PersisterOperation::Initialize(_) | PersisterOperation::Delete(_)), None) => {
-                pending.fail(&mut self.aggregator, ctx, ErrorCode::NotCoordinator);
+            (pending @ (PersisterOperation::Initialize(_) | PersisterOperation::Delete(_)), Err(shard)) => {
+                let rejection = shard.rejection("group", pending.group());
+                pending.fail(&mut self.aggregator, ctx, &rejection.with_code(ErrorCode::NotCoordinator));
             }
         }
     }
@@ -62,6 +64,13 @@ impl GroupCoordinator {
         end_offsets: &EndOffsets,
     ) {
         let (response_id, slot) = (pending.response_id, pending.slot);
+        let failed = end_offsets.iter().filter_map(|(partition, end)| Some((partition, end.err()?)));
+        for (partition, error) in failed {
+            let reason =
+                format!("the request for the end offset of {partition} failed with {}", error.name());
+            let rejection = Rejection::new(error, reason).blocked_by(Blocker::Partition(partition.clone()));
+            self.aggregator.reject(ctx, response_id, &rejection);
+        }
         let group = pending.into_result(host, results, end_offsets);
         self.aggregator.set_share_offsets_result(ctx, response_id, slot, group);
     }
@@ -79,8 +88,8 @@ impl GroupCoordinator {
             let planned = match topics {
                 Some(topics) => Ok(share_offsets::summary_requests_for_topics(host, &group_id, topics)),
                 None => {
-                    let owned = self.shards.serving(self.partition_for(&group_id));
-                    owned.map(|owned| (owned.state.summary_requests_for_group(host, &group_id), Vec::new()))
+                    let shard = self.read_shard_of(&group_id);
+                    shard.map(|shard| (shard.summary_requests_for_group(host, &group_id), Vec::new()))
                 }
             };
             match planned {
@@ -93,7 +102,8 @@ impl GroupCoordinator {
                         PersisterCallback(PersisterOperation::DescribeOffsets(pending)),
                     );
                 }
-                Err(error) => {
+                Err(rejection) => {
+                    let error = ctx.reject(rc.reply_to, &rejection);
                     let group = ShareOffsets::default()
                         .with_group_id(group_id)
                         .with_error_code(error.code())

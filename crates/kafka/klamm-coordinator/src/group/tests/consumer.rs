@@ -474,10 +474,10 @@ fn list_describe_and_delete_respect_group_type() {
     assert_eq!(list(&h, &[], &[]), ["new consumer Stable", "old classic Stable"]);
     assert_eq!(list(&h, &["STABLE"], &["Consumer"]), ["new consumer Stable"]);
     assert_eq!(list(&h, &["empty"], &[]), [""; 0]);
-    let described = h.coordinator.describe(&GroupId(s("new")), 6);
+    let described = h.describe("new", 6);
     assert_eq!(error(described.error_code), ErrorCode::GroupIdNotFound);
     assert_eq!(described.error_message.as_deref(), Some("Group new is not a classic group."));
-    let described = h.coordinator.describe_consumer(&h.broker, &GroupId(s("new")));
+    let described = h.coordinator.describe_consumer(&h.broker, &GroupId(s("new"))).unwrap();
     assert_eq!(
         (&*described.group_state, described.group_epoch, described.assignment_epoch),
         ("Stable", 2, 2)
@@ -489,8 +489,8 @@ fn list_describe_and_delete_respect_group_type() {
         (2, 1, &member.target_assignment)
     );
     assert_eq!(member.assignment.topic_partitions[0].topic_name.as_str(), "orders");
-    let classic = h.coordinator.describe_consumer(&h.broker, &GroupId(s("old")));
-    assert_eq!(classic.error_message.as_deref(), Some("Group old is not a consumer group."));
+    let classic = h.coordinator.describe_consumer(&h.broker, &GroupId(s("old"))).unwrap_err();
+    assert_eq!(classic.message().as_deref(), Some("Group old is not a consumer group."));
 
     assert_eq!(h.delete_group("new"), ErrorCode::NonEmptyGroup);
     a.epoch = -1;

@@ -1,7 +1,6 @@
 //! Elections, loading and resignations.
 
 use klamm_wire::ErrorCode;
-use klamm_wire::messages::GroupId;
 
 use super::harness::{Harness, JOIN, error, join_request, s, sync_request};
 use crate::group::GroupTimer;
@@ -66,7 +65,7 @@ fn non_coordinator_returns_not_coordinator() {
     assert_eq!(h.commit("g", -1, "", "t", 1), ErrorCode::NotCoordinator);
     let left = h.send_leave(5, "g", &[("m", None)]);
     assert_eq!(error(h.leave_response(left).error_code), ErrorCode::NotCoordinator);
-    let described = h.coordinator.describe(&GroupId(s("g")), 6);
+    let described = h.describe("g", 6);
     assert_eq!(error(described.error_code), ErrorCode::NotCoordinator);
     assert_eq!(h.coordinator.list(&[], &[]), Ok(Vec::new()));
 }
@@ -91,7 +90,7 @@ fn requests_get_load_in_progress_while_log_loads() {
     assert_eq!(error(other.join_response(join).error_code), ErrorCode::CoordinatorLoadInProgress);
     // Sessions have not started yet, so heartbeats succeed.
     assert_eq!(other.heartbeat("g", generation, &ids[0]), ErrorCode::None);
-    assert_eq!(other.coordinator.list(&[], &[]), Err(ErrorCode::CoordinatorLoadInProgress));
+    assert_eq!(other.coordinator.list(&[], &[]).unwrap_err().code, ErrorCode::CoordinatorLoadInProgress);
     let fetch = other.send_fetch(9, false, &[("g", None)]);
     assert_eq!(error(other.fetch_response(fetch).groups[0].error_code), ErrorCode::CoordinatorLoadInProgress);
     other.advance(0);

@@ -4,6 +4,7 @@ use std::ops::{Deref, DerefMut};
 
 use bytes::Bytes;
 use klamm_common::Ctx;
+use klamm_wire::messages::describe_groups_response::DescribedGroup;
 use klamm_wire::messages::leave_group_request::MemberIdentity;
 use klamm_wire::messages::offset_fetch_request::OffsetFetchRequestTopics;
 use klamm_wire::messages::sync_group_request::SyncGroupRequestAssignment;
@@ -389,6 +390,11 @@ impl Harness {
         };
         self.step(|coordinator, broker, ctx| coordinator.fetch(broker, ctx, &rc, false, vec![fetch]));
         self.last()
+    }
+
+    pub(super) fn describe(&mut self, group: &str, version: i16) -> DescribedGroup {
+        let rc = self.rc(version);
+        self.step(|coordinator, _, ctx| coordinator.describe(ctx, &rc, &GroupId(s(group))))
     }
 
     pub(super) fn delete_group(&mut self, group: &str) -> ErrorCode {

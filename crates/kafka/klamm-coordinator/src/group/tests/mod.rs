@@ -9,6 +9,7 @@ mod membership;
 mod migration;
 mod offsets;
 mod property;
+mod reasons;
 mod requests;
 mod streams;
 mod txn;

@@ -347,8 +347,7 @@ fn topic_deletion_removes_its_offsets() {
 fn describe_reflects_group_state() {
     let mut h = Harness::new();
     let ids = h.stable_group("g", 1);
-    let describe = |h: &Harness, group: &str, version| h.coordinator.describe(&GroupId(s(group)), version);
-    let described = describe(&h, "g", 6);
+    let described = h.describe("g", 6);
     assert_eq!((described.group_state.as_str(), described.protocol_data.as_str()), ("Stable", "range"));
     let member = &described.members[0];
     assert_eq!((member.client_id.as_str(), member.client_host.as_str()), ("client", "/10.0.0.1"));
@@ -356,16 +355,16 @@ fn describe_reflects_group_state() {
     assert!(!member.member_metadata.is_empty());
 
     h.join_new("g");
-    let described = describe(&h, "g", 6);
+    let described = h.describe("g", 6);
     assert_eq!(
         (described.group_state.as_str(), described.protocol_data.as_str()),
         ("PreparingRebalance", "")
     );
     assert!(described.members[0].member_metadata.is_empty());
 
-    let missing = describe(&h, "nope", 5);
+    let missing = h.describe("nope", 5);
     assert_eq!((missing.group_state.as_str(), missing.error_code), ("Dead", 0));
-    let missing = describe(&h, "nope", 6);
+    let missing = h.describe("nope", 6);
     assert_eq!(error(missing.error_code), ErrorCode::GroupIdNotFound);
     assert_eq!(missing.error_message, Some(s("Group nope not found.")));
 }

@@ -203,7 +203,7 @@ fn streams_group_survives_failover() {
         a.heartbeat(&mut h);
         b.heartbeat(&mut h);
     }
-    let describe = |h: &Harness| h.coordinator.describe_streams(&GroupId(s("app")));
+    let describe = |h: &Harness| h.coordinator.describe_streams(&GroupId(s("app"))).unwrap();
     let before = describe(&h);
     assert_eq!(before.members.len(), 2);
     h.resign();

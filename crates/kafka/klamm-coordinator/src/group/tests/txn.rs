@@ -48,8 +48,9 @@ fn commit_in_txn(h: &mut Harness, request: TxnOffsetCommitRequest) -> ErrorCode 
 fn end_txn(h: &mut Harness, producer_id: i64, committed: bool) {
     let marker = EndTxnMarker { committed, coordinator_epoch: 0 };
     let end_txn = TxnEnd { producer_id, producer_epoch: 1, marker, version: 2 };
+    let to = h.rc(2).reply_to;
     h.step(|coordinator, broker, ctx| {
-        coordinator.complete_transaction(broker, ctx, 0, end_txn, MarkersId::default());
+        coordinator.complete_transaction(broker, ctx, 0, end_txn, MarkersId::default(), to);
     });
     let outcome = h.broker.markers.pop().expect("the marker is committed");
     assert_eq!((outcome.producer_id, outcome.error), (producer_id, ErrorCode::None));
@@ -115,8 +116,9 @@ fn marker_is_invisible_until_committed() {
     h.broker.auto_commit = false;
     let marker = EndTxnMarker { committed: true, coordinator_epoch: 0 };
     let end_txn = TxnEnd { producer_id: 7, producer_epoch: 1, marker, version: 2 };
+    let to = h.rc(2).reply_to;
     h.step(|coordinator, broker, ctx| {
-        coordinator.complete_transaction(broker, ctx, 0, end_txn, MarkersId::default());
+        coordinator.complete_transaction(broker, ctx, 0, end_txn, MarkersId::default(), to);
     });
     assert_eq!(h.fetch("g", "orders"), 5);
     assert!(h.broker.markers.is_empty());

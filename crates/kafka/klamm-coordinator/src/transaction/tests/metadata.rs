@@ -1,11 +1,12 @@
 //! Unit and property tests of the state machine of one transactional id.
 
-use klamm_common::TopicPartition;
 use klamm_common::state::TransactionState as S;
+use klamm_common::{Rejection, TopicPartition};
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 use proptest::prelude::*;
 
+use crate::testing::s;
 use crate::transaction::metadata::{NO_PRODUCER_ID, TransactionMetadata, TxnTransitMetadata};
 use crate::transaction::records;
 use crate::transaction::version::TransactionVersion as V;
@@ -19,7 +20,7 @@ fn partitions(ids: &[i32]) -> SortedSet<TopicPartition> {
 /// Returns metadata whose producer is at epoch 0.
 fn initialized() -> TransactionMetadata {
     let mut metadata = TransactionMetadata::new(7, TIMEOUT_MS, 0);
-    let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, None, 1).unwrap();
+    let transit = metadata.prepare_increment_epoch(&s("id"), TIMEOUT_MS, None, 1).unwrap();
     metadata.complete_transition(transit).unwrap();
     metadata
 }
@@ -61,19 +62,21 @@ fn transition_table_matches_kafka() {
 #[test]
 fn epoch_bump_is_idempotent_on_retry() {
     let mut metadata = initialized();
-    let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, Some(0), 2).unwrap();
+    let transit = metadata.prepare_increment_epoch(&s("id"), TIMEOUT_MS, Some(0), 2).unwrap();
     metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 1));
     // A retry after a lost response gets the same epoch.
-    let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, Some(0), 3).unwrap();
+    let transit = metadata.prepare_increment_epoch(&s("id"), TIMEOUT_MS, Some(0), 3).unwrap();
     metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 1));
     // A new producer fences the first one.
-    let transit = metadata.prepare_increment_epoch(TIMEOUT_MS, None, 4).unwrap();
+    let transit = metadata.prepare_increment_epoch(&s("id"), TIMEOUT_MS, None, 4).unwrap();
     metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (7, 2));
     assert_eq!(
-        metadata.prepare_increment_epoch(TIMEOUT_MS, Some(1), 5),
+        metadata
+            .prepare_increment_epoch(&s("id"), TIMEOUT_MS, Some(1), 5)
+            .map_err(|rejection| rejection.code),
         Err(ErrorCode::ProducerFenced),
         "another producer has fenced this epoch"
     );
@@ -85,7 +88,10 @@ fn exhausted_epoch_requires_producer_id_rotation() {
     let mut metadata = initialized();
     metadata.current.producer_epoch = i16::MAX - 1;
     assert!(metadata.is_epoch_exhausted());
-    assert_eq!(metadata.prepare_increment_epoch(TIMEOUT_MS, None, 2), Err(ErrorCode::UnknownServerError));
+    assert_eq!(
+        metadata.prepare_increment_epoch(&s("id"), TIMEOUT_MS, None, 2).map_err(|rejection| rejection.code),
+        Err(ErrorCode::UnknownServerError)
+    );
     let transit = metadata.prepare_producer_id_rotation(8, TIMEOUT_MS, 2, true).unwrap();
     metadata.complete_transition(transit).unwrap();
     assert_eq!(producer(&metadata), (8, 0));
@@ -130,7 +136,7 @@ fn retried_fence_does_not_bump_epoch_again() {
     let fence = metadata.prepare_fence().unwrap();
     assert_eq!((fence.state, fence.producer_epoch), (S::PrepareEpochFence, 1));
     assert_eq!(
-        metadata.complete_transition(fence),
+        metadata.complete_transition(fence).map_err(|rejection| rejection.code),
         Err(ErrorCode::UnknownServerError),
         "PrepareEpochFence is never written"
     );
@@ -212,9 +218,11 @@ fn attempt(
     metadata: &mut TransactionMetadata,
     action: &Action,
     now: i64,
-) -> Option<Result<TxnTransitMetadata, ErrorCode>> {
+) -> Option<Result<TxnTransitMetadata, Rejection>> {
     Some(match action {
-        Action::Increment { expected } => metadata.prepare_increment_epoch(TIMEOUT_MS, *expected, now),
+        Action::Increment { expected } => {
+            metadata.prepare_increment_epoch(&s("id"), TIMEOUT_MS, *expected, now)
+        }
         Action::Rotate { record_last } => {
             let next = metadata.current.producer_id + 100;
             metadata.prepare_producer_id_rotation(next, TIMEOUT_MS, now, *record_last)

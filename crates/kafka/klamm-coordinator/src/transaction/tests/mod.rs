@@ -6,4 +6,5 @@ mod harness;
 mod lifecycle;
 mod markers;
 mod metadata;
+mod reasons;
 mod timeouts;

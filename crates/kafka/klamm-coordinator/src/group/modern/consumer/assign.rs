@@ -3,13 +3,12 @@
 
 use klamm_common::state::GroupState;
 use klamm_common::trace::cause::RemovalCause;
-use klamm_common::{GroupEvent, TopicPartition};
+use klamm_common::{GroupEvent, Rejection, TopicPartition};
 use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 use klamm_wire::{StrBytes, Uuid};
 
 use super::super::Partitions;
 use super::super::assignor::{Assignor, GroupSpec, MemberSpec};
-use super::super::error::ApiError;
 use super::super::share::records::ShareRecord;
 use super::group::{ConsumerGroup, UpdatedSubscriptions};
 use super::member::{Assigned, ConsumerMember, MemberState, with_epoch};
@@ -77,7 +76,7 @@ impl Shard {
         subscription_changed: bool,
         owned: Option<&Partitions>,
         records: &mut Vec<Record>,
-    ) -> Result<ConsumerMember, ApiError> {
+    ) -> Result<ConsumerMember, Rejection> {
         if !subscription_changed && member.is_reconciled_to(target_epoch) {
             return Ok(member.clone());
         }

@@ -7,7 +7,7 @@
 //! `REBALANCE_IN_PROGRESS` when the next step is due.
 
 use klamm_common::trace::cause::RemovalCause;
-use klamm_common::{GroupEvent, RequestContext, uuid_text};
+use klamm_common::{GroupEvent, Rejection, RequestContext, uuid_text};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::leave_group_request::MemberIdentity;
 use klamm_wire::messages::leave_group_response::MemberResponse;
@@ -17,23 +17,24 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::Partitions;
-use super::super::error::ApiError;
 use super::group::ConsumerGroup;
-use super::heartbeat::{ensure_not_full, replace_static, require_static};
+use super::heartbeat::{ensure_not_full, replace_static};
 use super::member::{ClassicMember, ConsumerMember, MemberState, without_epochs};
-use super::migrate::{classic_record, partition_ids, partition_names, to_classic_group};
+use super::migrate::{cannot_downgrade, classic_record, partition_ids, partition_names, to_classic_group};
 use super::protocol;
 use super::records::ConsumerRecord;
 use crate::group::classic::group::CONSUMER_PROTOCOL;
 use crate::group::classic::join::JoinParams;
+use crate::group::classic::leave::unknown_identity;
 use crate::group::classic::member::ParkedRequest;
+use crate::group::classic::sync::validate_sync_protocol;
 use crate::group::config::MigrationPolicy;
 use crate::group::deferred::{DeferredEvent, MemberJoin};
 use crate::group::env::Env;
 use crate::group::records::Record;
-use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
+use crate::group::{rejections, reply};
 
 /// The planned effects of a JoinGroup.
 struct JoinPlan {
@@ -56,15 +57,17 @@ impl Shard {
             Ok(Some(plan)) => plan,
             // KIP-394: return the member id first.
             Ok(None) => {
-                return reply::join_error(env.ctx, requester, join.member, ErrorCode::MemberIdRequired);
+                let rejection = rejections::member_id_required(&join.group, &join.member);
+                return reply::join_error(env.ctx, requester, join.member, &rejection);
             }
             // Unlike in a classic group, the error response has no member id
             // (`GroupCoordinatorService.joinGroup`).
-            Err(api_error) => {
-                return reply::join_error(env.ctx, requester, StrBytes::default(), api_error.error);
+            Err(rejection) => {
+                return reply::join_error(env.ctx, requester, StrBytes::default(), &rejection);
             }
         };
         let JoinPlan { records, member, checked, downgrade } = plan;
+        let replaced = self.static_member_id(&join.group, join.instance_id.as_ref());
         let protocol = join.protocols.first().map(|protocol| protocol.name.clone());
         let response = JoinGroupResponse::default()
             .with_member_id(member.id.clone())
@@ -82,14 +85,16 @@ impl Shard {
         if let Some((classic, rebalance)) = downgrade {
             let old = self.groups.consumer(&join.group).map(|g| g.members().map(|m| m.id.clone()).collect());
             let cause = rebalance.then_some("a classic static member changed its subscription");
-            let _ = self.install_classic(env, classic, old.unwrap_or_default(), records, deferred, cause);
-            return;
+            let write_outcome =
+                self.install_classic(env, classic, old.unwrap_or_default(), records, deferred, cause);
+            return write_outcome.report_replaced(env.ctx, &join.group, replaced.as_ref(), &member.id);
         }
         let known = self.groups.consumer(&join.group).is_some_and(|group| group.member(&member.id).is_some());
         if !known && env.ctx.tracing() {
             env.ctx.trace(GroupEvent::MemberJoined { group: join.group.clone(), member: member.id.clone() });
         }
         let write_outcome = self.write_modern(env, &join.group, records, deferred, "a classic member joined");
+        write_outcome.report_replaced(env.ctx, &join.group, replaced.as_ref(), &member.id);
         if env.config.repairs_member_session && !matches!(write_outcome, WriteOutcome::Failed(_)) {
             self.set_member_session(env, &join.group, &member.id, join.session_timeout_ms);
         }
@@ -105,19 +110,21 @@ impl Shard {
         env: &Env<'_, '_>,
         join: &JoinParams,
         is_new: bool,
-    ) -> Result<Option<JoinPlan>, ApiError> {
+    ) -> Result<Option<JoinPlan>, Rejection> {
         let Some(group) = self.groups.consumer(&join.group) else {
-            return Err(ErrorCode::UnknownMemberId.into());
+            return Err(rejections::unknown_member(&join.group, &join.member));
         };
-        let inconsistent = || ApiError::from(ErrorCode::InconsistentGroupProtocol);
+        let id = group.id();
         if env.config.consumer.migration == MigrationPolicy::Disabled {
-            return Err(inconsistent());
+            let reason = format!(
+                "a classic member cannot join the consumer group {id}, because \
+                 group.consumer.migration.policy is disabled"
+            );
+            return Err(Rejection::new(ErrorCode::InconsistentGroupProtocol, reason));
         }
         ensure_not_full(env.config, group, &join.member, join.instance_id.as_ref())?;
         let names: Vec<&StrBytes> = join.protocols.iter().map(|protocol| &protocol.name).collect();
-        if !group.supports_classic_protocols(&join.protocol_type, &names) {
-            return Err(inconsistent());
-        }
+        group.validate_classic_protocols(&join.protocol_type, &names)?;
         if is_new && join.instance_id.is_none() && join.requester.version >= 4 {
             return Ok(None);
         }
@@ -131,12 +138,12 @@ impl Shard {
             (Some(_), Some(existing)) if is_new => {
                 replace_static(group, existing, &join.member, &mut records)
             }
-            (Some(instance), existing) => require_static(existing, &join.member, instance)?.clone(),
-            (None, _) => return Err(ErrorCode::UnknownMemberId.into()),
+            (Some(instance), _) => group.require_static(&join.member, instance)?.clone(),
+            (None, _) => return Err(rejections::unknown_member(&join.group, &join.member)),
         };
         let replaced = existing.filter(|existing| self.can_downgrade_replacing(env, group, existing));
         let metadata = join.protocols.first().map(|protocol| protocol.metadata.clone()).unwrap_or_default();
-        let subscription = protocol::subscription(metadata).ok_or_else(inconsistent)?;
+        let subscription = protocol::subscription(metadata).ok_or_else(|| malformed_subscription(id))?;
         let owned = partition_ids(&*env.host, subscription.owned);
         let mut updated = ConsumerMember {
             instance_id: join.instance_id.clone().or_else(|| old.instance_id.clone()),
@@ -191,7 +198,7 @@ impl Shard {
         epoch: i32,
         owned: &Partitions,
         mut records: Vec<Record>,
-    ) -> Result<JoinPlan, ApiError> {
+    ) -> Result<JoinPlan, Rejection> {
         let rebalance = group.base.target.epoch < epoch;
         let target = group.base.target.for_member(&replaced.id);
         if !rebalance {
@@ -202,7 +209,7 @@ impl Shard {
         let mut members: Vec<(&ConsumerMember, Partitions)> =
             others.map(|member| (member, group.base.target.for_member(&member.id))).collect();
         members.push((&updated, target));
-        let classic = to_classic_group(env, group, members).ok_or(ErrorCode::GroupIdNotFound)?;
+        let classic = to_classic_group(env, group, members).ok_or_else(|| cannot_downgrade(group.id()))?;
         // The preceding records replaced the old member with a new one, which also needs
         // tombstones.
         records.extend(ConsumerRecord::remove_member(&updated.id).map(|record| group.record(record)));
@@ -216,7 +223,7 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         join: MemberJoin,
-        error: Option<ErrorCode>,
+        error: Option<&Rejection>,
     ) {
         let MemberJoin { group, requester, response, session_timeout_ms, rebalance_timeout_ms, downgraded } =
             join;
@@ -242,16 +249,20 @@ impl Shard {
         let requester = ParkedRequest { to: rc.reply_to, version: rc.api_version };
         let id = request.group_id.0.clone();
         let Some(group) = self.groups.consumer(&id).filter(|group| !group.is_empty()) else {
-            return reply::sync_error(env.ctx, requester, ErrorCode::UnknownMemberId);
+            return reply::sync_error(
+                env.ctx,
+                requester,
+                &rejections::unknown_member(&id, &request.member_id),
+            );
         };
         let id = group.id().clone();
         match validate_sync(group, request) {
-            Err((error, must_rejoin)) => {
+            Err((rejection, must_rejoin)) => {
                 if let Some(member) = must_rejoin {
                     let (member, timeout_ms) = (member.id.clone(), member.rebalance_timeout_ms);
                     self.schedule_join_timeout(env, &id, &member, timeout_ms);
                 }
-                reply::sync_error(env.ctx, requester, error);
+                reply::sync_error(env.ctx, requester, &rejection);
             }
             Ok((member, version)) => {
                 let names = partition_names(&*env.host, &without_epochs(&member.assigned));
@@ -304,20 +315,15 @@ impl Shard {
         request: &HeartbeatRequest,
     ) {
         let Some(group) = self.groups.consumer(&request.group_id.0) else {
-            return reply::heartbeat(env.ctx, rc.reply_to, ErrorCode::UnknownMemberId);
+            let rejection = rejections::unknown_member(&request.group_id, &request.member_id);
+            return reply::heartbeat(env.ctx, rc.reply_to, Some(&rejection));
         };
-        let found = validate_member(group, &request.member_id, request.group_instance_id.as_ref());
-        let (member, classic) = match found.and_then(|member| {
-            let classic = member.classic.as_ref().ok_or(ErrorCode::UnknownMemberId)?;
-            if member.epoch == request.generation_id {
-                Ok((member, classic))
-            } else {
-                Err(ErrorCode::IllegalGeneration)
-            }
-        }) {
-            Ok(found) => found,
-            Err(error) => return reply::heartbeat(env.ctx, rc.reply_to, error),
-        };
+        let instance_id = request.group_instance_id.as_ref();
+        let (member, classic) =
+            match validate_member(group, &request.member_id, instance_id, request.generation_id) {
+                Ok(found) => found,
+                Err(rejection) => return reply::heartbeat(env.ctx, rc.reply_to, Some(&rejection)),
+            };
         // The member must rejoin if there is a newer target assignment, if it has partitions to
         // revoke, or if the partitions that it was waiting for have been released.
         let rejoin = member.epoch < group.base.target.epoch
@@ -330,8 +336,8 @@ impl Shard {
         if rejoin {
             self.schedule_join_timeout(env, &id, &member_id, rebalance_ms);
         }
-        let error = if rejoin { ErrorCode::RebalanceInProgress } else { ErrorCode::None };
-        self.after_writes(env, DeferredEvent::Heartbeat { to: rc.reply_to, error });
+        let rebalancing = rejoin.then(|| rejections::rebalancing(&id));
+        self.after_writes(env, DeferredEvent::Heartbeat { to: rc.reply_to, rebalancing });
     }
 
     /// Handles a LeaveGroup for a consumer group.
@@ -346,7 +352,8 @@ impl Shard {
         let mut leaving = SortedSet::new();
         let members = identities.into_iter().map(|identity| {
             let found = resolve_leaving_member(group, &identity);
-            let error = found.as_ref().err().copied().unwrap_or(ErrorCode::None);
+            let error =
+                found.as_ref().err().map_or(ErrorCode::None, |error| env.ctx.reject(requester.to, error));
             leaving.extend(found.ok());
             MemberResponse::default()
                 .with_member_id(identity.member_id)
@@ -366,58 +373,61 @@ impl Shard {
 
 /// Resolves a member identity in a LeaveGroup. An admin client identifies a static member by its
 /// instance id alone.
-fn resolve_leaving_member(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, ErrorCode> {
+fn resolve_leaving_member(group: &ConsumerGroup, identity: &MemberIdentity) -> Result<StrBytes, Rejection> {
     let member = match &identity.group_instance_id {
         None => group.member(&identity.member_id),
-        Some(instance) => {
-            let member = group.static_member(instance);
-            if member.is_some_and(|m| !identity.member_id.is_empty() && m.id != identity.member_id) {
-                return Err(ErrorCode::FencedInstanceId);
-            }
-            member
-        }
+        Some(instance) if identity.member_id.is_empty() => group.static_member(instance),
+        Some(instance) => Some(group.require_static(&identity.member_id, instance)?),
     };
-    member.map(|member| member.id.clone()).ok_or(ErrorCode::UnknownMemberId)
+    member.map(|member| member.id.clone()).ok_or_else(|| unknown_identity(group.id(), identity))
 }
 
-/// Returns the member that sent a classic request (`validateConsumerGroupMember`).
+/// Returns the member that sent a classic request, if it is a classic member of that generation
+/// (`validateConsumerGroupMember`).
 fn validate_member<'g>(
     group: &'g ConsumerGroup,
-    member: &StrBytes,
+    id: &StrBytes,
     instance_id: Option<&StrBytes>,
-) -> Result<&'g ConsumerMember, ErrorCode> {
-    match instance_id {
-        None => group.member(member).ok_or(ErrorCode::UnknownMemberId),
-        Some(instance) => match group.static_member(instance) {
-            None => Err(ErrorCode::UnknownMemberId),
-            Some(known) if known.id != *member => Err(ErrorCode::FencedInstanceId),
-            Some(known) => Ok(known),
-        },
+    generation: i32,
+) -> Result<(&'g ConsumerMember, &'g ClassicMember), Rejection> {
+    let member = match instance_id {
+        None => group.require_member(id)?,
+        Some(instance) => group.require_static(id, instance)?,
+    };
+    let Some(classic) = &member.classic else {
+        let reason = format!("member {id} of group {} does not use the classic protocol", group.id());
+        return Err(Rejection::new(ErrorCode::UnknownMemberId, reason));
+    };
+    if member.epoch != generation {
+        return Err(rejections::illegal_generation(group.id(), generation, member.epoch));
     }
+    Ok((member, classic))
+}
+
+#[cold]
+fn malformed_subscription(group: &StrBytes) -> Rejection {
+    let reason = format!("the subscription of the classic member of group {group} cannot be parsed");
+    Rejection::new(ErrorCode::InconsistentGroupProtocol, reason)
 }
 
 /// The result of validating a SyncGroup: the member and its subscription version, or an error and
 /// the member that must rejoin, if any.
-type SyncCheck<'g> = Result<(&'g ConsumerMember, i16), (ErrorCode, Option<&'g ConsumerMember>)>;
+type SyncCheck<'g> = Result<(&'g ConsumerMember, i16), (Rejection, Option<&'g ConsumerMember>)>;
 
 fn validate_sync<'g>(group: &'g ConsumerGroup, request: &SyncGroupRequest) -> SyncCheck<'g> {
-    let reject = |error| (error, None);
-    let member =
-        validate_member(group, &request.member_id, request.group_instance_id.as_ref()).map_err(reject)?;
-    let Some(protocol) = member.classic.as_ref().and_then(|classic| classic.protocols.first()) else {
-        return Err(reject(ErrorCode::UnknownMemberId));
+    let reject = |rejection| (rejection, None);
+    let instance_id = request.group_instance_id.as_ref();
+    let (member, classic) =
+        validate_member(group, &request.member_id, instance_id, request.generation_id).map_err(reject)?;
+    let Some(protocol) = classic.protocols.first() else {
+        return Err(reject(malformed_subscription(group.id()).with_code(ErrorCode::UnknownMemberId)));
     };
-    if member.epoch != request.generation_id {
-        return Err(reject(ErrorCode::IllegalGeneration));
-    }
-    let other_type = request.protocol_type.as_ref().is_some_and(|t| t.as_str() != CONSUMER_PROTOCOL);
-    let other_name = request.protocol_name.as_ref().is_some_and(|name| *name != protocol.name);
-    if other_type || other_name {
-        return Err(reject(ErrorCode::InconsistentGroupProtocol));
-    }
+    validate_sync_protocol(request, Some(CONSUMER_PROTOCOL), Some(&protocol.name)).map_err(reject)?;
     if group.base.target.epoch > member.epoch && member.state != MemberState::UnrevokedPartitions {
-        return Err((ErrorCode::RebalanceInProgress, Some(member)));
+        return Err((rejections::rebalancing(group.id()), Some(member)));
     }
-    let version = protocol::subscription(protocol.metadata.clone()).map(|subscription| subscription.version);
-    version.map(|version| (member, version)).ok_or_else(|| reject(ErrorCode::UnknownServerError))
+    match protocol::subscription(protocol.metadata.clone()) {
+        Some(subscription) => Ok((member, subscription.version)),
+        None => Err(reject(malformed_subscription(group.id()).with_code(ErrorCode::UnknownServerError))),
+    }
 }

@@ -1,5 +1,6 @@
 //! ConsumerGroupDescribe (Kafka's `ConsumerGroup.asDescribedGroup`).
 
+use klamm_common::Rejection;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::consumer_group_describe_response::{
     Assignment, DescribedGroup, Member, TopicPartitions,
@@ -7,9 +8,9 @@ use klamm_wire::messages::consumer_group_describe_response::{
 use klamm_wire::messages::{GroupId, TopicName};
 
 use super::super::Partitions;
-use super::fence::not_a_consumer_group;
 use super::group::ConsumerGroup;
 use super::member::{ConsumerMember, without_epochs};
+use crate::group::rejections::not_of_type;
 use crate::group::shard::Shard;
 use crate::host::Host;
 
@@ -23,20 +24,19 @@ impl Shard {
         host: &dyn Host,
         id: &StrBytes,
         default_assignor: &str,
-    ) -> DescribedGroup {
-        let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
+    ) -> Result<DescribedGroup, Rejection> {
         let Some(group) = self.groups.consumer(id) else {
-            let api_error = not_a_consumer_group(id, self.groups.contains(id));
-            return response.with_error_code(api_error.error.code()).with_error_message(api_error.message);
+            return Err(not_of_type(id, "consumer", self.groups.contains(id)));
         };
         let assignor = group.preferred_assignor().cloned();
         let assignor = assignor.unwrap_or_else(|| StrBytes::from(default_assignor.to_owned()));
-        response
+        Ok(DescribedGroup::default()
+            .with_group_id(GroupId::from(id.clone()))
             .with_assignor_name(assignor)
             .with_group_epoch(group.base.epoch)
             .with_group_state(StrBytes::from_static_str(group.state().name()))
             .with_assignment_epoch(group.base.target.epoch)
-            .with_members(group.members().map(|member| describe_member(host, group, member)).collect())
+            .with_members(group.members().map(|member| describe_member(host, group, member)).collect()))
     }
 }
 

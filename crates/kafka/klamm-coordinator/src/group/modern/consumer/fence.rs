@@ -1,22 +1,24 @@
 //! Removes members that leave, whose session expires, or that do not revoke partitions in time
 //! (Kafka's `consumerGroupLeave`, `consumerGroupFenceMembers`).
 
+use klamm_common::Rejection;
 use klamm_common::trace::cause::RemovalCause;
 use klamm_sorted::SortedSet;
+use klamm_wire::StrBytes;
 use klamm_wire::messages::ConsumerGroupHeartbeatResponse;
-use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 use super::super::base::ModernGroup;
-use super::super::error::ApiError;
 use super::super::subscriptions::Change;
 use super::group::ConsumerGroup;
-use super::heartbeat::{ConsumerHeartbeat, require_static};
+use super::heartbeat::ConsumerHeartbeat;
 use super::member::{Assigned, ConsumerMember, MemberState};
 use super::records::ConsumerRecord;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::Record;
+use crate::group::rejections::not_of_type;
+use crate::group::removal;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
 
@@ -26,13 +28,13 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         heartbeat: &ConsumerHeartbeat,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), Rejection> {
         let Some(group) = self.groups.consumer(&heartbeat.group) else {
-            return Err(not_a_consumer_group(&heartbeat.group, self.groups.contains(&heartbeat.group)));
+            return Err(not_of_type(&heartbeat.group, "consumer", self.groups.contains(&heartbeat.group)));
         };
         let member = match &heartbeat.instance_id {
             None => group.require_member(&heartbeat.member)?,
-            Some(instance) => require_static(group.static_member(instance), &heartbeat.member, instance)?,
+            Some(instance) => group.require_static(&heartbeat.member, instance)?,
         };
         let id = member.id.clone();
         let response = ConsumerGroupHeartbeatResponse::default()
@@ -79,12 +81,24 @@ impl Shard {
             self.after_writes(env, deferred);
             return WriteOutcome::Nothing;
         }
-        if self.can_downgrade(env, group, members) {
-            return self.downgrade_without(env, id, members, deferred, cause.as_str());
+        let reasons: Vec<(&StrBytes, String)> = members
+            .iter()
+            .filter_map(|member| Some((member, self.removal_reason(env, id, member, cause)?)))
+            .collect();
+        let downgrades = self.can_downgrade(env, group, members);
+        let write_outcome = if downgrades {
+            self.downgrade_without(env, id, members, deferred, cause.as_str())
+        } else {
+            let records = member_removal_records(env, group, members);
+            self.write_modern(env, id, records, deferred, cause)
+        };
+        if write_outcome != WriteOutcome::Appended {
+            return write_outcome;
         }
-        let records = member_removal_records(env, group, members);
-        let write_outcome = self.write_modern(env, id, records, deferred, cause);
-        if write_outcome == WriteOutcome::Appended {
+        for (member, reason) in reasons {
+            removal::report(env.ctx, id, member, reason);
+        }
+        if !downgrades {
             for member in members {
                 self.cancel_member_timers(env, id, member);
             }
@@ -101,7 +115,8 @@ impl Shard {
         member: &StrBytes,
         cause: RemovalCause,
     ) -> bool {
-        if self.fence_timed_out_share(env, id, member) || self.fence_timed_out_streams(env, id, member, cause)
+        if self.fence_timed_out_share(env, id, member, cause)
+            || self.fence_timed_out_streams(env, id, member, cause)
         {
             return true;
         }
@@ -183,16 +198,6 @@ fn member_removal_records(
         records.push(group.record(ConsumerRecord::Target(Some((epoch, 0)))));
     }
     records
-}
-
-/// Returns Kafka's error for a group that is missing or is not a consumer group.
-pub(crate) fn not_a_consumer_group(id: &StrBytes, exists: bool) -> ApiError {
-    let text = if exists {
-        format!("Group {id} is not a consumer group.")
-    } else {
-        format!("Group {id} not found.")
-    };
-    ApiError::new(ErrorCode::GroupIdNotFound, text)
 }
 
 impl ConsumerGroup {

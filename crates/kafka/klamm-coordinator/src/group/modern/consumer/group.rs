@@ -1,15 +1,17 @@
 //! The members of a consumer group and the state derived from them (Kafka's `ConsumerGroup`). Has
 //! no access to logs, timers or the clock.
 
+use klamm_common::Rejection;
 use klamm_common::state::GroupState;
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{ErrorCode, StrBytes, Uuid};
+use klamm_wire::{StrBytes, Uuid};
 
 use super::super::base::ModernGroup;
-use super::super::error::ApiError;
 use super::super::subscriptions::{Change, Subscriptions};
 use super::member::{Assigned, ConsumerMember, MemberState};
 use super::records::ResolvedRegex;
+use crate::group::classic::group::CONSUMER_PROTOCOL;
+use crate::group::rejections;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ConsumerGroup {
@@ -80,11 +82,21 @@ impl ConsumerGroup {
     }
 
     /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
-    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&ConsumerMember, ApiError> {
+    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&ConsumerMember, Rejection> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id());
-            ApiError::new(ErrorCode::UnknownMemberId, text)
+            rejections::unknown_member(self.id(), id).with_message(text)
         })
+    }
+
+    /// Returns the static member with a request's instance id, if it has the request's member id.
+    pub(crate) fn require_static(
+        &self,
+        id: &StrBytes,
+        instance_id: &StrBytes,
+    ) -> Result<&ConsumerMember, Rejection> {
+        let owner = self.static_member(instance_id).map(|owner| (&owner.id, owner));
+        rejections::require_instance_owner(self.id(), id, instance_id, owner)
     }
 
     /// Returns the member with a group instance id.
@@ -119,11 +131,27 @@ impl ConsumerGroup {
 
     /// Whether a classic member with these protocols is compatible with the current members
     /// (`supportsClassicProtocols`).
-    pub(crate) fn supports_classic_protocols(&self, protocol_type: &str, names: &[&StrBytes]) -> bool {
-        protocol_type == crate::group::classic::group::CONSUMER_PROTOCOL
-            && names
-                .iter()
-                .any(|name| self.classic_protocols.get(*name).copied().unwrap_or(0) == self.classic_members)
+    pub(crate) fn validate_classic_protocols(
+        &self,
+        protocol_type: &str,
+        names: &[&StrBytes],
+    ) -> Result<(), Rejection> {
+        if protocol_type != CONSUMER_PROTOCOL {
+            return Err(rejections::other_protocol(
+                self.id(),
+                "protocol type",
+                protocol_type,
+                CONSUMER_PROTOCOL,
+            ));
+        }
+        let is_common = |name: &&StrBytes| {
+            self.classic_protocols.get(*name).copied().unwrap_or(0) == self.classic_members
+        };
+        if names.iter().any(is_common) {
+            return Ok(());
+        }
+        let common: Vec<&StrBytes> = self.classic_protocols.keys().filter(is_common).collect();
+        Err(rejections::no_common_assignor(self.id(), names, &common))
     }
 
     /// Adds or replaces a member.

@@ -1,13 +1,12 @@
 //! ConsumerGroupHeartbeat (Kafka's `GroupMetadataManager.consumerGroupHeartbeat` and
 //! `GroupCoordinatorService.throwIfConsumerGroupHeartbeatRequestIsInvalid`).
 
-use klamm_common::{GroupEvent, ReplyTo, RequestContext, uuid_text};
+use klamm_common::{Ctx, GroupEvent, Rejection, ReplyTo, RequestContext, uuid_text};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::consumer_group_heartbeat_response::{Assignment, TopicPartitions};
 use klamm_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, ResponseKind};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH, Partitions, partitions};
 use super::group::{ConsumerGroup, UpdatedSubscriptions};
 use super::member::{Assigned, ConsumerMember};
@@ -17,6 +16,7 @@ use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
+use crate::group::rejections;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
 use crate::owned::to_owned_str;
@@ -82,8 +82,8 @@ pub(crate) fn validate(
     config: &GroupConfig,
     request: &ConsumerGroupHeartbeatRequest,
     version: i16,
-) -> Result<(), ApiError> {
-    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
+) -> Result<(), Rejection> {
+    let invalid = |text: &'static str| Err(Rejection::from_message(ErrorCode::InvalidRequest, text));
     let blank = |text: &StrBytes| text.trim().is_empty();
     let epoch = request.member_epoch;
     // Since version 1, members generate their own ids (KIP-1082).
@@ -126,7 +126,7 @@ pub(crate) fn validate(
         let names: Vec<&str> = assignors.iter().map(|assignor| assignor.name()).collect();
         let text =
             format!("ServerAssignor {name} is not supported. Supported assignors: {}.", names.join(", "));
-        return Err(ApiError::new(ErrorCode::UnsupportedAssignor, text));
+        return Err(Rejection::from_message(ErrorCode::UnsupportedAssignor, text));
     }
     Ok(())
 }
@@ -165,8 +165,8 @@ impl Shard {
             }
             self.apply_consumer_heartbeat(env, &heartbeat)
         };
-        if let Err(api_error) = result {
-            reply_error(env, heartbeat.to, api_error);
+        if let Err(rejection) = result {
+            reply_error(env.ctx, heartbeat.to, &rejection);
         }
     }
 
@@ -174,15 +174,15 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         heartbeat: &ConsumerHeartbeat,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), Rejection> {
         let converted = self.groups.classic(&heartbeat.group).cloned();
         let plan = match self.plan_consumer_heartbeat(env, heartbeat) {
             Ok(plan) => plan,
-            Err(api_error) => {
+            Err(rejection) => {
                 if heartbeat.epoch == 0 {
                     self.on_upgrade_rejected(env, &heartbeat.group);
                 }
-                return Err(api_error);
+                return Err(rejection);
             }
         };
         let HeartbeatPlan { records, member, assignment_changed, reconciled, checked, cause } = plan;
@@ -207,7 +207,9 @@ impl Shard {
             self.set_rebalance_timer(env, &heartbeat.group, &member);
         }
         let deferred = DeferredEvent::ConsumerHeartbeat { to: heartbeat.to, response: Box::new(response) };
+        let replaced = self.static_member_id(&heartbeat.group, heartbeat.instance_id.as_ref());
         let write_outcome = self.write_modern(env, &heartbeat.group, records, deferred, cause);
+        write_outcome.report_replaced(env.ctx, &heartbeat.group, replaced.as_ref(), &member.id);
         if matches!(write_outcome, WriteOutcome::Failed(_)) {
             return Ok(());
         }
@@ -226,7 +228,7 @@ impl Shard {
         &self,
         env: &Env<'_, '_>,
         heartbeat: &ConsumerHeartbeat,
-    ) -> Result<HeartbeatPlan, ApiError> {
+    ) -> Result<HeartbeatPlan, Rejection> {
         let mut records = Vec::new();
         let is_joining = heartbeat.epoch == 0;
         let created;
@@ -297,7 +299,7 @@ impl Shard {
         heartbeat: &ConsumerHeartbeat,
         is_joining: bool,
         records: &mut Vec<Record>,
-    ) -> Result<ConsumerMember, ApiError> {
+    ) -> Result<ConsumerMember, Rejection> {
         let Some(instance_id) = &heartbeat.instance_id else {
             let member = match group.member(&heartbeat.member) {
                 Some(member) => member.clone(),
@@ -309,7 +311,7 @@ impl Shard {
         };
         let existing = group.static_member(instance_id);
         if !is_joining {
-            let member = require_static(existing, &heartbeat.member, instance_id)?;
+            let member = group.require_static(&heartbeat.member, instance_id)?;
             check_epoch(member, heartbeat)?;
             return Ok(member.clone());
         }
@@ -320,12 +322,12 @@ impl Shard {
                 .unwrap_or_else(|| ConsumerMember::new(heartbeat.member.clone()))),
             Some(existing) => {
                 if !existing.is_classic() && existing.epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH {
-                    let text = format!(
-                        "Static member {} with instance id {instance_id} cannot join the group because the instance id \
-                         is owned by {} member.",
-                        heartbeat.member, existing.id
-                    );
-                    return Err(ApiError::new(ErrorCode::UnreleasedInstanceId, text));
+                    return Err(rejections::unreleased_instance(
+                        group.id(),
+                        &heartbeat.member,
+                        instance_id,
+                        &existing.id,
+                    ));
                 }
                 Ok(replace_static(group, existing, &heartbeat.member, records))
             }
@@ -347,26 +349,6 @@ pub(super) fn replace_static(
     records.push(group.record(ConsumerRecord::TargetMember(id.clone(), Some(target))));
     records.push(group.record(ConsumerRecord::current(&member)));
     member
-}
-
-/// Returns the static member with the request's instance id, if it has the request's member id.
-pub(super) fn require_static<'g>(
-    existing: Option<&'g ConsumerMember>,
-    member: &StrBytes,
-    instance_id: &StrBytes,
-) -> Result<&'g ConsumerMember, ApiError> {
-    let Some(existing) = existing else {
-        let text = format!("Instance id {instance_id} is unknown.");
-        return Err(ApiError::new(ErrorCode::UnknownMemberId, text));
-    };
-    if existing.id != *member {
-        let text = format!(
-            "Static member {member} with instance id {instance_id} was fenced by member {}.",
-            existing.id
-        );
-        return Err(ApiError::new(ErrorCode::FencedInstanceId, text));
-    }
-    Ok(existing)
 }
 
 /// The effects on a group of a change to one member.
@@ -394,7 +376,7 @@ impl MemberChange {
         old: &ConsumerMember,
         updated: &ConsumerMember,
         records: &mut Vec<Record>,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), Rejection> {
         if old.regex == updated.regex {
             return Ok(());
         }
@@ -454,7 +436,7 @@ fn check_capacity(
     config: &GroupConfig,
     group: &ConsumerGroup,
     heartbeat: &ConsumerHeartbeat,
-) -> Result<(), ApiError> {
+) -> Result<(), Rejection> {
     ensure_not_full(config, group, &heartbeat.member, heartbeat.instance_id.as_ref())
 }
 
@@ -464,7 +446,7 @@ pub(super) fn ensure_not_full(
     group: &ConsumerGroup,
     member: &StrBytes,
     instance_id: Option<&StrBytes>,
-) -> Result<(), ApiError> {
+) -> Result<(), Rejection> {
     let max = config.consumer.max_size;
     let known = instance_id.is_some_and(|instance| group.static_member(instance).is_some())
         || group.member(member).is_some();
@@ -472,20 +454,21 @@ pub(super) fn ensure_not_full(
         return Ok(());
     }
     let text = format!("The consumer group has reached its maximum capacity of {max} members.");
-    Err(ApiError::new(ErrorCode::GroupMaxSizeReached, text))
+    Err(rejections::group_full(group.id(), "group.consumer.max.size", max).with_message(text))
 }
 
 /// Validates the member epoch of a heartbeat. The previous epoch is accepted if every partition
 /// that the member reports is assigned to it, because the response with the new epoch may have been
 /// lost.
-fn check_epoch(member: &ConsumerMember, heartbeat: &ConsumerHeartbeat) -> Result<(), ApiError> {
+fn check_epoch(member: &ConsumerMember, heartbeat: &ConsumerHeartbeat) -> Result<(), Rejection> {
     let fenced = |comparison: &str| {
         let text = format!(
             "The consumer group member has a {comparison} member epoch ({}) than the one known by the group coordinator ({}). \
              The member must abandon all its partitions and rejoin.",
             heartbeat.epoch, member.epoch
         );
-        Err(ApiError::new(ErrorCode::FencedMemberEpoch, text))
+        Err(rejections::fenced_epoch(&heartbeat.group, &member.id, heartbeat.epoch, member.epoch)
+            .with_message(text))
     };
     if heartbeat.epoch == 0 || heartbeat.epoch == member.epoch {
         return Ok(());
@@ -536,13 +519,9 @@ fn assignment(assigned: &Assigned) -> Assignment {
 }
 
 /// Sends an error response to a heartbeat.
-pub(crate) fn reply_error(env: &mut Env<'_, '_>, to: ReplyTo, api_error: ApiError) {
-    env.ctx.reply(to, ResponseKind::ConsumerGroupHeartbeat(error_response(api_error)));
-}
-
-/// Builds the error response to a heartbeat.
-pub(crate) fn error_response(api_error: ApiError) -> ConsumerGroupHeartbeatResponse {
-    ConsumerGroupHeartbeatResponse::default()
-        .with_error_code(api_error.error.code())
-        .with_error_message(api_error.message)
+pub(crate) fn reply_error(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: &Rejection) {
+    let response = ConsumerGroupHeartbeatResponse::default()
+        .with_error_code(ctx.reject(to, rejection).code())
+        .with_error_message(rejection.message());
+    ctx.reply(to, ResponseKind::ConsumerGroupHeartbeat(response));
 }

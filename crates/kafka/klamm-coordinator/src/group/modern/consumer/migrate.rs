@@ -2,14 +2,13 @@
 //! migration"; Kafka's `ConsumerGroup.fromClassicGroup`, `ClassicGroup.fromConsumerGroup` and the
 //! `validateOnline…` checks).
 
+use klamm_common::Rejection;
 use klamm_common::state::GroupType;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::base::ModernGroup;
-use super::super::error::ApiError;
 use super::super::{Partitions, partitions};
-use super::fence::not_a_consumer_group;
 use super::group::ConsumerGroup;
 use super::member::{ClassicMember, ConsumerMember, MemberState, with_epoch};
 use super::protocol;
@@ -22,9 +21,9 @@ use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::{GroupValue, Record};
-use crate::group::reply;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
+use crate::group::{rejections, reply};
 use crate::host::Host;
 
 impl Shard {
@@ -37,13 +36,13 @@ impl Shard {
         found: Option<&Group>,
         is_joining: bool,
         records: &mut Vec<Record>,
-    ) -> Result<ConsumerGroup, ApiError> {
+    ) -> Result<ConsumerGroup, Rejection> {
         let new = || ConsumerGroup::new(id.clone(), self.groups.initial_epoch);
         match found {
             None if is_joining => Ok(new()),
             None => {
                 let text = format!("Consumer group {id} not found.");
-                Err(ApiError::new(ErrorCode::GroupIdNotFound, text))
+                Err(rejections::group_not_found(id).with_message(text))
             }
             Some(Group::Classic(classic)) if is_joining => {
                 records.push(Record::Group { group: id.clone(), value: None });
@@ -55,7 +54,7 @@ impl Shard {
                 records.extend(group.creation_records());
                 Ok(group)
             }
-            Some(_) => Err(not_a_consumer_group(id, true)),
+            Some(_) => Err(rejections::not_of_type(id, "consumer", true)),
         }
     }
 
@@ -128,10 +127,7 @@ impl Shard {
         let remaining = group.members().filter(|member| !removed.contains(&member.id));
         let remaining = remaining.map(|member| (member, group.base.target.for_member(&member.id)));
         let Some(classic) = to_classic_group(env, group, remaining.collect()) else {
-            let error = ErrorCode::GroupIdNotFound;
-            let failure = crate::group::write::WriteFailure { error, in_log: false };
-            self.complete_deferred(env, deferred, Err(failure));
-            return WriteOutcome::Failed(error);
+            return self.fail_write(env, deferred, cannot_downgrade(id));
         };
         let mut records = group.tombstones();
         records.push(classic_record(&classic));
@@ -190,44 +186,54 @@ pub(super) fn trace_conversion(
     }
 }
 
-fn validate_upgrade(config: &GroupConfig, group: &ClassicGroup) -> Result<(), ApiError> {
+fn validate_upgrade(config: &GroupConfig, group: &ClassicGroup) -> Result<(), Rejection> {
     let id = group.id();
-    let reject = |reason: &str| {
-        let text = format!("Cannot upgrade classic group {id} to consumer group because {reason}.");
-        Err(ApiError::new(ErrorCode::GroupIdNotFound, text))
-    };
-    if !config.consumer.migration.allows_upgrade() {
-        reject("online upgrade is disabled")
+    let (members, max_size) = (group.members().len(), config.consumer.max_size);
+    let (reason, message) = if !config.consumer.migration.allows_upgrade() {
+        ("group.consumer.migration.policy does not allow it".to_owned(), "online upgrade is disabled")
     } else if !group.uses_consumer_protocol() {
-        reject("the group does not use the consumer embedded protocol")
-    } else if group.members().len() > config.consumer.max_size {
-        reject("the group size exceeds the consumer group maximum size")
+        let protocol_type = group.protocol_type().cloned().unwrap_or_default();
+        let reason = format!("its protocol type is \"{protocol_type}\"");
+        (reason, "the group does not use the consumer embedded protocol")
+    } else if members > max_size {
+        let reason = format!("it has {members} members, and group.consumer.max.size is {max_size}");
+        (reason, "the group size exceeds the consumer group maximum size")
     } else {
-        Ok(())
-    }
+        return Ok(());
+    };
+    let reason = format!("the classic group {id} cannot become a consumer group, because {reason}");
+    let message = format!("Cannot upgrade classic group {id} to consumer group because {message}.");
+    Err(Rejection::new(ErrorCode::GroupIdNotFound, reason)
+        .with_message(message)
+        .blocked_by(rejections::group_blocker(id)))
 }
 
 /// Fails all parked JoinGroup and SyncGroup requests of a classic group with
 /// `REBALANCE_IN_PROGRESS`, so that the members rejoin.
 fn fail_parked_requests(env: &mut Env<'_, '_>, group: &mut ClassicGroup) {
+    let id = group.id().clone();
+    let upgrading = || {
+        let reason = format!("a member with the consumer protocol is joining the classic group {id}");
+        Rejection::new(ErrorCode::RebalanceInProgress, reason).blocked_by(rejections::group_blocker(&id))
+    };
     let members: Vec<StrBytes> = group.members().map(|member| member.id.clone()).collect();
     for member in members {
         if let Some(parked) = group.take_joining(&member) {
-            reply::join_error(env.ctx, parked, member, ErrorCode::RebalanceInProgress);
+            reply::join_error(env.ctx, parked, member, &upgrading());
         }
     }
     for parked in group.members_mut().filter_map(|member| member.syncing.take()) {
-        reply::sync_error(env.ctx, parked, ErrorCode::RebalanceInProgress);
+        reply::sync_error(env.ctx, parked, &upgrading());
     }
 }
 
 /// Converts a classic group to a consumer group. Each member keeps its assignment, and the
 /// generation becomes its epoch.
-fn from_classic_group(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, ApiError> {
+fn from_classic_group(host: &dyn Host, classic: &ClassicGroup) -> Result<ConsumerGroup, Rejection> {
     let reject = |reason: &str| {
         let text =
             format!("Cannot upgrade classic group {} to consumer group because {reason}.", classic.id());
-        ApiError::new(ErrorCode::GroupIdNotFound, text)
+        Rejection::from_message(ErrorCode::GroupIdNotFound, text)
     };
     let malformed = || reject("the embedded consumer protocol is malformed");
     let generation = classic.generation();
@@ -350,6 +356,16 @@ pub(super) fn to_classic_group(
         classic.member_mut(&member.id)?.assignment = protocol::write_assignment(version, &names);
     }
     Some(classic)
+}
+
+/// Returns the rejection for a request whose group [`to_classic_group`] cannot convert.
+#[cold]
+pub(super) fn cannot_downgrade(group: &StrBytes) -> Rejection {
+    let reason = format!(
+        "group {group} cannot become a classic group, because its members have a malformed subscription \
+         or no assignor in common"
+    );
+    Rejection::new(ErrorCode::GroupIdNotFound, reason)
 }
 
 /// Returns the record for a classic group, including its members' assignments.

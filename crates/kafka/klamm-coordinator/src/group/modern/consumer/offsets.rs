@@ -1,11 +1,13 @@
 //! Validates offset commits and fetches for a consumer group (Kafka's
 //! `ConsumerGroup.validateOffsetCommit`, `validateOffsetFetch`).
 
+use klamm_common::Rejection;
 use klamm_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
 use klamm_wire::{ErrorCode, KafkaVersion, StrBytes, Uuid};
 
 use super::group::ConsumerGroup;
 use super::member::ConsumerMember;
+use crate::group::rejections;
 
 impl ConsumerGroup {
     /// Validates an offset commit. Since 4.3 a member may commit with an older epoch, for
@@ -17,26 +19,31 @@ impl ConsumerGroup {
         version: i16,
         release: KafkaVersion,
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let epoch = request.generation_id_or_member_epoch;
         // An admin client, or a consumer with manual assignment.
         if epoch < 0 && self.is_empty() {
             return Ok(());
         }
-        let member = self.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
+        let member = self.require_member(&request.member_id)?;
         if !member.is_classic() && version < 9 {
-            return Err(ErrorCode::UnsupportedVersion);
+            return Err(rejections::commit_version_too_old(self.id(), &member.id, version));
         }
         if epoch == member.epoch {
             return Ok(());
         }
         if epoch > member.epoch || release < KafkaVersion::V4_3 {
-            return Err(stale_epoch_error(member));
+            return Err(self.stale_epoch(member, epoch));
         }
         for topic in &request.topics {
             for partition in &topic.partitions {
                 if metadata_fits(partition.committed_metadata.as_ref()) {
-                    self.validate_partition(member, epoch, topic.topic_id, partition.partition_index)?;
+                    self.validate_partition(
+                        member,
+                        epoch,
+                        (&topic.name, topic.topic_id),
+                        partition.partition_index,
+                    )?;
                 }
             }
         }
@@ -50,23 +57,28 @@ impl ConsumerGroup {
         request: &TxnOffsetCommitRequest,
         release: KafkaVersion,
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let epoch = request.generation_id_or_member_epoch;
         let has_no_member = request.member_id.is_empty() && request.group_instance_id.is_none();
         if (epoch < 0 && self.is_empty()) || (epoch == -1 && has_no_member) {
             return Ok(());
         }
-        let member = self.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
+        let member = self.require_member(&request.member_id)?;
         if epoch == member.epoch {
             return Ok(());
         }
         if epoch > member.epoch || release < KafkaVersion::V4_3 {
-            return Err(stale_epoch_error(member));
+            return Err(self.stale_epoch(member, epoch));
         }
         for topic in &request.topics {
             for partition in &topic.partitions {
                 if metadata_fits(partition.committed_metadata.as_ref()) {
-                    self.validate_partition(member, epoch, topic.topic_id, partition.partition_index)?;
+                    self.validate_partition(
+                        member,
+                        epoch,
+                        (&topic.name, topic.topic_id),
+                        partition.partition_index,
+                    )?;
                 }
             }
         }
@@ -77,13 +89,23 @@ impl ConsumerGroup {
         &self,
         member: &ConsumerMember,
         epoch: i32,
-        topic: Uuid,
+        (name, topic): (&StrBytes, Uuid),
         partition: i32,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         match member.assignment_epoch(&topic, partition) {
             Some(assigned) if epoch >= assigned => Ok(()),
-            Some(_) | None => Err(stale_epoch_error(member)),
+            Some(_) | None => {
+                let epochs = (epoch, member.epoch);
+                let rejection =
+                    rejections::not_owned_in_epoch(self.id(), &member.id, epochs, (name, partition));
+                Err(rejection.with_code(stale_epoch_error(member)))
+            }
         }
+    }
+
+    fn stale_epoch(&self, member: &ConsumerMember, epoch: i32) -> Rejection {
+        rejections::stale_epoch(self.id(), &member.id, epoch, member.epoch)
+            .with_code(stale_epoch_error(member))
     }
 
     /// Validates an offset fetch. A request without a member id comes from an admin client.
@@ -91,12 +113,16 @@ impl ConsumerGroup {
         &self,
         member: Option<&StrBytes>,
         epoch: i32,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let Some(id) = member else {
-            return if epoch < 0 { Ok(()) } else { Err(ErrorCode::UnknownMemberId) };
+            return if epoch < 0 {
+                Ok(())
+            } else {
+                Err(rejections::unknown_member(self.id(), &StrBytes::default()))
+            };
         };
-        let member = self.member(id).ok_or(ErrorCode::UnknownMemberId)?;
-        if epoch == member.epoch { Ok(()) } else { Err(stale_epoch_error(member)) }
+        let member = self.require_member(id)?;
+        if epoch == member.epoch { Ok(()) } else { Err(self.stale_epoch(member, epoch)) }
     }
 }
 

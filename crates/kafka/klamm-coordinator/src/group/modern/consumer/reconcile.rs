@@ -6,11 +6,11 @@
 //! have no owner. It waits for those that other members have not yet released
 //! (`UNRELEASED_PARTITIONS`).
 
+use klamm_common::Rejection;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ErrorCode, Uuid};
 
 use super::super::Partitions;
-use super::super::error::ApiError;
 use super::member::{Assigned, ConsumerMember, MemberState};
 
 /// The inputs of a reconciliation step.
@@ -31,7 +31,7 @@ pub(crate) struct Reconciliation<'a> {
 
 impl Reconciliation<'_> {
     /// Returns the member after one step, or unchanged if it cannot make progress.
-    pub(crate) fn apply(&self, member: &ConsumerMember) -> Result<ConsumerMember, ApiError> {
+    pub(crate) fn apply(&self, member: &ConsumerMember) -> Result<ConsumerMember, Rejection> {
         match member.state {
             MemberState::Stable if member.epoch != self.target_epoch => {
                 Ok(self.compute_next_assignment(member, member.epoch))
@@ -46,11 +46,13 @@ impl Reconciliation<'_> {
             MemberState::UnrevokedPartitions | MemberState::UnreleasedPartitions => {
                 Ok(self.compute_next_assignment(member, member.epoch))
             }
-            MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => Err(ApiError::new(
-                ErrorCode::FencedMemberEpoch,
-                "The consumer group member is in a unknown state. The member must abandon all its partitions and \
+            MemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => {
+                Err(Rejection::from_message(
+                    ErrorCode::FencedMemberEpoch,
+                    "The consumer group member is in a unknown state. The member must abandon all its partitions and \
                  rejoin.",
-            )),
+                ))
+            }
             MemberState::Unknown => Ok(self.compute_next_assignment(member, self.target_epoch)),
         }
     }

@@ -1,11 +1,11 @@
 //! Regular expression subscriptions (Kafka's `TopicRegexResolver`,
 //! `maybeUpdateRegularExpressions`).
 
+use klamm_common::Rejection;
 use klamm_sorted::SortedSet;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::base::ModernGroup;
-use super::super::error::ApiError;
 use super::super::subscriptions::Change;
 use super::records::{ConsumerRecord, ResolvedRegex};
 use crate::group::deferred::DeferredEvent;
@@ -17,11 +17,11 @@ use crate::pattern::compile;
 /// (`REGEX_BATCH_REFRESH_MIN_INTERVAL_MS`).
 const MIN_REFRESH_MS: i64 = 10_000;
 /// Validates a regular expression (`throwIfRegularExpressionIsInvalid`).
-pub(super) fn validate(expression: &StrBytes) -> Result<(), ApiError> {
+pub(super) fn validate(expression: &StrBytes) -> Result<(), Rejection> {
     compile(expression).map(drop).map_err(|reason| {
         let text =
             format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {reason}.");
-        ApiError::new(ErrorCode::InvalidRegularExpression, text)
+        Rejection::from_message(ErrorCode::InvalidRegularExpression, text)
     })
 }
 
@@ -83,12 +83,12 @@ mod tests {
     #[test]
     fn invalid_or_oversized_regex_is_rejected() {
         for invalid in ["(", "[", "*a", "(?=a)", r"(a)\1", r"(?:\pL{500}){500}", &"a".repeat(40_000)] {
-            let api_error = validate(&StrBytes::from_string(invalid.to_owned())).unwrap_err();
-            assert_eq!(api_error.error, ErrorCode::InvalidRegularExpression, "{invalid:.40}");
+            let rejection = validate(&StrBytes::from_string(invalid.to_owned())).unwrap_err();
+            assert_eq!(rejection.code, ErrorCode::InvalidRegularExpression, "{invalid:.40}");
         }
-        let api_error = validate(&StrBytes::from_static_str("[")).unwrap_err();
+        let rejection = validate(&StrBytes::from_static_str("[")).unwrap_err();
         assert_eq!(
-            api_error.message.unwrap().as_str(),
+            rejection.message().unwrap().as_str(),
             "SubscribedTopicRegex `[` is not a valid regular expression: unclosed character class."
         );
     }

@@ -11,23 +11,22 @@ use klamm_wire::messages::alter_share_group_offsets_response::{
 use klamm_wire::messages::{AlterShareGroupOffsetsRequest, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::super::error::ApiError;
 use super::alter_offsets_response::{PendingAlterOffsets, reply_error};
-use super::group::{NOT_EMPTY, not_a_share_group};
 use super::member::StateMetadata;
 use super::pending::{PersisterCallback, PersisterOperation, PersisterRequests, PersisterResults};
 use super::records::ShareRecord;
-use crate::UNKNOWN_PARTITION;
 use crate::group::GroupCoordinator;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
+use crate::group::rejections::not_of_type;
 use crate::group::shard::Shard;
 use crate::host::Host;
 use crate::owned::to_owned_str;
 use crate::share_coordinator::key::SharePartitionKey;
 use crate::share_coordinator::request::ShareStateRequest;
+use crate::unknown_partition;
 
 impl GroupCoordinator {
     /// Handles AlterShareGroupOffsets.
@@ -40,7 +39,7 @@ impl GroupCoordinator {
     ) {
         match self.shard_of_valid_group(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.alter_share_offsets(&mut env, rc.reply_to, request),
-            Err(error) => reply_error(ctx, rc.reply_to, error.into()),
+            Err(rejection) => reply_error(ctx, rc.reply_to, &rejection),
         }
     }
 }
@@ -56,10 +55,8 @@ impl Shard {
         let (state_epoch, mut state) = match self.groups.group(&id) {
             None => (self.groups.initial_epoch, StateMetadata::default()),
             Some(Group::Share(group)) if group.is_empty() => (group.base.epoch, group.state.clone()),
-            Some(Group::Share(_)) => {
-                return reply_error(env.ctx, to, ApiError::new(ErrorCode::NonEmptyGroup, NOT_EMPTY));
-            }
-            Some(_) => return reply_error(env.ctx, to, not_a_share_group(&id, true)),
+            Some(Group::Share(group)) => return reply_error(env.ctx, to, &group.not_empty()),
+            Some(_) => return reply_error(env.ctx, to, &not_of_type(&id, "share", true)),
         };
         let now = env.wall_ms();
         let (mut known, mut unknown) = (Vec::new(), Vec::new());
@@ -67,12 +64,20 @@ impl Shard {
         for topic in request.topics {
             let name = to_owned_str(&topic.topic_name);
             let requested = topic.partitions.iter();
-            let Some(found) = env.host.topic(&name) else {
+            let found = env.host.topic(&name);
+            let mut reject = |partition| {
+                let rejection = unknown_partition(&name, partition, found).with_default_message();
+                AlteredPartition::default()
+                    .with_partition_index(partition)
+                    .with_error_code(env.ctx.reject(to, &rejection).code())
+                    .with_error_message(rejection.message())
+            };
+            let Some(found) = found else {
                 add_topic_results(
                     &mut unknown,
                     &name,
                     Uuid::nil(),
-                    requested.map(|p| unknown_partition_result(p.partition_index)),
+                    requested.map(|p| reject(p.partition_index)),
                 );
                 continue;
             };
@@ -81,7 +86,7 @@ impl Shard {
                 partition if exists(partition) => {
                     AlteredPartition::default().with_partition_index(partition).with_error_message(None)
                 }
-                partition => unknown_partition_result(partition),
+                partition => reject(partition),
             });
             add_topic_results(&mut known, &name, found.id, results);
             state.deleting.remove(&found.id);
@@ -133,13 +138,6 @@ impl Shard {
         }
         pending.complete(env.ctx, results);
     }
-}
-
-fn unknown_partition_result(partition: i32) -> AlteredPartition {
-    AlteredPartition::default()
-        .with_partition_index(partition)
-        .with_error_code(ErrorCode::UnknownTopicOrPartition.code())
-        .with_error_message(Some(StrBytes::from_static_str(UNKNOWN_PARTITION)))
 }
 
 /// Adds partition results for a topic. Consecutive results for the same topic share one entry.

@@ -67,16 +67,9 @@ impl Shard {
         deletion: PendingGroupDeletion,
         results: &PersisterResults,
     ) {
-        let failed = results
-            .iter()
-            .map(|(_, partition_result)| partition_result.error)
-            .find(|error| *error != ErrorCode::None);
-        match failed {
+        match results.iter().find(|(_, result)| result.error != ErrorCode::None) {
             None => self.delete_groups_now(env, deletion.response_id, vec![(deletion.slot, deletion.group)]),
-            Some(error) => {
-                let (response_id, slot, result) = deletion.error_result(error);
-                env.aggregator.set_delete_result(env.ctx, response_id, slot, result);
-            }
+            Some((key, result)) => deletion.fail(env.aggregator, env.ctx, &result.rejection(key)),
         }
     }
 }

@@ -2,22 +2,20 @@
 //! (`GroupMetadataManager.sharePartitionsEligibleForOffsetDeletion`,
 //! `completeDeleteShareGroupOffsets`).
 
-use klamm_common::{Ctx, ReplyTo, RequestContext};
+use klamm_common::{Ctx, Rejection, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::DeleteShareGroupOffsetsRequest;
-use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::super::error::ApiError;
-use super::delete_offsets_response::{PendingDeleteOffsets, reply_error, topic};
-use super::group::{NOT_EMPTY, not_a_share_group};
+use super::delete_offsets_response::{PendingDeleteOffsets, reply_error};
 use super::pending::{PersisterCallback, PersisterOperation, PersisterRequests, PersisterResults};
 use super::records::ShareRecord;
-use crate::UNKNOWN_PARTITION;
 use crate::group::GroupCoordinator;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
+use crate::group::rejections::not_of_type;
 use crate::group::shard::Shard;
 use crate::host::Host;
 use crate::owned::to_owned_str;
@@ -35,7 +33,7 @@ impl GroupCoordinator {
     ) {
         match self.shard_of_valid_group(host, ctx, &request.group_id) {
             Ok((shard, mut env)) => shard.delete_share_offsets(&mut env, rc.reply_to, request),
-            Err(error) => reply_error(ctx, rc.reply_to, error.into()),
+            Err(rejection) => reply_error(ctx, rc.reply_to, &rejection),
         }
     }
 }
@@ -50,14 +48,8 @@ impl Shard {
         let id = to_owned_str(&request.group_id);
         let mut state = match self.groups.group(&id) {
             Some(Group::Share(group)) if group.is_empty() => group.state.clone(),
-            Some(Group::Share(_)) => {
-                return reply_error(env.ctx, to, ApiError::new(ErrorCode::NonEmptyGroup, NOT_EMPTY));
-            }
-            Some(_) => return reply_error(env.ctx, to, not_a_share_group(&id, true)),
-            None => {
-                let text = format!("Group {id} not found.");
-                return reply_error(env.ctx, to, ApiError::new(ErrorCode::GroupIdNotFound, text));
-            }
+            Some(Group::Share(group)) => return reply_error(env.ctx, to, &group.not_empty()),
+            found => return reply_error(env.ctx, to, &not_of_type(&id, "share", found.is_some())),
         };
         let mut deletion =
             PendingDeleteOffsets { group: id.clone(), to, topics: SortedMap::new(), failed: Vec::new() };
@@ -66,8 +58,8 @@ impl Shard {
             let name = to_owned_str(&requested.topic_name);
             let unknown = ErrorCode::UnknownTopicOrPartition;
             let Some(found) = env.host.topic(&name) else {
-                let message = Some(StrBytes::from_static_str(UNKNOWN_PARTITION));
-                deletion.failed.push(topic(name, Uuid::nil(), unknown, message));
+                let rejection = Rejection::new(unknown, format!("topic {name} does not exist"));
+                deletion.reject_topic(env.ctx, name, &rejection.with_default_message());
                 continue;
             };
             if deletion.topics.contains_key(&found.id) {
@@ -78,8 +70,9 @@ impl Shard {
                 // An earlier deletion did not complete.
                 None if state.deleting.contains_key(&found.id) => (0..found.partitions).collect(),
                 None => {
-                    let message = StrBytes::from_static_str("There is no offset information to delete.");
-                    deletion.failed.push(topic(name, Uuid::nil(), unknown, Some(message)));
+                    let rejection = Rejection::new(unknown, format!("group {id} has no offsets for {name}"))
+                        .with_message("There is no offset information to delete.");
+                    deletion.reject_topic(env.ctx, name, &rejection);
                     continue;
                 }
             };
@@ -106,7 +99,7 @@ impl Shard {
         mut deletion: PendingDeleteOffsets,
         results: &PersisterResults,
     ) {
-        deletion.record_errors(results);
+        deletion.record_errors(env.ctx, results);
         match self.groups.share(&deletion.group) {
             Some(group) if !deletion.topics.is_empty() => {
                 let mut state = group.state.clone();

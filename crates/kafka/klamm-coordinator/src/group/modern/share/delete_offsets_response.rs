@@ -1,12 +1,12 @@
 //! Builds the DeleteShareGroupOffsets response.
 
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::delete_share_group_offsets_response::DeleteShareGroupOffsetsResponseTopic as DeletedTopic;
 use klamm_wire::messages::{DeleteShareGroupOffsetsResponse, ResponseKind, TopicName};
 use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
-use super::super::error::ApiError;
+use super::pending::message_or_default;
 use crate::share_coordinator::key::SharePartitionKey;
 use crate::share_coordinator::request::ShareStateResult;
 
@@ -23,14 +23,24 @@ pub(crate) struct PendingDeleteOffsets {
 
 impl PendingDeleteOffsets {
     /// Responds with a top-level error.
-    pub(crate) fn failed(self, ctx: &mut Ctx<'_>, error: ErrorCode) {
-        reply_error(ctx, self.to, error.into());
+    pub(crate) fn failed(self, ctx: &mut Ctx<'_>, rejection: &Rejection) {
+        reply_error(ctx, self.to, rejection);
+    }
+
+    /// Adds the result of a topic that has no state to delete.
+    pub(super) fn reject_topic(&mut self, ctx: &mut Ctx<'_>, name: StrBytes, rejection: &Rejection) {
+        self.failed.push(topic(name, Uuid::nil(), ctx.reject(self.to, rejection), rejection.message()));
     }
 
     /// Moves the topics that the share coordinator failed to delete to the error results.
-    pub(super) fn record_errors(&mut self, results: &[(SharePartitionKey, ShareStateResult)]) {
+    pub(super) fn record_errors(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        results: &[(SharePartitionKey, ShareStateResult)],
+    ) {
         for (key, result) in results.iter().filter(|(_, result)| result.error != ErrorCode::None) {
             if let Some(name) = self.topics.remove(&key.topic_id) {
+                ctx.reject(self.to, &result.rejection(key));
                 let message = result.error.message().map(StrBytes::from_static_str);
                 self.failed.push(topic(name, key.topic_id, result.error, message));
             }
@@ -50,9 +60,14 @@ impl PendingDeleteOffsets {
         mut self,
         ctx: &mut Ctx<'_>,
         results: &[(SharePartitionKey, ShareStateResult)],
+        not_serving: Rejection,
     ) {
-        self.record_errors(results);
-        if self.topics.is_empty() { self.reply(ctx) } else { self.failed(ctx, ErrorCode::NotCoordinator) }
+        self.record_errors(ctx, results);
+        if self.topics.is_empty() {
+            self.reply(ctx)
+        } else {
+            self.failed(ctx, &not_serving.with_code(ErrorCode::NotCoordinator))
+        }
     }
 
     /// Sends the response.
@@ -63,7 +78,7 @@ impl PendingDeleteOffsets {
 }
 
 /// Builds the result for a topic.
-pub(super) fn topic(name: StrBytes, id: Uuid, error: ErrorCode, message: Option<StrBytes>) -> DeletedTopic {
+fn topic(name: StrBytes, id: Uuid, error: ErrorCode, message: Option<StrBytes>) -> DeletedTopic {
     DeletedTopic::default()
         .with_topic_name(TopicName(name))
         .with_topic_id(id)
@@ -72,9 +87,9 @@ pub(super) fn topic(name: StrBytes, id: Uuid, error: ErrorCode, message: Option<
 }
 
 /// Sends a response with a top-level error.
-pub(super) fn reply_error(ctx: &mut Ctx<'_>, to: ReplyTo, api_error: ApiError) {
+pub(super) fn reply_error(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: &Rejection) {
     let response = DeleteShareGroupOffsetsResponse::default()
-        .with_error_code(api_error.error.code())
-        .with_error_message(api_error.message_or_default());
+        .with_error_code(ctx.reject(to, rejection).code())
+        .with_error_message(message_or_default(rejection));
     ctx.reply(to, ResponseKind::DeleteShareGroupOffsets(response));
 }

@@ -1,5 +1,6 @@
 //! ShareGroupDescribe (Kafka's `ShareGroup.asDescribedGroup`).
 
+use klamm_common::Rejection;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::share_group_describe_response::{
     Assignment, DescribedGroup, Member, TopicPartitions,
@@ -7,25 +8,24 @@ use klamm_wire::messages::share_group_describe_response::{
 use klamm_wire::messages::{GroupId, TopicName};
 
 use super::assignor;
-use super::group::not_a_share_group;
 use super::member::ShareMember;
+use crate::group::rejections::not_of_type;
 use crate::group::shard::Shard;
 use crate::host::Host;
 
 impl Shard {
     /// Describes a share group.
-    pub(crate) fn describe_share(&self, host: &dyn Host, id: &StrBytes) -> DescribedGroup {
-        let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
+    pub(crate) fn describe_share(&self, host: &dyn Host, id: &StrBytes) -> Result<DescribedGroup, Rejection> {
         let Some(group) = self.groups.share(id) else {
-            let api_error = not_a_share_group(id, self.groups.contains(id));
-            return response.with_error_code(api_error.error.code()).with_error_message(api_error.message);
+            return Err(not_of_type(id, "share", self.groups.contains(id)));
         };
-        response
+        Ok(DescribedGroup::default()
+            .with_group_id(GroupId::from(id.clone()))
             .with_assignor_name(StrBytes::from_static_str(assignor::NAME))
             .with_group_epoch(group.base.epoch)
             .with_group_state(StrBytes::from_static_str(group.state().name()))
             .with_assignment_epoch(group.base.target.epoch)
-            .with_members(group.members().map(|member| describe_member(host, member)).collect())
+            .with_members(group.members().map(|member| describe_member(host, member)).collect()))
     }
 }
 

@@ -1,15 +1,16 @@
 //! A share group (Kafka's `ShareGroup`).
 
+use klamm_common::Rejection;
 use klamm_common::state::GroupState;
 use klamm_sorted::SortedMap;
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
 use super::super::base::ModernGroup;
-use super::super::error::ApiError;
 use super::super::subscriptions::{Change, Subscriptions};
 use super::member::{ShareMember, StateMetadata};
 use super::records::ShareRecord;
 use crate::group::records::Record;
+use crate::group::rejections;
 
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct ShareGroup {
@@ -52,11 +53,16 @@ impl ShareGroup {
     }
 
     /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
-    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&ShareMember, ApiError> {
+    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&ShareMember, Rejection> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id());
-            ApiError::new(ErrorCode::UnknownMemberId, text)
+            rejections::unknown_member(self.id(), id).with_message(text)
         })
+    }
+
+    /// Returns `NON_EMPTY_GROUP` with Kafka's message.
+    pub(super) fn not_empty(&self) -> Rejection {
+        rejections::non_empty_group(self.id(), self.members.len()).with_message("The group is not empty.")
     }
 
     /// Whether any member is subscribed to a topic.
@@ -110,14 +116,4 @@ impl ShareGroup {
             self.base.subscriptions.update_by_name(&old.topics, Change::Remove);
         }
     }
-}
-
-/// Kafka's error message for a non-empty group.
-pub(super) const NOT_EMPTY: &str = "The group is not empty.";
-
-/// Returns Kafka's error for a group that is missing or is not a share group.
-pub(crate) fn not_a_share_group(id: &StrBytes, exists: bool) -> ApiError {
-    let text =
-        if exists { format!("Group {id} is not a share group.") } else { format!("Group {id} not found.") };
-    ApiError::new(ErrorCode::GroupIdNotFound, text)
 }

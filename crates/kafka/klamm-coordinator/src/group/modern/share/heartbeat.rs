@@ -5,7 +5,7 @@ use klamm_common::config::group_resource::{
     SHARE_ASSIGNMENT_INTERVAL_MS, SHARE_HEARTBEAT_INTERVAL_MS, SHARE_SESSION_TIMEOUT_MS,
 };
 use klamm_common::trace::cause::RemovalCause;
-use klamm_common::{GroupEvent, ReplyTo, RequestContext};
+use klamm_common::{Ctx, GroupEvent, Rejection, ReplyTo, RequestContext};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::share_group_heartbeat_response::{Assignment, TopicPartitions};
 use klamm_wire::messages::{ResponseKind, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
@@ -13,11 +13,10 @@ use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::assignor::{GroupSpec, MemberSpec};
 use super::super::base::ModernGroup;
-use super::super::error::ApiError;
 use super::super::subscriptions::Subscriptions;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, Partitions};
 use super::assignor;
-use super::group::{ShareGroup, not_a_share_group};
+use super::group::ShareGroup;
 use super::member::ShareMember;
 use super::records::ShareRecord;
 use crate::group::deferred::DeferredEvent;
@@ -26,11 +25,12 @@ use crate::group::groups::Group;
 use crate::group::records::Record;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
+use crate::group::{rejections, removal};
 use crate::owned::to_owned_str;
 
 /// Validates the request's fields, independently of any group state.
-pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), ApiError> {
-    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
+pub(crate) fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Rejection> {
+    let invalid = |text: &'static str| Err(Rejection::from_message(ErrorCode::InvalidRequest, text));
     let blank = |text: &StrBytes| text.trim().is_empty();
     if blank(&request.member_id) {
         return invalid("MemberId can't be empty.");
@@ -100,8 +100,8 @@ impl Shard {
         } else {
             self.apply_share_heartbeat(env, &heartbeat)
         };
-        if let Err(api_error) = result {
-            env.ctx.reply(heartbeat.to, ResponseKind::ShareGroupHeartbeat(error_response(api_error)));
+        if let Err(rejection) = result {
+            reply_error(env.ctx, heartbeat.to, &rejection);
         }
     }
 
@@ -109,7 +109,7 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         heartbeat: &ShareHeartbeat,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), Rejection> {
         let mut plan = self.plan_share_heartbeat(env, heartbeat)?;
         let was_member =
             self.groups.share(&heartbeat.group).is_some_and(|g| g.member(&heartbeat.member).is_some());
@@ -159,7 +159,7 @@ impl Shard {
         &self,
         env: &Env<'_, '_>,
         heartbeat: &ShareHeartbeat,
-    ) -> Result<HeartbeatPlan, ApiError> {
+    ) -> Result<HeartbeatPlan, Rejection> {
         let created;
         let group = match self.groups.group(&heartbeat.group) {
             Some(Group::Share(group)) => &**group,
@@ -167,23 +167,23 @@ impl Shard {
                 created = ShareGroup::new(heartbeat.group.clone(), self.groups.initial_epoch);
                 &created
             }
-            Some(_) => return Err(not_a_share_group(&heartbeat.group, true)),
+            Some(_) => return Err(rejections::not_of_type(&heartbeat.group, "share", true)),
             None => {
                 let text = format!("Share group {} not found.", heartbeat.group);
-                return Err(ApiError::new(ErrorCode::GroupIdNotFound, text));
+                return Err(rejections::group_not_found(&heartbeat.group).with_message(text));
             }
         };
         let max = env.config.share.max_size;
         if group.members().len() >= max && group.member(&heartbeat.member).is_none() {
             let text = format!("The share group has reached its maximum capacity of {max} members.");
-            return Err(ApiError::new(ErrorCode::GroupMaxSizeReached, text));
+            return Err(rejections::group_full(group.id(), "group.share.max.size", max).with_message(text));
         }
         let old = match group.member(&heartbeat.member) {
             Some(member) => member.clone(),
             None if heartbeat.epoch == 0 => ShareMember::new(heartbeat.member.clone()),
             None => group.require_member(&heartbeat.member)?.clone(),
         };
-        check_epoch(&old, heartbeat.epoch)?;
+        check_epoch(group.id(), &old, heartbeat.epoch)?;
         let mut updated = old.clone();
         if heartbeat.rack_id.is_some() {
             updated.rack_id.clone_from(&heartbeat.rack_id);
@@ -246,9 +246,13 @@ impl Shard {
         })
     }
 
-    fn share_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<(), ApiError> {
+    fn share_leave(&mut self, env: &mut Env<'_, '_>, heartbeat: &ShareHeartbeat) -> Result<(), Rejection> {
         let Some(group) = self.groups.share(&heartbeat.group) else {
-            return Err(not_a_share_group(&heartbeat.group, self.groups.contains(&heartbeat.group)));
+            return Err(rejections::not_of_type(
+                &heartbeat.group,
+                "share",
+                self.groups.contains(&heartbeat.group),
+            ));
         };
         group.require_member(&heartbeat.member)?;
         let response = ShareGroupHeartbeatResponse::default()
@@ -273,8 +277,9 @@ impl Shard {
         deferred: DeferredEvent,
         cause: RemovalCause,
     ) {
-        let Some((group, removed)) =
-            self.groups.share(id).and_then(|group| Some((group, group.member(member)?)))
+        let reason = self.removal_reason(env, id, member, cause);
+        let Some(((group, removed), reason)) =
+            self.groups.share(id).and_then(|group| Some((group, group.member(member)?))).zip(reason)
         else {
             return self.after_writes(env, deferred);
         };
@@ -287,7 +292,10 @@ impl Shard {
         if group.members().len() == 1 {
             records.push(group.record(ShareRecord::Target(Some((epoch, 0)))));
         }
-        if self.write_modern(env, id, records, deferred, cause) == WriteOutcome::Appended {
+        // The trace has one cause for every expiry in a share group.
+        let traced = if cause == RemovalCause::Left { cause } else { RemovalCause::ShareSessionExpired };
+        if self.write_modern(env, id, records, deferred, traced) == WriteOutcome::Appended {
+            removal::report(env.ctx, id, member, reason);
             self.cancel_session(env, id, member);
         }
     }
@@ -299,11 +307,12 @@ impl Shard {
         env: &mut Env<'_, '_>,
         id: &StrBytes,
         member: &StrBytes,
+        cause: RemovalCause,
     ) -> bool {
         if self.groups.share(id).is_none() {
             return false;
         }
-        self.fence_share_member(env, id, member, DeferredEvent::Noop, RemovalCause::ShareSessionExpired);
+        self.fence_share_member(env, id, member, DeferredEvent::Noop, cause);
         true
     }
 
@@ -394,7 +403,7 @@ fn maybe_update_target_assignment(
 
 /// Validates the member epoch of a heartbeat. The previous epoch is accepted, because the response
 /// with the new one may have been lost.
-fn check_epoch(member: &ShareMember, epoch: i32) -> Result<(), ApiError> {
+fn check_epoch(group: &StrBytes, member: &ShareMember, epoch: i32) -> Result<(), Rejection> {
     if epoch == 0 || epoch == member.epoch || epoch < member.epoch && epoch == member.previous_epoch {
         return Ok(());
     }
@@ -412,7 +421,7 @@ fn check_epoch(member: &ShareMember, epoch: i32) -> Result<(), ApiError> {
     };
     let text =
         format!("The share group member has {detail} The member must abandon all its partitions and rejoin.");
-    Err(ApiError::new(ErrorCode::FencedMemberEpoch, text))
+    Err(rejections::fenced_epoch(group, &member.id, epoch, member.epoch).with_message(text))
 }
 
 fn assignment(assigned: &Partitions) -> Assignment {
@@ -422,9 +431,10 @@ fn assignment(assigned: &Partitions) -> Assignment {
     Assignment::default().with_topic_partitions(topics.collect())
 }
 
-/// Builds the error response to a heartbeat.
-pub(crate) fn error_response(api_error: ApiError) -> ShareGroupHeartbeatResponse {
-    ShareGroupHeartbeatResponse::default()
-        .with_error_code(api_error.error.code())
-        .with_error_message(api_error.message)
+/// Sends an error response to a heartbeat.
+pub(crate) fn reply_error(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: &Rejection) {
+    let response = ShareGroupHeartbeatResponse::default()
+        .with_error_code(ctx.reject(to, rejection).code())
+        .with_error_message(rejection.message());
+    ctx.reply(to, ResponseKind::ShareGroupHeartbeat(response));
 }

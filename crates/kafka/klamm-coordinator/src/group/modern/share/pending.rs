@@ -3,7 +3,7 @@
 //! The broker holds these while its requests are in flight and returns them with the results, which
 //! are handled elsewhere.
 
-use klamm_common::Ctx;
+use klamm_common::{Ctx, Rejection};
 use klamm_wire::messages::GroupId;
 use klamm_wire::messages::delete_groups_response::DeletableGroupResult;
 use klamm_wire::messages::describe_share_group_offsets_response::{
@@ -57,16 +57,14 @@ impl PersisterOperation {
 
     /// Fails the client's request, because the share coordinator was not called or this broker can
     /// no longer handle its results.
-    pub(crate) fn fail(self, aggregator: &mut ResponseAggregator, ctx: &mut Ctx<'_>, error: ErrorCode) {
+    pub(crate) fn fail(self, aggregator: &mut ResponseAggregator, ctx: &mut Ctx<'_>, error: &Rejection) {
         match self {
             // The next heartbeat of a member retries.
             Self::Initialize(_) => {}
-            Self::Delete(deletion) => {
-                let (response_id, slot, result) = deletion.error_result(error);
-                aggregator.set_delete_result(ctx, response_id, slot, result);
-            }
+            Self::Delete(deletion) => deletion.fail(aggregator, ctx, error),
             Self::DescribeOffsets(pending) => {
                 let (response_id, slot) = (pending.response_id, pending.slot);
+                let error = aggregator.reject(ctx, response_id, error);
                 aggregator.set_share_offsets_result(ctx, response_id, slot, pending.error_result(error));
             }
             Self::AlterOffsets(alteration) => alteration.fail(ctx, error),
@@ -85,12 +83,12 @@ pub(crate) struct PendingGroupDeletion {
 }
 
 impl PendingGroupDeletion {
-    /// Returns the entry for a group that could not be deleted.
-    pub(crate) fn error_result(self, error: ErrorCode) -> (ResponseId, usize, DeletableGroupResult) {
+    /// Sets the entry of a group that could not be deleted.
+    pub(crate) fn fail(self, aggregator: &mut ResponseAggregator, ctx: &mut Ctx<'_>, rejection: &Rejection) {
         let result = DeletableGroupResult::default()
             .with_group_id(GroupId::from(self.group))
-            .with_error_code(error.code());
-        (self.response_id, self.slot, result)
+            .with_error_code(aggregator.reject(ctx, self.response_id, rejection).code());
+        aggregator.set_delete_result(ctx, self.response_id, self.slot, result);
     }
 }
 
@@ -110,4 +108,9 @@ impl PendingDescribeOffsets {
     pub(crate) fn error_result(self, error: ErrorCode) -> GroupOffsets {
         GroupOffsets::default().with_group_id(GroupId::from(self.group)).with_error_code(error.code())
     }
+}
+
+/// Returns the error message of a rejection, or Kafka's default for its code if it has none.
+pub(super) fn message_or_default(rejection: &Rejection) -> Option<StrBytes> {
+    rejection.message().or_else(|| rejection.code.message().map(StrBytes::from_static_str))
 }

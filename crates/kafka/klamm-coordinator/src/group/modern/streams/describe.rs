@@ -1,5 +1,6 @@
 //! StreamsGroupDescribe (Kafka's `StreamsGroup.asDescribedGroup`).
 
+use klamm_common::Rejection;
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::StrBytes;
 use klamm_wire::internal::offsets::streams_group_topology_value::TopicInfo as StoredTopic;
@@ -10,26 +11,26 @@ use klamm_wire::messages::streams_group_describe_response::{
 use klamm_wire::messages::{GroupId, TopicName};
 
 use super::assignor;
-use super::group::{StreamsGroup, not_a_streams_group};
+use super::group::StreamsGroup;
 use super::member::StreamsMember;
 use super::tasks::{Task, by_subtopology};
+use crate::group::rejections::not_of_type;
 use crate::group::shard::Shard;
 
 impl Shard {
     /// Describes a streams group.
-    pub(crate) fn describe_streams(&self, id: &StrBytes) -> DescribedGroup {
-        let response = DescribedGroup::default().with_group_id(GroupId::from(id.clone()));
+    pub(crate) fn describe_streams(&self, id: &StrBytes) -> Result<DescribedGroup, Rejection> {
         let Some(group) = self.groups.streams(id) else {
-            let api_error = not_a_streams_group(id, self.groups.contains(id));
-            return response.with_error_code(api_error.error.code()).with_error_message(api_error.message);
+            return Err(not_of_type(id, "streams", self.groups.contains(id)));
         };
-        response
+        Ok(DescribedGroup::default()
+            .with_group_id(GroupId::from(id.clone()))
             .with_assignor_name(Some(StrBytes::from_static_str(assignor::NAME)))
             .with_group_epoch(group.metadata.epoch)
             .with_group_state(StrBytes::from_static_str(group.state().name()))
             .with_assignment_epoch(group.target.0)
             .with_topology(topology(group))
-            .with_members(group.members().map(|member| described(group, member)).collect())
+            .with_members(group.members().map(|member| described(group, member)).collect()))
     }
 }
 

@@ -1,22 +1,22 @@
 //! Removes streams group members that leave, whose session expires, or that do not revoke tasks in
 //! time (Kafka's `streamsGroupLeave`, `streamsGroupFenceMember`).
 
+use klamm_common::Rejection;
 use klamm_common::config::group_resource::STREAMS_SESSION_TIMEOUT_MS;
 use klamm_common::trace::cause::RemovalCause;
 use klamm_wire::StrBytes;
 use klamm_wire::messages::StreamsGroupHeartbeatResponse;
 
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-use super::super::error::ApiError;
-use super::group::not_a_streams_group;
 use super::heartbeat_request::StreamsHeartbeat;
 use super::member::StreamsMemberState;
-use super::plan::require_static;
 use super::records::{StreamsGroupMetadata, StreamsRecord};
 use super::tasks::AssignedTasks;
 use crate::group::deferred::DeferredEvent;
 use crate::group::env::Env;
 use crate::group::records::Record;
+use crate::group::rejections::not_of_type;
+use crate::group::removal;
 use crate::group::shard::Shard;
 use crate::group::write::WriteOutcome;
 
@@ -29,17 +29,17 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         heartbeat: &StreamsHeartbeat,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), Rejection> {
         let exists = self.groups.contains(&heartbeat.group);
         let Some(group) = self.groups.streams_mut(&heartbeat.group) else {
-            return Err(not_a_streams_group(&heartbeat.group, exists));
+            return Err(not_of_type(&heartbeat.group, "streams", exists));
         };
         if heartbeat.shutdown {
             group.transient.shutdown.get_or_insert_with(|| heartbeat.member.clone());
         }
         let member = match &heartbeat.instance_id {
             None => group.require_member(&heartbeat.member)?,
-            Some(instance) => require_static(group, &heartbeat.member, instance)?,
+            Some(instance) => group.require_static(&heartbeat.member, instance)?,
         };
         let response = StreamsGroupHeartbeatResponse::default()
             .with_member_id(heartbeat.member.clone())
@@ -81,7 +81,8 @@ impl Shard {
         deferred: DeferredEvent,
         cause: RemovalCause,
     ) -> WriteOutcome {
-        let Some(group) = self.groups.streams(id).filter(|group| group.member(member).is_some()) else {
+        let Some((group, reason)) = self.groups.streams(id).zip(self.removal_reason(env, id, member, cause))
+        else {
             self.after_writes(env, deferred);
             return WriteOutcome::Nothing;
         };
@@ -99,6 +100,7 @@ impl Shard {
         }
         let write_outcome = self.write_modern(env, id, records, deferred, cause);
         if write_outcome == WriteOutcome::Appended {
+            removal::report(env.ctx, id, member, reason);
             self.cancel_member_timers(env, id, member);
         }
         write_outcome

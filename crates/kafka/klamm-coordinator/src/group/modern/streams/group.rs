@@ -1,16 +1,17 @@
 //! A streams group (Kafka's `StreamsGroup`).
 
+use klamm_common::Rejection;
 use klamm_common::state::GroupState;
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{ErrorCode, StrBytes};
+use klamm_wire::StrBytes;
 
-use super::super::error::ApiError;
 use super::internal_topics::ConfiguredTopology;
 use super::member::{StreamsMember, TaskOffsets};
 use super::records::{StreamsGroupMetadata, StreamsRecord};
 use super::tasks::{AssignedTasks, TargetTasks, Task};
 use super::topology::StreamsTopology;
 use crate::group::records::Record;
+use crate::group::rejections;
 
 /// The processes that own each task, including tasks pending revocation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -107,11 +108,21 @@ impl StreamsGroup {
     }
 
     /// Returns a member, or `UNKNOWN_MEMBER_ID` with Kafka's message.
-    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&StreamsMember, ApiError> {
+    pub(crate) fn require_member(&self, id: &StrBytes) -> Result<&StreamsMember, Rejection> {
         self.member(id).ok_or_else(|| {
             let text = format!("Member {id} is not a member of group {}.", self.id);
-            ApiError::new(ErrorCode::UnknownMemberId, text)
+            rejections::unknown_member(self.id(), id).with_message(text)
         })
+    }
+
+    /// Returns the static member with a request's instance id, if it has the request's member id.
+    pub(crate) fn require_static(
+        &self,
+        id: &StrBytes,
+        instance_id: &StrBytes,
+    ) -> Result<&StreamsMember, Rejection> {
+        let owner = self.static_member(instance_id).map(|owner| (&owner.id, owner));
+        rejections::require_instance_owner(self.id(), id, instance_id, owner)
     }
 
     /// Returns the member with a group instance id.
@@ -193,11 +204,4 @@ impl StreamsGroup {
             }
         }
     }
-}
-
-/// Returns Kafka's error for a group that is missing or is not a streams group.
-pub(crate) fn not_a_streams_group(id: &StrBytes, exists: bool) -> ApiError {
-    let text =
-        if exists { format!("Group {id} is not a streams group.") } else { format!("Group {id} not found.") };
-    ApiError::new(ErrorCode::GroupIdNotFound, text)
 }

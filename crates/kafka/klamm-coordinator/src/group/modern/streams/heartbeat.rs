@@ -1,13 +1,12 @@
 //! StreamsGroupHeartbeat.
 
 use klamm_common::config::group_resource::STREAMS_HEARTBEAT_INTERVAL_MS;
-use klamm_common::{GroupEvent, ReplyTo, RequestContext};
+use klamm_common::{Ctx, GroupEvent, Rejection, ReplyTo, RequestContext};
 use klamm_wire::StrBytes;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::streams_group_heartbeat_response::TaskIds;
 use klamm_wire::messages::{ResponseKind, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 
-use super::super::error::ApiError;
 use super::heartbeat_request::StreamsHeartbeat;
 use super::member::{StreamsMember, StreamsMemberState};
 use super::plan::{HeartbeatPlan, RACK_AWARE_TAGS};
@@ -31,8 +30,8 @@ impl Shard {
             true => self.streams_leave(env, &heartbeat),
             false => self.apply_streams_heartbeat(env, &heartbeat),
         });
-        if let Err(api_error) = result {
-            env.ctx.reply(rc.reply_to, ResponseKind::StreamsGroupHeartbeat(error_response(api_error)));
+        if let Err(rejection) = result {
+            reply_error(env.ctx, rc.reply_to, &rejection);
         }
     }
 
@@ -40,7 +39,7 @@ impl Shard {
         &mut self,
         env: &mut Env<'_, '_>,
         heartbeat: &StreamsHeartbeat,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), Rejection> {
         let plan = self.plan_streams_heartbeat(env, heartbeat)?;
         let mut response = response(env, heartbeat, &plan);
         let HeartbeatPlan { records, member, reconciled, transient, mut missing_topics, cause, .. } = plan;
@@ -72,7 +71,9 @@ impl Shard {
             group: heartbeat.group.clone(),
             missing_topics,
         };
+        let replaced = self.static_member_id(&heartbeat.group, heartbeat.instance_id.as_ref());
         let write_outcome = self.write_modern(env, &heartbeat.group, records, deferred, cause);
+        write_outcome.report_replaced(env.ctx, &heartbeat.group, replaced.as_ref(), &member.id);
         if let (Some(transient), Some(group)) = (transient, self.groups.streams_mut(&heartbeat.group))
             && !matches!(write_outcome, WriteOutcome::Failed(_))
         {
@@ -226,9 +227,10 @@ fn task_ids<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> Vec<TaskIds> {
     ids.collect()
 }
 
-/// Builds the error response to a heartbeat.
-pub(crate) fn error_response(api_error: ApiError) -> StreamsGroupHeartbeatResponse {
-    StreamsGroupHeartbeatResponse::default()
-        .with_error_code(api_error.error.code())
-        .with_error_message(api_error.message)
+/// Sends an error response to a heartbeat.
+pub(crate) fn reply_error(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: &Rejection) {
+    let response = StreamsGroupHeartbeatResponse::default()
+        .with_error_code(ctx.reject(to, rejection).code())
+        .with_error_message(rejection.message());
+    ctx.reply(to, ResponseKind::StreamsGroupHeartbeat(response));
 }

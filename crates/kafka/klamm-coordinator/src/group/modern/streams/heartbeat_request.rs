@@ -1,13 +1,12 @@
 //! The coordinator's internal form of a StreamsGroupHeartbeat request.
 
-use klamm_common::{ReplyTo, RequestContext};
+use klamm_common::{Rejection, ReplyTo, RequestContext};
 use klamm_sorted::SortedMap;
 use klamm_wire::internal::offsets::StreamsGroupTopologyValue;
 use klamm_wire::messages::StreamsGroupHeartbeatRequest;
 use klamm_wire::messages::streams_group_heartbeat_request::{TaskIds, TaskOffset};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_MEMBER_EPOCH, LEAVE_GROUP_STATIC_MEMBER_EPOCH};
 use super::records::read_tasks;
 use super::tasks::{OwnedTasks, Task, Tasks};
@@ -45,7 +44,7 @@ impl StreamsHeartbeat {
     /// # Errors
     ///
     /// Returns `INVALID_REQUEST` if the request reports two offsets for one task.
-    pub(super) fn new(rc: &RequestContext, request: StreamsGroupHeartbeatRequest) -> Result<Self, ApiError> {
+    pub(super) fn new(rc: &RequestContext, request: StreamsGroupHeartbeatRequest) -> Result<Self, Rejection> {
         let owned = match (request.active_tasks, request.standby_tasks, request.warmup_tasks) {
             (Some(active), Some(standby), Some(warmup)) => {
                 Some(OwnedTasks { active: tasks(active), standby: tasks(standby), warmup: tasks(warmup) })
@@ -93,14 +92,14 @@ fn tasks(ids: Vec<TaskIds>) -> Tasks {
     ids.into_iter().flat_map(|ids| read_tasks(&ids.subtopology_id, ids.partitions)).collect()
 }
 
-fn offsets(reported: Vec<TaskOffset>) -> Result<SortedMap<Task, i64>, ApiError> {
+fn offsets(reported: Vec<TaskOffset>) -> Result<SortedMap<Task, i64>, Rejection> {
     let mut offsets = SortedMap::new();
     for TaskOffset { subtopology_id, partition, offset, .. } in reported {
         if offsets.insert((to_owned_str(&subtopology_id), partition), offset).is_some() {
             let text = format!(
                 "Task offsets contain a duplicate entry for subtopology {subtopology_id} and partition {partition}."
             );
-            return Err(ApiError::new(ErrorCode::InvalidRequest, text));
+            return Err(Rejection::from_message(ErrorCode::InvalidRequest, text));
         }
     }
     Ok(offsets)

@@ -1,13 +1,13 @@
 //! Computes a topology's task counts and missing internal topics (Kafka's `InternalTopicManager`,
 //! `RepartitionTopics`, `CopartitionedTopicsEnforcer` and `ChangelogTopics`).
 
+use klamm_common::Rejection;
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::internal::offsets::streams_group_topology_value::{Subtopology, TopicInfo};
 use klamm_wire::messages::TopicName;
 use klamm_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::error::ApiError;
 use super::status::{INCORRECTLY_PARTITIONED_TOPICS, MISSING_INTERNAL_TOPICS, MISSING_SOURCE_TOPICS};
 use super::topology::StreamsTopology;
 use crate::host::Host;
@@ -54,7 +54,7 @@ enum ConfigurationError {
     /// The existing topics do not match the topology yet.
     Topics(i8, String),
     /// The topology is invalid.
-    Topology(ApiError),
+    Topology(Rejection),
 }
 
 type PartitionCounts = SortedMap<StrBytes, i32>;
@@ -64,12 +64,15 @@ type PartitionCounts = SortedMap<StrBytes, i32>;
 /// # Errors
 ///
 /// Returns an error if the topology is invalid regardless of which topics exist.
-pub(crate) fn configure(topology: &StreamsTopology, host: &dyn Host) -> Result<ConfiguredTopology, ApiError> {
+pub(crate) fn configure(
+    topology: &StreamsTopology,
+    host: &dyn Host,
+) -> Result<ConfiguredTopology, Rejection> {
     let manager = InternalTopicManager { topology, host, counts: PartitionCounts::new() };
     match manager.run() {
         Ok(configured) => Ok(configured),
         Err(ConfigurationError::Topics(status, text)) => Ok(ConfiguredTopology::failed(status, text)),
-        Err(ConfigurationError::Topology(api_error)) => Err(api_error),
+        Err(ConfigurationError::Topology(rejection)) => Err(rejection),
     }
 }
 
@@ -116,7 +119,7 @@ impl InternalTopicManager<'_> {
     }
 
     fn require_partition_count(&self, topic: &StrBytes) -> Result<i32, ConfigurationError> {
-        self.partition_count(topic).ok_or_else(unexpected)
+        self.partition_count(topic).ok_or_else(|| no_partition_count(topic))
     }
 
     /// Computes the partition counts of repartition topics. Each gets the largest count among the
@@ -180,12 +183,14 @@ impl InternalTopicManager<'_> {
                     [(&group.source_topics, true), (&group.repartition_source_topics, false)]
                 {
                     for index in indexes {
-                        let index = usize::try_from(*index).map_err(|_| unexpected())?;
+                        let invalid =
+                            || unexpected(format!("a copartition group has the invalid index {index}"));
+                        let index = usize::try_from(*index).map_err(|_| invalid())?;
                         let topic = match is_source {
                             true => subtopology.source_topics.get(index),
                             false => subtopology.repartition_source_topics.get(index).map(|t| &t.name),
                         };
-                        topics.insert(topic.ok_or_else(unexpected)?);
+                        topics.insert(topic.ok_or_else(invalid)?);
                     }
                 }
                 let enforced = self.copartition(&topics, &fixed, &all)?;
@@ -272,18 +277,26 @@ impl InternalTopicManager<'_> {
         let internal = |topics: &[TopicInfo]| {
             let topics = topics.iter().map(|topic| {
                 let partitions = match topic.partitions {
-                    0 => self.counts.get(&topic.name).copied().ok_or_else(unexpected)?,
+                    0 => self
+                        .counts
+                        .get(&topic.name)
+                        .copied()
+                        .ok_or_else(|| no_partition_count(&topic.name))?,
                     fixed => fixed,
                 };
                 if partitions < 1 {
-                    return Err(unexpected());
+                    return Err(unexpected(format!(
+                        "topic {} would have {partitions} partitions",
+                        topic.name
+                    )));
                 }
                 Ok((topic.name.clone(), TopicInfo { partitions, ..topic.clone() }))
             });
             topics.collect::<Result<SortedMap<_, _>, _>>()
         };
+        let no_tasks = || unexpected(format!("subtopology {} has no tasks", subtopology.subtopology_id));
         Ok(ConfiguredSubtopology {
-            tasks: self.tasks(subtopology)?.filter(|tasks| *tasks > 0).ok_or_else(unexpected)?,
+            tasks: self.tasks(subtopology)?.filter(|tasks| *tasks > 0).ok_or_else(no_tasks)?,
             source_topics: subtopology.source_topics.iter().cloned().collect(),
             repartition_sources: internal(&subtopology.repartition_source_topics)?,
             repartition_sinks: subtopology.repartition_sink_topics.iter().cloned().collect(),
@@ -334,13 +347,17 @@ fn incorrect(text: String) -> ConfigurationError {
 }
 
 fn invalid(text: impl Into<String>) -> ConfigurationError {
-    ConfigurationError::Topology(ApiError::new(ErrorCode::StreamsInvalidTopology, text))
+    ConfigurationError::Topology(Rejection::from_message(ErrorCode::StreamsInvalidTopology, text.into()))
 }
 
 /// Returns the error for cases in which Kafka throws an exception that clients see only as
 /// `UNKNOWN_SERVER_ERROR`.
-fn unexpected() -> ConfigurationError {
-    ConfigurationError::Topology(ErrorCode::UnknownServerError.into())
+fn unexpected(reason: String) -> ConfigurationError {
+    ConfigurationError::Topology(Rejection::new(ErrorCode::UnknownServerError, reason))
+}
+
+fn no_partition_count(topic: &StrBytes) -> ConfigurationError {
+    unexpected(format!("the topology does not determine the partition count of {topic}"))
 }
 
 /// Formats the first three names and the number of remaining ones.

@@ -1,11 +1,13 @@
 //! Validates offset commits and fetches for a streams group (Kafka's
 //! `StreamsGroup.validateOffsetCommit`, `validateOffsetFetch`).
 
+use klamm_common::Rejection;
+use klamm_wire::StrBytes;
 use klamm_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
-use klamm_wire::{ErrorCode, StrBytes};
 
 use super::group::StreamsGroup;
 use super::member::StreamsMember;
+use crate::group::rejections;
 
 impl StreamsGroup {
     /// Validates an offset commit. A member may commit with an older epoch, for tasks that it
@@ -15,15 +17,15 @@ impl StreamsGroup {
         request: &OffsetCommitRequest,
         version: i16,
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let epoch = request.generation_id_or_member_epoch;
         // An admin client, or a consumer with manual assignment.
         if epoch < 0 && self.is_empty() {
             return Ok(());
         }
-        let member = self.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
+        let member = self.require_member(&request.member_id)?;
         if version < 9 {
-            return Err(ErrorCode::UnsupportedVersion);
+            return Err(rejections::commit_version_too_old(self.id(), &member.id, version));
         }
         let committed = request.topics.iter().flat_map(|topic| {
             let partitions = topic.partitions.iter().filter(|p| metadata_fits(p.committed_metadata.as_ref()));
@@ -38,13 +40,13 @@ impl StreamsGroup {
         &self,
         request: &TxnOffsetCommitRequest,
         metadata_fits: impl Fn(Option<&StrBytes>) -> bool,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let epoch = request.generation_id_or_member_epoch;
         let has_no_member = request.member_id.is_empty() && request.group_instance_id.is_none();
         if (epoch < 0 && self.is_empty()) || (epoch == -1 && has_no_member) {
             return Ok(());
         }
-        let member = self.member(&request.member_id).ok_or(ErrorCode::UnknownMemberId)?;
+        let member = self.require_member(&request.member_id)?;
         let committed = request.topics.iter().flat_map(|topic| {
             let partitions = topic.partitions.iter().filter(|p| metadata_fits(p.committed_metadata.as_ref()));
             partitions.map(|partition| (&topic.name.0, partition.partition_index))
@@ -57,12 +59,12 @@ impl StreamsGroup {
         member: &StreamsMember,
         epoch: i32,
         committed: impl Iterator<Item = (&'t StrBytes, i32)>,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         if epoch == member.epoch {
             return Ok(());
         }
         if epoch > member.epoch {
-            return Err(ErrorCode::StaleMemberEpoch);
+            return Err(rejections::stale_epoch(self.id(), &member.id, epoch, member.epoch));
         }
         for (topic, partition) in committed {
             let subtopology =
@@ -70,7 +72,13 @@ impl StreamsGroup {
             let assigned = subtopology
                 .and_then(|subtopology| member.assignment_epoch(&(subtopology.clone(), partition)));
             if assigned.is_none_or(|assigned| epoch < assigned) {
-                return Err(ErrorCode::StaleMemberEpoch);
+                let epochs = (epoch, member.epoch);
+                return Err(rejections::not_owned_in_epoch(
+                    self.id(),
+                    &member.id,
+                    epochs,
+                    (topic, partition),
+                ));
             }
         }
         Ok(())
@@ -81,11 +89,19 @@ impl StreamsGroup {
         &self,
         member: Option<&StrBytes>,
         epoch: i32,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<(), Rejection> {
         let Some(id) = member else {
-            return if epoch < 0 { Ok(()) } else { Err(ErrorCode::UnknownMemberId) };
+            return if epoch < 0 {
+                Ok(())
+            } else {
+                Err(rejections::unknown_member(self.id(), &StrBytes::default()))
+            };
         };
-        let member = self.member(id).ok_or(ErrorCode::UnknownMemberId)?;
-        if epoch == member.epoch { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
+        let member = self.require_member(id)?;
+        if epoch == member.epoch {
+            Ok(())
+        } else {
+            Err(rejections::stale_epoch(self.id(), &member.id, epoch, member.epoch))
+        }
     }
 }

@@ -1,15 +1,15 @@
 //! Computes the effects of a heartbeat on a streams group, without modifying any state (Kafka's
 //! `GroupMetadataManager.streamsGroupHeartbeat`).
 
+use klamm_common::Rejection;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::streams_group_heartbeat_response::{EndpointToPartitions, Status};
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::error::ApiError;
 use super::super::{LEAVE_GROUP_STATIC_MEMBER_EPOCH, hash};
 use super::endpoints::endpoints;
-use super::group::{StreamsGroup, TransientState, not_a_streams_group};
+use super::group::{StreamsGroup, TransientState};
 use super::heartbeat_request::StreamsHeartbeat;
 use super::internal_topics::{ConfiguredTopology, configure};
 use super::member::StreamsMember;
@@ -23,6 +23,7 @@ use crate::group::classic::state::ClassicState;
 use crate::group::env::Env;
 use crate::group::groups::Group;
 use crate::group::records::Record;
+use crate::group::rejections;
 use crate::group::shard::Shard;
 
 /// The planned effects of a heartbeat.
@@ -54,7 +55,7 @@ impl Shard {
         &self,
         env: &Env<'_, '_>,
         heartbeat: &StreamsHeartbeat,
-    ) -> Result<HeartbeatPlan, ApiError> {
+    ) -> Result<HeartbeatPlan, Rejection> {
         let mut records = Vec::new();
         let found = self.groups.group(&heartbeat.group);
         let created;
@@ -62,7 +63,7 @@ impl Shard {
             Some(Group::Streams(group)) => &**group,
             None if !heartbeat.is_joining() => {
                 let text = format!("Streams group {} not found.", heartbeat.group);
-                return Err(ApiError::new(ErrorCode::GroupIdNotFound, text));
+                return Err(rejections::group_not_found(&heartbeat.group).with_message(text));
             }
             Some(Group::Classic(classic)) if heartbeat.is_joining() && classic.is(ClassicState::Empty) => {
                 records.push(Record::Group { group: heartbeat.group.clone(), value: None });
@@ -73,7 +74,7 @@ impl Shard {
                 created = StreamsGroup::new(heartbeat.group.clone(), self.groups.initial_epoch);
                 &created
             }
-            Some(_) => return Err(not_a_streams_group(&heartbeat.group, true)),
+            Some(_) => return Err(rejections::not_of_type(&heartbeat.group, "streams", true)),
         };
         if heartbeat.is_joining() {
             ensure_not_full(env.config.streams.max_size, group, heartbeat)?;
@@ -217,7 +218,7 @@ impl Shard {
     }
 }
 
-fn ensure_not_full(max: usize, group: &StreamsGroup, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+fn ensure_not_full(max: usize, group: &StreamsGroup, heartbeat: &StreamsHeartbeat) -> Result<(), Rejection> {
     let is_known =
         heartbeat.instance_id.as_ref().is_some_and(|instance| group.static_member(instance).is_some())
             || group.member(&heartbeat.member).is_some();
@@ -225,7 +226,7 @@ fn ensure_not_full(max: usize, group: &StreamsGroup, heartbeat: &StreamsHeartbea
         return Ok(());
     }
     let text = format!("The streams group has reached its maximum capacity of {max} members.");
-    Err(ApiError::new(ErrorCode::GroupMaxSizeReached, text))
+    Err(rejections::group_full(group.id(), "group.streams.max.size", max).with_message(text))
 }
 
 /// Returns the member that sent a heartbeat: an existing member with a valid epoch, or a new one.
@@ -234,7 +235,7 @@ fn get_or_create_member(
     group: &StreamsGroup,
     heartbeat: &StreamsHeartbeat,
     records: &mut Vec<Record>,
-) -> Result<(StreamsMember, Option<StrBytes>), ApiError> {
+) -> Result<(StreamsMember, Option<StrBytes>), Rejection> {
     let member_or_new = || {
         group
             .member(&heartbeat.member)
@@ -251,18 +252,13 @@ fn get_or_create_member(
         return Ok((member, None));
     };
     if !heartbeat.is_joining() {
-        let member = require_static(group, &heartbeat.member, instance)?;
+        let member = group.require_static(&heartbeat.member, instance)?;
         check_epoch(member, heartbeat)?;
         return Ok((member.clone(), None));
     }
     let Some(existing) = group.static_member(instance) else { return Ok((member_or_new(), None)) };
     if existing.epoch != LEAVE_GROUP_STATIC_MEMBER_EPOCH {
-        let text = format!(
-            "Static member {} with instance id {instance} cannot join the group because the instance id is owned by {} \
-             member.",
-            heartbeat.member, existing.id
-        );
-        return Err(ApiError::new(ErrorCode::UnreleasedInstanceId, text));
+        return Err(rejections::unreleased_instance(group.id(), &heartbeat.member, instance, &existing.id));
     }
     let member =
         StreamsMember { id: heartbeat.member.clone(), epoch: 0, previous_epoch: 0, ..existing.clone() };
@@ -276,29 +272,9 @@ fn get_or_create_member(
     Ok((member, replaced))
 }
 
-/// Returns the static member with the request's instance id, if it has the request's member id.
-pub(super) fn require_static<'g>(
-    group: &'g StreamsGroup,
-    member: &StrBytes,
-    instance: &StrBytes,
-) -> Result<&'g StreamsMember, ApiError> {
-    let Some(existing) = group.static_member(instance) else {
-        let text = format!("Instance id {instance} is unknown.");
-        return Err(ApiError::new(ErrorCode::UnknownMemberId, text));
-    };
-    if existing.id != *member {
-        let text = format!(
-            "Static member {member} with instance id {instance} was fenced by member {}.",
-            existing.id
-        );
-        return Err(ApiError::new(ErrorCode::FencedInstanceId, text));
-    }
-    Ok(existing)
-}
-
 /// Validates the member epoch of a heartbeat. The previous epoch is accepted if the member reports
 /// only tasks that are assigned to it, because the response with the new epoch may have been lost.
-fn check_epoch(member: &StreamsMember, heartbeat: &StreamsHeartbeat) -> Result<(), ApiError> {
+fn check_epoch(member: &StreamsMember, heartbeat: &StreamsHeartbeat) -> Result<(), Rejection> {
     let response_was_lost = heartbeat.epoch == member.previous_epoch
         && heartbeat.owned.as_ref().is_some_and(|owned| owned.is_subset_of(&member.assigned));
     let comparison = match heartbeat.epoch.cmp(&member.epoch) {
@@ -313,7 +289,8 @@ fn check_epoch(member: &StreamsMember, heartbeat: &StreamsHeartbeat) -> Result<(
          member must abandon all its partitions and rejoin.",
         heartbeat.epoch, member.epoch
     );
-    Err(ApiError::new(ErrorCode::FencedMemberEpoch, text))
+    Err(rejections::fenced_epoch(&heartbeat.group, &member.id, heartbeat.epoch, member.epoch)
+        .with_message(text))
 }
 
 fn updated_member(member: &StreamsMember, heartbeat: &StreamsHeartbeat) -> StreamsMember {
@@ -349,12 +326,22 @@ fn updated_topology(
     group: &StreamsGroup,
     heartbeat: &StreamsHeartbeat,
     records: &mut Vec<Record>,
-) -> Result<StreamsTopology, ApiError> {
-    let unexpected = || ApiError::from(ErrorCode::UnknownServerError);
-    let Some(value) = &heartbeat.topology else { return group.topology.clone().ok_or_else(unexpected) };
+) -> Result<StreamsTopology, Rejection> {
+    let unexpected = |detail: &str| {
+        Rejection::new(
+            ErrorCode::UnknownServerError,
+            format!("the topology of group {} {detail}", group.id()),
+        )
+    };
+    let Some(value) = &heartbeat.topology else {
+        return group.topology.clone().ok_or_else(|| unexpected("is unknown, and the request has none"));
+    };
     let reported = StreamsTopology::new(value.clone());
-    if reported.epoch < 0 || reported.subtopologies.len() != value.subtopologies.len() {
-        return Err(unexpected());
+    if reported.epoch < 0 {
+        return Err(unexpected(&format!("has the negative epoch {}", reported.epoch)));
+    }
+    if reported.subtopologies.len() != value.subtopologies.len() {
+        return Err(unexpected("has two subtopologies with the same id"));
     }
     match &group.topology {
         None => {
@@ -362,12 +349,16 @@ fn updated_topology(
             Ok(reported)
         }
         Some(known) if known.epoch > reported.epoch || *known == reported => Ok(known.clone()),
-        Some(_) => Err(ApiError::new(ErrorCode::InvalidRequest, "Topology updates are not supported yet.")),
+        Some(_) => {
+            let reason = format!("the member's topology differs from that of group {}", group.id());
+            let rejection = Rejection::new(ErrorCode::InvalidRequest, reason);
+            Err(rejection.with_message("Topology updates are not supported yet."))
+        }
     }
 }
 
 /// Checks that all tasks that a member reports exist in the topology.
-fn check_tasks(configured: &ConfiguredTopology, owned: Option<&OwnedTasks>) -> Result<(), ApiError> {
+fn check_tasks(configured: &ConfiguredTopology, owned: Option<&OwnedTasks>) -> Result<(), Rejection> {
     let Some(subtopologies) = configured.ready() else { return Ok(()) };
     for (id, number) in owned.into_iter().flat_map(OwnedTasks::all) {
         let text = match subtopologies.get(id).map(|subtopology| subtopology.tasks) {
@@ -377,7 +368,7 @@ fn check_tasks(configured: &ConfiguredTopology, owned: Option<&OwnedTasks>) -> R
             ),
             Some(_) => continue,
         };
-        return Err(ApiError::new(ErrorCode::InvalidRequest, text));
+        return Err(Rejection::from_message(ErrorCode::InvalidRequest, text));
     }
     Ok(())
 }

@@ -7,10 +7,10 @@
 //! standby task that will be promoted to active stays assigned until then, which preserves its
 //! local state.
 
+use klamm_common::Rejection;
 use klamm_sorted::SortedMap;
 use klamm_wire::{ErrorCode, StrBytes};
 
-use super::super::error::ApiError;
 use super::group::TaskOwners;
 use super::member::{StreamsMember, StreamsMemberState};
 use super::tasks::{AssignedTasks, OwnedTasks, TargetTasks, Task, Tasks};
@@ -29,7 +29,7 @@ pub(super) struct Reconciliation<'a> {
 
 impl Reconciliation<'_> {
     /// Returns the member after one step, or unchanged if it cannot make progress.
-    pub(super) fn apply(&self, member: &StreamsMember) -> Result<StreamsMember, ApiError> {
+    pub(super) fn apply(&self, member: &StreamsMember) -> Result<StreamsMember, Rejection> {
         match member.state {
             StreamsMemberState::Stable if member.epoch == self.target_epoch => Ok(member.clone()),
             StreamsMemberState::UnrevokedTasks if self.still_owns(&member.revoking) => Ok(member.clone()),
@@ -40,7 +40,7 @@ impl Reconciliation<'_> {
                 Ok(self.compute_next_assignment(member, member.epoch))
             }
             StreamsMemberState::Unknown if self.owned.is_none_or(|owned| !owned.is_empty()) => {
-                Err(ApiError::new(
+                Err(Rejection::from_message(
                     ErrorCode::FencedMemberEpoch,
                     "The streams group member is in a unknown state. The member must abandon all its tasks and rejoin.",
                 ))

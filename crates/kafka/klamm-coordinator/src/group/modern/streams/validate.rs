@@ -1,21 +1,21 @@
 //! Validates the fields of a StreamsGroupHeartbeat, independently of any group state (Kafka's
 //! `GroupCoordinatorService.throwIfStreamsGroupHeartbeatRequestIsInvalid`).
 
+use klamm_common::Rejection;
 use klamm_wire::messages::StreamsGroupHeartbeatRequest;
 use klamm_wire::messages::streams_group_heartbeat_request::Topology;
 use klamm_wire::{ErrorCode, StrBytes};
 
 use super::super::LEAVE_GROUP_STATIC_MEMBER_EPOCH;
-use super::super::error::ApiError;
 
 /// Validates a request.
 ///
 /// # Errors
 ///
 /// Returns Kafka's error and message for the first invalid field.
-pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), ApiError> {
+pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Rejection> {
     let reject_if = |is_invalid: bool, text: &str| match is_invalid {
-        true => Err(ApiError::new(ErrorCode::InvalidRequest, text)),
+        true => Err(Rejection::from_message(ErrorCode::InvalidRequest, text.to_owned())),
         false => Ok(()),
     };
     let blank = |text: Option<&StrBytes>| text.is_some_and(|text| text.trim().is_empty());
@@ -62,7 +62,7 @@ pub(crate) fn validate(request: &StreamsGroupHeartbeatRequest) -> Result<(), Api
 
 /// Rejects changelog topics with a fixed partition count, because it is derived from the number of
 /// tasks.
-fn validate_topology(topology: &Topology) -> Result<(), ApiError> {
+fn validate_topology(topology: &Topology) -> Result<(), Rejection> {
     let mut changelogs = topology.subtopologies.iter().flat_map(|s| &s.state_changelog_topics);
     match changelogs.find(|topic| topic.partitions != 0) {
         None => Ok(()),
@@ -71,7 +71,7 @@ fn validate_topology(topology: &Topology) -> Result<(), ApiError> {
                 "Changelog topic {} must have an undefined partition count, but it is set to {}.",
                 topic.name.0, topic.partitions
             );
-            Err(ApiError::new(ErrorCode::StreamsInvalidTopology, text))
+            Err(Rejection::from_message(ErrorCode::StreamsInvalidTopology, text))
         }
     }
 }

@@ -13,11 +13,13 @@
 pub(crate) mod armed;
 mod error;
 pub(crate) mod faulted_request;
+mod hit;
 pub(crate) mod matching;
 pub(crate) mod release;
 
 pub use armed::{Aim, Capacity, ExtraFilter, LinkExt, NetworkRules, Passage, PeerExt, Registry, RequestRule};
 pub use error::FaultError;
+pub use hit::{Hit, Path, Sender};
 pub use klamm_types::fault::*;
 pub use matching::{MatchedRequest, SchemaRegistryRequest};
 

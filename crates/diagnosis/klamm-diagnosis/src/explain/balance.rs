@@ -1,10 +1,9 @@
-//! Explains why some brokers lead more partitions than others, and when that will change.
+//! Explains why some brokers lead more partitions than others.
 
 use klamm_common::trace::phrases::{List, count, seconds};
 use klamm_common::{NodeId, TopicIdPartition, TopicPartition, is_internal_topic};
 use klamm_sorted::SortedMap;
 
-use super::fencing::Session;
 use super::{Explainer, Fact};
 
 /// The partitions of one broker, without those of internal topics.
@@ -105,16 +104,8 @@ impl Explainer<'_> {
         };
         let after = self.world.time_until(active, next);
         let moved = controller.rebalanced_partitions();
-        let is_certain = |partition: &&&Displaced| {
-            let preferred = self
-                .world
-                .last_known_partition(&partition.name)
-                .and_then(|status| status.replicas.first().copied());
-            moved.contains(&partition.key)
-                && preferred.is_some_and(|id| self.session(id) == Session::Unchanged && !self.is_stopping(id))
-        };
-        let partitions =
-            Vec::from_iter(displaced.iter().filter(is_certain).map(|partition| partition.name.clone()));
+        let movable = displaced.iter().filter(|partition| moved.contains(&partition.key));
+        let partitions = Vec::from_iter(movable.map(|partition| partition.name.clone()));
         let check = format!(
             "The controller's next check for preferred leaders is in {} (leader.imbalance.check.interval.seconds)",
             seconds(after)
@@ -123,7 +114,7 @@ impl Explainer<'_> {
             self.add(format!("{check}."));
         } else {
             let sentence = format!(
-                "{check}. It will move {} back, unless an ISR changes first.",
+                "{check}. With the current ISRs, it can move {} back.",
                 count(partitions.len(), "partition")
             );
             self.add_fact(Fact::PreferredElection { partitions, after }, sentence);

@@ -3,10 +3,9 @@
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_wire::ApiKey;
 
-use super::fencing::Session;
 use super::{Explainer, Fact};
 use klamm_world::NodeState;
-use klamm_world::fault::{DiskFault, DiskScope, Fault, FaultId};
+use klamm_world::fault::{DiskFault, Fault, FaultId};
 
 impl<'a> Explainer<'a> {
     fn state(&self, broker: NodeId) -> NodeState {
@@ -34,18 +33,9 @@ impl<'a> Explainer<'a> {
     pub(super) fn explain_broker(&mut self, broker: NodeId) {
         match self.state(broker) {
             NodeState::Down => self.explain_process(broker),
-            _ if self.will_stop(broker) => {
+            _ if self.is_stopping(broker) => {
                 self.explain_process(broker);
                 self.add_fact(Fact::NodeDown(broker), format!("Broker {broker} is in controlled shutdown."));
-                self.explain_controller_route(broker, ApiKey::BrokerRegistration, None);
-                // After its restart, it is unfenced only once it has the current metadata.
-                self.explain_controller_route(broker, ApiKey::Fetch, None);
-                // It may exit only when the other brokers have learned of their new leaders.
-                for (other, _) in self.world.running_brokers() {
-                    if !self.is_fenced(other) && self.session(other) == Session::Unchanged {
-                        self.explain_controller_route(other, ApiKey::Fetch, None);
-                    }
-                }
             }
             NodeState::Paused => {
                 self.explain_process(broker);
@@ -72,49 +62,6 @@ impl<'a> Explainer<'a> {
             self.explain_controller_route(broker, ApiKey::BrokerHeartbeat, None);
         } else {
             self.explain_controller_link(broker);
-        }
-    }
-
-    /// Returns `true` if a broker is shutting down. While no controller can let it go, it keeps
-    /// serving, and does not hinder a recovery.
-    pub(super) fn will_stop(&self, broker: NodeId) -> bool {
-        if !self.is_stopping(broker) {
-            return false;
-        }
-        if !self.is_about_recovery || self.can_elect_controller() {
-            return true;
-        }
-        let quorum = self.draft(Self::explain_quorum);
-        quorum.iter().filter_map(|reason| reason.fact.as_ref()).any(|cause| self.is_named(cause))
-    }
-
-    /// Names the disk faults of other partitions that will halt a broker, because it is about to
-    /// start a leader epoch in them, or to load their logs.
-    pub(super) fn explain_pending_halt(&mut self, broker: NodeId) {
-        for (id, fault) in self.world.fault_registry().armed() {
-            let Fault::Disk { node, fault: DiskFault::Full { scope, .. } | DiskFault::Error { scope, .. } } =
-                fault
-            else {
-                continue;
-            };
-            let DiskScope::Partition(at) = scope else { continue };
-            let Some(status) = self.world.last_known_partition(at).filter(|_| *node == broker) else {
-                continue;
-            };
-            let keeps_leader = status.leader.is_some_and(|leader| self.is_stable(leader));
-            let is_next = match status.leader {
-                // A leader is elected again only if no other replica can take over.
-                Some(leader) => leader != broker || status.isr == [broker],
-                // A stable broker that has not been elected is held back by something else.
-                None => !self.is_stable(broker),
-            };
-            let is_elected = !keeps_leader && is_next && self.next_leaders(at, &status).contains(&broker);
-            let is_preferred =
-                status.leader != Some(broker) && self.returning_leader(at, &status) == Some(broker);
-            let will_restart = self.will_stop(broker) && status.replicas.contains(&broker);
-            if is_elected || is_preferred || will_restart {
-                self.name_fault(id);
-            }
         }
     }
 
@@ -174,18 +121,16 @@ impl<'a> Explainer<'a> {
         {
             self.add_event(Some(event));
         }
-        for (id, spec) in self.world.fault_registry().armed() {
-            let stops_it = match spec {
+        let registry = self.world.fault_registry();
+        for (id, spec) in registry.armed().filter(|(id, _)| registry.has_fired(*id)) {
+            let has_stopped_it = match spec {
                 Fault::Disk {
                     node,
-                    fault:
-                        DiskFault::Full { scope, .. }
-                        | DiskFault::Error { scope, .. }
-                        | DiskFault::LostDirectory { scope },
-                } => *node == broker && self.has_files(broker, scope),
+                    fault: DiskFault::Full { .. } | DiskFault::Error { .. } | DiskFault::LostDirectory { .. },
+                } => *node == broker,
                 _ => *spec == Fault::BrokersDown && !self.world.settings().controllers.contains(&broker),
             };
-            if stops_it {
+            if has_stopped_it {
                 self.name_fault(id);
             }
         }
@@ -214,12 +159,6 @@ impl<'a> Explainer<'a> {
                 self.name_fault(fault);
             }
         }
-    }
-
-    /// Returns `true` if a broker has files in the scope of a disk fault.
-    fn has_files(&self, broker: NodeId, scope: &DiskScope) -> bool {
-        let DiskScope::Partition(at) = scope else { return true };
-        self.world.last_known_partition(at).is_none_or(|status| status.replicas.contains(&broker))
     }
 
     /// Returns `true` if a broker's disk has been replaced since the broker was last unfenced.

@@ -6,9 +6,9 @@ use std::time::Duration;
 use klamm_common::trace::phrases::List;
 use klamm_common::{ConnectionId, Timestamp, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{ApiKey, ErrorCode, StrBytes};
+use klamm_wire::{ApiKey, StrBytes};
 
-use super::requests::error_of;
+use super::rejections::error_of;
 use super::{Explainer, Fact, ago};
 use klamm_history::{Connection, Fetch, SentRequest};
 
@@ -98,15 +98,7 @@ impl<'a> Explainer<'a> {
                 self.add_if_blocked(|draft| _ = draft.group(group));
             }
         }
-        let is_fencing = |error: &ErrorCode| {
-            matches!(
-                error,
-                ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch | ErrorCode::InvalidTxnState
-            )
-        };
-        if self.facts().any(|fact| matches!(fact, Fact::Rejected { error, .. } if is_fencing(error))) {
-            transactions.iter().for_each(|id| self.explain_epoch_bump(id));
-        } else if self.has_failed(&TRANSACTION_APIS) {
+        if self.has_failed(&TRANSACTION_APIS) {
             for id in transactions {
                 self.add_if_troubled(|draft| _ = draft.transaction(id));
             }

@@ -1,17 +1,15 @@
-//! Explains why the requests of clients do not reach a broker, or fail there.
+//! Finds the faults that have fired at the requests of clients.
 
 use std::time::Duration;
 
-use klamm_common::{NodeId, TopicPartition, TraceKind};
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
+use klamm_sorted::SortedSet;
 use klamm_wire::ApiKey;
-
-use super::obstacles::{Impact, Obstacle, names, worst};
-use super::routes::Route;
-use super::{Explainer, Explanation, Fact, Scope};
 use klamm_world::World;
-use klamm_world::fault::OUTSIDE;
-use klamm_world::fault::{ExtraFilter, RequestRule};
-use klamm_world::fault::{Fault, FaultId, RequestAction, RequestOrigin};
+use klamm_world::fault::{Fault, FaultId, Hit, NodeFault, Path, RequestAction, Sender};
+
+use super::routes::{names, stops_all};
+use super::{Explainer, Explanation, Fact, Scope};
 
 /// The requests with which a client opens a connection.
 const HANDSHAKE: [ApiKey; 3] = [ApiKey::ApiVersions, ApiKey::SaslHandshake, ApiKey::SaslAuthenticate];
@@ -43,191 +41,136 @@ impl<'a> ClientRequests<'a> {
 /// Names the faults that have hit a request or a message of a client within `window`, including
 /// those that have ended. Returns `None` if there are none.
 pub fn recent_client_faults(world: &World, window: Duration) -> Option<Explanation> {
-    let mut explainer = Explainer::new(world, Scope::default());
-    let mut named = Vec::new();
-    for event in world.trace().events().rev().take_while(|event| world.now().since(event.at) <= window) {
-        let TraceKind::FaultFired { fault, .. } = event.kind else { continue };
-        let crosses_client_link = |broker: &klamm_world::BrokerSpec| {
-            let route = Route { api: ApiKey::Fetch, from: OUTSIDE, to: broker.node, partition: None };
-            matches!(world.fault_registry().get(FaultId(fault)), Some(Fault::Network(fault)) if route.crosses(fault))
-        };
-        let has_hit_client = world.fired_request(event.id).is_some()
-            || world.settings().brokers.iter().any(crosses_client_link);
-        if has_hit_client && !named.contains(&fault) {
-            named.push(fault);
-            explainer.add_event(Some(event));
-            explainer.state_fact(Fact::Fault(FaultId(fault)));
+    let mut recent = SortedSet::new();
+    for (id, path, hit) in world.fault_registry().hits() {
+        if matches!(path.sender, Sender::Client(_)) && world.now().since(hit.last) <= window {
+            recent.insert(id);
         }
     }
-    explainer.reasons.reverse();
-    (!named.is_empty()).then(|| explainer.finish())
+    let mut explainer = Explainer::new(world, Scope::default());
+    for id in recent {
+        explainer.name_last_firing(id);
+    }
+    (!explainer.reasons.is_empty()).then(|| explainer.finish())
 }
 
-impl Explainer<'_> {
-    /// Returns the faults of the link between the clients and a broker.
-    pub(super) fn client_link(&self, broker: NodeId, partition: Option<&TopicPartition>) -> Vec<Obstacle> {
-        self.link_obstacles(Route { api: ApiKey::Produce, from: OUTSIDE, to: broker, partition })
-    }
-
-    /// Returns the request faults that affect one API of a broker.
-    fn client_rules(&self, broker: NodeId, api: ApiKey, requests: ClientRequests<'_>) -> Vec<Obstacle> {
-        let mut obstacles = Vec::new();
-        for rule in self.world.request_rules().iter().filter(|rule| selects(rule, broker, api, requests)) {
-            let has_unknown_filter = rule.on.connection.is_some()
-                || (rule.on.client_id.is_some() && self.scope.client_id.is_none())
-                || (rule.on.transactional_id.is_some() && requests.transactional_id.is_none())
-                // Only some clients send these requests.
-                || (rule.on.api.is_some() && HANDSHAKE.contains(&api));
-            let selects_other_client = rule
-                .on
-                .client_id
-                .as_deref()
-                .zip(self.scope.client_id)
-                .is_some_and(|(own, asked)| own != asked);
-            if selects_other_client || (has_unknown_filter && !self.has_fired(rule.id)) {
-                continue;
-            }
-            let limit = if has_unknown_filter { Impact::Disturbs } else { Impact::Stops };
-            obstacles.push(Obstacle { fault: rule.id, impact: Impact::of_rule(rule).min(limit) });
+impl<'a> Explainer<'a> {
+    /// Names a fault, which may have ended, by the last thing that it did.
+    pub(super) fn name_last_firing(&mut self, id: FaultId) {
+        let firing = self.last(
+            EventKind::FaultFired,
+            |event| matches!(event.kind, TraceKind::FaultFired { fault, .. } if fault == id.0),
+        );
+        if firing.is_none() {
+            return self.name_fault(id);
         }
-        obstacles
+        self.add_event(firing);
+        self.state_fact(Fact::Fault(id));
     }
 
-    /// Returns `true` if the requests of an API suffer at least this impact at every running
-    /// broker.
-    fn is_affected_everywhere(&self, api: ApiKey, requests: ClientRequests<'_>, least: Impact) -> bool {
-        self.world.running_brokers().all(|(broker, _)| {
-            let impact =
-                worst(&self.client_link(broker, None)).max(worst(&self.client_rules(broker, api, requests)));
-            !self.is_serving(broker) || impact >= Some(least)
-        })
+    /// Returns the faults that have ever fired at these requests, including those for finding the
+    /// broker, which any other broker can serve.
+    pub(super) fn client_hits(
+        &self,
+        broker: NodeId,
+        requests: ClientRequests<'_>,
+    ) -> Vec<(FaultId, &'a Path, &'a Hit)> {
+        let mut hits = Vec::new();
+        for (id, path, hit) in self.world.fault_registry().hits() {
+            let Sender::Client(client_id) = &path.sender else { continue };
+            let is_of_client =
+                client_id.is_empty() || self.scope.client_id.is_none_or(|own| *client_id == *own);
+            let is_needed = match path.api {
+                Some(api) if requests.discovery.contains(&api) => true,
+                Some(api) => {
+                    path.receiver == broker && (requests.apis.contains(&api) || HANDSHAKE.contains(&api))
+                }
+                None => path.receiver == broker,
+            };
+            let is_selected = hit.rule.as_ref().is_none_or(|(on, _)| {
+                let differs =
+                    |own: Option<&str>, asked: Option<&str>| own.zip(asked).is_some_and(|(a, b)| a != b);
+                (requests.partition.is_none() || names(on, requests.partition))
+                    && !differs(on.group.as_deref(), requests.group)
+                    && !differs(on.transactional_id.as_deref(), requests.transactional_id)
+            });
+            if is_of_client && is_needed && is_selected {
+                hits.push((id, path, hit));
+            }
+        }
+        hits
     }
 
-    /// Explains what stops the requests of clients to a broker. Adds nothing if they can succeed,
-    /// and otherwise starts with `prefix`, and calls the broker `role`, such as `its leader`.
+    /// Explains which armed fault has stopped the requests of clients to a broker. Adds nothing if
+    /// none has, and otherwise starts with `prefix`, and calls the broker `role`, such as `its leader`.
     pub(super) fn explain_client_route(
         &mut self,
         broker: NodeId,
         role: &str,
         requests: ClientRequests<'_>,
         prefix: &str,
-    ) {
-        let is_total = |obstacles: &[Obstacle]| worst(obstacles).is_some_and(Impact::is_total);
-        let stopped = |api: &ApiKey| {
-            let obstacle = self
-                .client_rules(broker, *api, requests)
-                .into_iter()
-                .find(|obstacle| obstacle.impact.is_total())?;
-            Some((*api, obstacle.fault))
+    ) -> Option<()> {
+        let blocks_all = |(id, path, hit): &(FaultId, &Path, &Hit)| {
+            let selects_one_client = hit.rule.as_ref().is_some_and(|(on, _)| {
+                on.connection.is_some() || (on.client_id.is_some() && self.scope.client_id.is_none())
+            });
+            let is_essential = path.api.is_none_or(|api| requests.apis.contains(&api));
+            self.is_armed(*id) && stops_all(hit) && is_essential && !selects_one_client
         };
-        let undiscoverable = requests
-            .discovery
-            .iter()
-            .find(|api| self.is_affected_everywhere(**api, requests, Impact::LosesResponses));
-        if is_total(&self.client_link(broker, requests.partition)) {
-            self.add_block(format!("{prefix}, because clients cannot reach {role} (broker {broker})."), None);
-        } else if let Some((api, id)) = requests.apis.iter().find_map(stopped) {
-            let rule = self.world.request_rules().iter().find(|rule| rule.id == id);
-            let effect = match rule.map(|rule| rule.action) {
-                Some(RequestAction::Error(error)) => format!("returns {} for", error.name()),
-                _ => "stops".to_owned(),
-            };
-            self.add_block(
-                format!(
-                    "{prefix}, because fault {id} {effect} the {api:?} requests to {role} (broker {broker})."
-                ),
-                None,
-            );
-        } else if let Some(api) = undiscoverable {
-            self.add_block(
-                format!(
-                    "New clients cannot find {role} (broker {broker}), because every {api:?} request fails."
-                ),
-                None,
-            );
-        } else {
-            return;
-        }
+        let (id, path, hit) = self.client_hits(broker, requests).into_iter().find(blocks_all)?;
+        let cause = match (path.api, &hit.rule) {
+            (None, _) => "clients cannot reach".to_owned(),
+            (Some(api), Some((_, RequestAction::Error(error)))) => {
+                format!("fault {id} returns {} for the {api:?} requests to", error.name())
+            }
+            (Some(api), _) => format!("fault {id} stops the {api:?} requests to"),
+        };
+        self.add_block(format!("{prefix}, because {cause} {role} (broker {broker})."), None);
         self.name_client_faults(broker, requests);
+        Some(())
     }
 
-    /// Names the faults that disturb the requests of clients to a broker, unless they have been
-    /// named.
+    /// Names the faults that have disturbed the requests of clients to a broker, unless they have
+    /// been named.
     pub(super) fn explain_client_delays(&mut self, broker: NodeId, role: &str, requests: ClientRequests<'_>) {
         let faults = self.draft(|draft| draft.name_client_faults(broker, requests));
         if self.adds_cause(&faults) {
-            self.add(format!("Requests to {role} (broker {broker}) can be delayed or fail."));
+            self.add(format!(
+                "Requests of the clients that need {role} (broker {broker}) have been delayed or have failed."
+            ));
             self.reasons.extend(faults);
         }
-        if !self.has_trouble() {
-            self.explain_failed_discovery(requests);
-        }
     }
 
-    /// Names the faults that have failed the lookups at some brokers. A client can keep asking one.
-    fn explain_failed_discovery(&mut self, requests: ClientRequests<'_>) {
-        for (broker, _) in self.world.running_brokers() {
-            for api in requests.discovery {
-                let mut obstacles = self.client_rules(broker, *api, requests);
-                obstacles.retain(|obstacle| {
-                    obstacle.impact.is_total()
-                        && self.has_fired(obstacle.fault)
-                        && !self.states(&Fact::Fault(obstacle.fault))
-                });
-                if !obstacles.is_empty() {
-                    self.add(format!(
-                        "A client that sends its {api:?} requests to broker {broker} must try another broker."
-                    ));
-                    self.name_obstacles(obstacles);
-                }
+    /// Names the armed faults that have fired at the requests of clients to a broker.
+    pub(super) fn name_client_faults(&mut self, broker: NodeId, requests: ClientRequests<'_>) {
+        for (id, ..) in self.client_hits(broker, requests) {
+            if self.is_armed(id) {
+                self.name_fault(id);
             }
         }
-    }
-
-    /// Names the faults that affect the requests of clients to a broker.
-    pub(super) fn name_client_faults(&mut self, broker: NodeId, requests: ClientRequests<'_>) {
-        self.name_obstacles(self.client_link(broker, requests.partition));
-        let mut discovery = requests.discovery.to_vec();
-        discovery.retain(|api| self.is_affected_everywhere(*api, requests, Impact::Slight));
-        for api in requests.apis.iter().chain(&discovery).chain(&HANDSHAKE) {
-            self.name_obstacles(self.client_rules(broker, *api, requests));
+        self.name_node_faults(broker);
+        let registry = self.world.fault_registry();
+        for (id, fault) in registry.armed().filter(|(id, _)| registry.has_fired(*id)) {
+            if matches!(fault, Fault::Node { node, fault: NodeFault::Certificate { .. } } if *node == broker)
+            {
+                self.name_fault(id);
+            }
         }
     }
 
     /// Names the brokers that would send a client to a former leader.
     pub(super) fn explain_stale_metadata(&mut self, at: &TopicPartition, leader: NodeId) {
         for (id, broker) in self.world.running_brokers() {
-            let known = broker
-                .image()
-                .topics
-                .partition_by_name(&at.topic, at.partition)
-                .map(|partition| partition.leader);
-            if known != Some(leader)
-                && self.is_serving(id)
-                && !self.reaches_controller(id, ApiKey::Fetch, None)
-            {
+            let known = broker.image().topics.partition_by_name(&at.topic, at.partition);
+            if known.is_some_and(|partition| partition.leader == leader) || !self.is_serving(id) {
+                continue;
+            }
+            let obstacles = self.draft(|draft| draft.explain_controller_route(id, ApiKey::Fetch, None));
+            if !obstacles.is_empty() {
                 self.add(format!("A client that gets its metadata from broker {id} does not learn that broker {leader} leads {at}."));
-                self.explain_controller_route(id, ApiKey::Fetch, None);
+                self.reasons.extend(obstacles);
             }
         }
     }
-}
-
-/// Returns `true` if a rule's filters, except those for the client, accept these requests.
-fn selects(rule: &RequestRule, broker: NodeId, api: ApiKey, requests: ClientRequests<'_>) -> bool {
-    let RequestRule { on, .. } = rule;
-    // A client's Metadata request names its topics, but no partition.
-    let partition = requests.partition.filter(|_| api != ApiKey::Metadata || on.partition.is_none());
-    // The question does not say which partitions a group commits.
-    let names_offsets = matches!(api, ApiKey::OffsetCommit | ApiKey::OffsetFetch);
-    matches!(rule.extra_filter, ExtraFilter::All | ExtraFilter::AcksAll)
-        && matches!(on.from, None | Some(RequestOrigin::Clients | RequestOrigin::Any))
-        && on.api.is_none_or(|own| own == api)
-        && on.to.is_none_or(|to| to == broker)
-        && (names(rule, partition) || names_offsets)
-        && on.group.as_deref().is_none_or(|own| requests.group == Some(own))
-        && on
-            .transactional_id
-            .as_deref()
-            .is_none_or(|own| requests.transactional_id.map_or(api == ApiKey::Produce, |id| id == own))
 }

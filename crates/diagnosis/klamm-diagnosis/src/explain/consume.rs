@@ -5,7 +5,6 @@ use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::ApiKey;
 
 use super::clients::ClientRequests;
-use super::recovery::{Needs, Replicas};
 use super::{Explainer, Fact};
 
 /// The requests that a consumer sends to a partition's leader.
@@ -20,17 +19,14 @@ impl Explainer<'_> {
     ) -> Option<()> {
         let requests = ClientRequests::for_partition(&CONSUME_APIS, at);
         let prefix = format!("Consumers cannot read {at}");
-        let mut replicas = Replicas::None;
         if let Some((leader, facts)) = self.leader_state(at, &prefix)? {
             self.explain_client_route(leader, "its leader", requests, &prefix);
             if !self.states(&Fact::Blocked) {
                 self.explain_visibility(at, offset, read_committed, (leader, &facts))?;
-                replicas =
-                    if self.states(&Fact::Blocked) { Replicas::MinIsrIfStalled } else { Replicas::None };
             }
             self.explain_client_delays(leader, "its leader", requests);
         }
-        self.explain_recovery_and_detours(at, Needs { replicas, clients: Some(requests) })
+        self.explain_detours(at)
     }
 
     /// Explains why consumers cannot fetch from a partition at all. Adds nothing if they can.
@@ -40,7 +36,6 @@ impl Explainer<'_> {
             self.explain_client_route(leader, "its leader", requests, prefix);
             self.explain_client_delays(leader, &format!("the leader of {at}"), requests);
         }
-        self.explain_recovery(at, Needs { replicas: Replicas::None, clients: Some(requests) });
         Some(())
     }
 

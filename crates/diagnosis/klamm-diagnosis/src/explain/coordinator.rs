@@ -6,7 +6,6 @@ use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
 use klamm_wire::{ApiKey, ErrorCode};
 
 use super::clients::ClientRequests;
-use super::recovery::{Needs, Replicas};
 use super::{Explainer, Fact, replicas_are};
 
 /// The number of events that are searched for the rejection of an internal topic.
@@ -72,12 +71,7 @@ impl Explainer<'_> {
                 }
             }
         }
-        let needs = Needs { replicas: Replicas::MinIsr, clients };
-        if clients.is_some() {
-            self.explain_recovery_and_detours(&at, needs);
-        } else {
-            self.explain_recovery(&at, needs);
-        }
+        self.explain_detours(&at);
         leader.map(|(broker, _)| Coordinator { broker, partition: at })
     }
 
@@ -109,25 +103,23 @@ impl Explainer<'_> {
             self.add_fact(Fact::Permanent, format!("The topic's configuration comes from the broker's {key}.* settings."));
             return Some(());
         }
-        let is_stuck =
-            |id: NodeId| !self.is_serving(id) || !self.reaches_controller(id, ApiKey::CreateTopics, None);
-        if brokers.iter().all(|broker| is_stuck(broker.node)) {
+        if self.working_controller().is_none() {
             self.add_block(conclusion, None);
-            for broker in brokers {
-                self.explain_broker(broker.node);
-                self.explain_controller_route(broker.node, ApiKey::CreateTopics, None);
-            }
-        } else if let Some(requests) = of.clients {
-            for broker in brokers.iter().map(|broker| broker.node) {
-                if self.is_serving(broker)
-                    && self.draft(|draft| draft.name_client_faults(broker, requests)).is_empty()
-                {
-                    return Some(());
+            self.explain_quorum();
+        } else if let Some(rejection) = rejection {
+            self.add_block(conclusion, None);
+            self.add_event(Some(rejection));
+            brokers.iter().for_each(|broker| self.explain_broker(broker.node));
+        } else {
+            let obstacles = self.draft(|draft| {
+                for broker in brokers {
+                    draft.explain_controller_route(broker.node, ApiKey::CreateTopics, None);
+                    of.clients.inspect(|requests| draft.name_client_faults(broker.node, *requests));
                 }
-            }
-            self.add_block(format!("{subject} has no coordinator, because {topic} is created at the first FindCoordinator request."), None);
-            for broker in brokers {
-                self.name_client_faults(broker.node, requests);
+            });
+            if self.adds_cause(&obstacles) {
+                self.add_block(format!("{subject} has no coordinator, because no FindCoordinator request has created {topic} yet."), None);
+                self.reasons.extend(obstacles);
             }
         }
         Some(())

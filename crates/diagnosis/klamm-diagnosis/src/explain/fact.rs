@@ -1,4 +1,4 @@
-//! The causes and predictions that explanations state.
+//! The causes and timers that explanations state.
 
 use std::time::Duration;
 
@@ -7,19 +7,15 @@ use klamm_wire::{ApiKey, ErrorCode, StrBytes};
 
 use klamm_world::fault::FaultId;
 
-/// A conclusion, a cause or a prediction. Its durations start at the time of the question. A
-/// prediction assumes that no fault is injected or healed, and that no node is started or stopped.
+/// A conclusion, a cause or a timer that a node has armed. Its durations start at the time of the
+/// question. A timer can be restarted or canceled before it fires.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Fact {
     /// What the question is about cannot happen now.
     Blocked,
-    /// The block would remain if every fault were healed and every node started.
+    /// The cause is a setting or a state, and not a fault or a node that is down.
     Permanent,
-    /// The block would remain too if a transaction log has lost records, which cannot be known yet.
-    MayBePermanent,
-    /// Apart from the block, a reassignment can never complete.
-    StuckReassignment,
-    /// An armed fault contributes to the block, or to a delay.
+    /// A fault has fired at a node or a request that is needed.
     Fault(FaultId),
     /// A node that is needed is not running, or is shutting down.
     NodeDown(NodeId),
@@ -27,16 +23,13 @@ pub enum Fact {
     UncleanShutdown(NodeId),
     /// A follower was last caught up this long ago.
     Lagging { replica: NodeId, behind_for: Duration },
-    /// A follower leaves the ISR for lagging, unless it catches up.
+    /// The leader proposes to remove a follower from the ISR, unless that catches up.
     LeavesIsr { replica: NodeId, after: Duration },
-    /// A follower joins the ISR with its next fetch.
-    JoinsIsr { replica: NodeId },
-    /// The controller fences a broker, unless a heartbeat arrives. The registration of a restarted
-    /// broker can bring that forward.
+    /// The session of a broker expires, unless a heartbeat arrives.
     Fenced { broker: NodeId, after: Duration },
-    /// The controller elects a leader that may be missing records.
+    /// The controller checks for partitions that need an unclean election.
     UncleanElection { after: Duration },
-    /// The controller returns these partitions to their preferred leaders, unless they change.
+    /// The controller checks for preferred leaders, to which it could return these partitions now.
     PreferredElection { partitions: Vec<TopicPartition>, after: Duration },
     /// The oldest waiting Produce request times out, unless the high watermark passes it.
     ProduceTimesOut { after: Duration },
@@ -44,13 +37,13 @@ pub enum Fact {
     MemberRemoved { member: StrBytes, after: Duration },
     /// The current phase of a rebalance ends at the latest after this time.
     RebalanceProceeds { within: Duration },
-    /// The coordinator aborts a transaction at its first check after this time, unless it ends.
+    /// A transaction exceeds its timeout, unless it ends.
     TransactionTimesOut { after: Duration },
     /// The first record that is written after this time starts a new segment.
     SegmentRolls { after: Duration },
-    /// Retention deletes the records below an offset, unless their segment gets another record.
+    /// The next retention check runs, and the records below an offset have expired already.
     SegmentDeleted { end: i64, after: Duration },
-    /// The cleaner compacts the records below an offset.
+    /// The cleaner looks for work, and the records below an offset are due for compaction.
     Compacted { end: i64, after: Duration },
     /// A quota is delaying the requests of a `client.id`.
     QuotaExceeded { client_id: StrBytes, quota: &'static str },
@@ -68,6 +61,8 @@ pub enum Fact {
     NoResponse { client_id: StrBytes, api: ApiKey, broker: NodeId },
     /// A broker delays the response to that request.
     Waits { client_id: StrBytes, reason: WaitReason },
+    /// Each request on a connection waits for the one before it.
+    Queued { client_id: StrBytes },
     /// A broker delays a fetch for which it has records, because they are too few.
     BelowMinBytes { client_id: StrBytes, min_bytes: i32 },
     /// A leader has sent a consumer to a read replica that is down or affected by a fault.
@@ -93,7 +88,7 @@ pub enum Fact {
 impl Fact {
     /// Returns `true` if the fact says what must be removed or changed to end a block.
     pub const fn is_cause(&self) -> bool {
-        matches!(self, Self::Permanent | Self::MayBePermanent | Self::Fault(_) | Self::NodeDown(_))
+        matches!(self, Self::Permanent | Self::Fault(_) | Self::NodeDown(_))
     }
 
     /// Returns `true` if the fact is about what holds up a particular client.
@@ -104,6 +99,7 @@ impl Fact {
                 | Self::ShareLocksExhausted { .. }
                 | Self::Rejected { .. }
                 | Self::NoResponse { .. }
+                | Self::Queued { .. }
                 | Self::BelowMinBytes { .. }
                 | Self::Redirected { .. }
                 | Self::NotFetching { .. }

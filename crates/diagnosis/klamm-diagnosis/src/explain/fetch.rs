@@ -6,39 +6,23 @@ use klamm_common::trace::phrases::seconds;
 use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent};
 use klamm_wire::ApiKey;
 
-use super::obstacles::Impact;
 use super::routes::Route;
 use super::{Explainer, Fact};
 
 /// The time from which a growing lag is no fluctuation between two windows of a quota.
 const MIN_TREND: Duration = Duration::from_secs(30);
 
-pub(super) const fn replica_fetch(at: &TopicPartition, follower: NodeId, leader: NodeId) -> Route<'_> {
+const fn replica_fetch(at: &TopicPartition, follower: NodeId, leader: NodeId) -> Route<'_> {
     Route { api: ApiKey::Fetch, from: follower, to: leader, partition: Some(at) }
 }
 
 impl<'a> Explainer<'a> {
-    /// Returns `true` if none of a follower's fetches will complete.
+    /// Returns `true` if a follower is unavailable, or a fault has stopped its fetches.
     pub(super) fn cannot_fetch(&self, at: &TopicPartition, follower: NodeId, leader: NodeId) -> bool {
         !self.is_alive(follower)
             || !self.is_registered(follower)
             || self.world.is_replica_offline(follower, at)
-            || self.impact(replica_fetch(at, follower, leader)).is_some_and(Impact::is_total)
-    }
-
-    /// Returns `true` if a follower does not know the current leader epoch, and cannot learn it.
-    pub(super) fn misses_leader_epoch(&self, at: &TopicPartition, follower: NodeId) -> bool {
-        let current = self.world.last_known_partition(at).map(|status| status.leader_epoch);
-        let replica =
-            self.world.broker(follower).and_then(|broker| broker.partition(&at.topic, at.partition));
-        replica.map(|view| view.leader_epoch) < current
-            && !self.reaches_controller(follower, ApiKey::Fetch, None)
-    }
-
-    /// Names what would affect a follower's fetches from a current or future leader.
-    pub(super) fn explain_fetch_obstacles(&mut self, at: &TopicPartition, follower: NodeId, leader: NodeId) {
-        self.explain_replica(at, follower);
-        self.explain_route(replica_fetch(at, follower, leader));
+            || self.is_stopped(replica_fetch(at, follower, leader))
     }
 
     /// Names what affects a follower's fetches now. Adds nothing if the follower is healthy.
@@ -91,9 +75,7 @@ impl<'a> Explainer<'a> {
             ),
         );
         let first_lag = delay.first_lag.filter(|first| lag > *first && span >= MIN_TREND)?;
-        self.add(format!(
-            "In that time, its lag has grown from {first_lag} to {lag} records. It cannot catch up at these rates."
-        ));
+        self.add(format!("In that time, its lag has grown from {first_lag} to {lag} records."));
         Some(())
     }
 

@@ -3,53 +3,37 @@
 use std::time::Duration;
 
 use klamm_broker::{GROUP_METADATA_TOPIC, GroupLookup, GroupMemberInspection, GroupReasons};
-use klamm_common::state::{GroupState, GroupType};
+use klamm_common::state::GroupState;
 use klamm_common::trace::phrases::{List, seconds};
 use klamm_common::{EventKind, GroupEvent, NodeId, TopicPartition, TraceEvent, TraceKind};
+use klamm_history::MemberKey;
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
-use super::recovery::{Needs, Replicas};
 use super::requests::MIN_STALL;
-use super::{Explainer, Explanation, Fact, Scope};
-use klamm_world::World;
+use super::{Explainer, Fact};
 
-const CLASSIC_APIS: [ApiKey; 5] =
-    [ApiKey::JoinGroup, ApiKey::SyncGroup, ApiKey::Heartbeat, ApiKey::OffsetFetch, ApiKey::OffsetCommit];
-const CONSUMER_APIS: [ApiKey; 3] =
-    [ApiKey::ConsumerGroupHeartbeat, ApiKey::OffsetFetch, ApiKey::OffsetCommit];
-const STREAMS_APIS: [ApiKey; 3] = [ApiKey::StreamsGroupHeartbeat, ApiKey::OffsetFetch, ApiKey::OffsetCommit];
-/// The requests of a group whose protocol is unknown.
-const ANY_APIS: [ApiKey; 6] = [
+/// The requests that the members of a group send to its coordinator.
+const GROUP_APIS: [ApiKey; 8] = [
     ApiKey::JoinGroup,
     ApiKey::SyncGroup,
     ApiKey::Heartbeat,
     ApiKey::ConsumerGroupHeartbeat,
+    ApiKey::ShareGroupHeartbeat,
+    ApiKey::StreamsGroupHeartbeat,
     ApiKey::OffsetFetch,
     ApiKey::OffsetCommit,
 ];
 /// The number of unreadable partitions that are explained.
 const MAX_PARTITIONS: usize = 2;
 
-/// Explains which consumers a classic group rejects with `INCONSISTENT_GROUP_PROTOCOL`.
-pub fn protocol_requirement(world: &World, id: &StrBytes) -> Option<Explanation> {
-    let GroupLookup::Found(details) = world.look_up_group(id) else { return None };
-    let assignor = details.view.protocol.filter(|_| details.kind == GroupType::Classic)?;
-    let mut explainer = Explainer::new(world, Scope::default());
-    explainer.add_fact(Fact::Permanent, format!(
-        "Group {id} uses the assignor {assignor}, and admits only a consumer that lists an assignor that all of its members support."
-    ));
-    explainer.add("To change the assignor, first give every member both of them, or stop all members.");
-    Some(explainer.finish())
-}
-
 impl<'a> Explainer<'a> {
     pub(super) fn group(&mut self, id: &StrBytes) -> Option<()> {
         let subject = format!("Group {id}");
         let lookup = self.world.look_up_group(id);
         let requests = ClientRequests {
-            apis: self.group_apis(id, &lookup),
+            apis: &GROUP_APIS,
             discovery: &[ApiKey::FindCoordinator, ApiKey::Metadata],
             partition: None,
             group: Some(id),
@@ -66,12 +50,14 @@ impl<'a> Explainer<'a> {
         if let Some(coordinator) = self.explain_coordinator(of) {
             let Coordinator { broker, partition } = &coordinator;
             let reasons = self.world.broker(*broker)?.group_reasons(partition.partition, id);
+            let state = reasons.as_ref().and_then(|reasons| reasons.group.state);
             let mut members = Vec::new();
             match (reasons, lookup) {
                 (None, _) => self.add_block(format!("{subject} is stalled because its coordinator (broker {broker}) is still loading {partition}."), None),
                 (Some(reasons), GroupLookup::Found(details)) => {
                     let has_working_coordinator = !self.states(&Fact::Blocked);
-                    self.state_of_group(id, &coordinator, &reasons);
+                    let rejected = self.explain_rejected_joins(id);
+                    self.state_of_group(id, &coordinator, &reasons, &rejected);
                     if has_working_coordinator {
                         self.explain_subscription(&subject, details.subscribed_topics.iter());
                     }
@@ -83,38 +69,19 @@ impl<'a> Explainer<'a> {
                     }
                     members.extend(self.draft(|draft| _ = draft.explain_evictions(id, &details)));
                 }
-                (Some(_), _) => {}
+                (Some(_), _) => drop(self.explain_rejected_joins(id)),
             }
             self.explain_client_delays(*broker, "its coordinator", requests);
             // The conclusion comes first.
             let is_stalled = members.iter().any(|reason| reason.fact.as_ref().is_some_and(Fact::is_trouble));
             let position = if is_stalled && !self.has_trouble() { 0 } else { self.reasons.len() };
             self.reasons.splice(position..position, members);
-            self.explain_recovery(partition, Needs { replicas: Replicas::MinIsr, clients: Some(requests) });
+            if !self.has_trouble() && state == Some(GroupState::Stable) {
+                let stable = self.draft(|draft| draft.explain_settled_state(id, GroupState::Stable));
+                self.reasons.splice(..0, stable);
+            }
         }
         (!self.reasons.is_empty()).then_some(())
-    }
-
-    /// Returns the requests that a group's members send to its coordinator.
-    fn group_apis(&self, id: &StrBytes, lookup: &GroupLookup) -> &'static [ApiKey] {
-        match lookup {
-            GroupLookup::Found(details) if !details.view.members.is_empty() || !details.is_simple => {
-                match details.kind {
-                    GroupType::Classic => &CLASSIC_APIS,
-                    GroupType::Share => &[ApiKey::ShareGroupHeartbeat],
-                    GroupType::Streams => &STREAMS_APIS,
-                    GroupType::Consumer => &CONSUMER_APIS,
-                }
-            }
-            GroupLookup::NoCoordinator => {
-                match (self.last_bump(id), self.last_state(id, GroupState::PreparingRebalance)) {
-                    (Some(_), None) => &CONSUMER_APIS,
-                    (None, Some(_)) => &CLASSIC_APIS,
-                    _ => &ANY_APIS,
-                }
-            }
-            _ => &ANY_APIS,
-        }
     }
 
     /// Explains the first subscribed partitions that the members cannot fetch from.
@@ -142,15 +109,30 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    fn state_of_group(&mut self, id: &StrBytes, coordinator: &Coordinator, reasons: &GroupReasons) {
+    /// Explains a state other than `Stable`. The `rejected` clients have been explained already.
+    fn state_of_group(
+        &mut self,
+        id: &StrBytes,
+        coordinator: &Coordinator,
+        reasons: &GroupReasons,
+        rejected: &[StrBytes],
+    ) {
         let members = &reasons.group.members;
-        // The group's timers end with the coordinator's role.
-        let horizon = self.leads_for(&coordinator.partition, coordinator.broker);
         let coordinator = coordinator.broker;
         // A group that only has offsets is empty.
         match reasons.group.state.unwrap_or(GroupState::Empty) {
             GroupState::PreparingRebalance => {
                 let silent = missing_members(members, "JoinGroup");
+                let is_rejected = |member: &&StrBytes| {
+                    let key = MemberKey { group: id.clone(), id: (*member).clone() };
+                    self.world
+                        .history()
+                        .member(&key)
+                        .is_some_and(|it| rejected.contains(&it.identity.client_id))
+                };
+                if !rejected.is_empty() && silent.iter().all(is_rejected) {
+                    return;
+                }
                 self.add(format!("Group {id} is rebalancing and waiting for its members to join."));
                 if !silent.is_empty() {
                     self.state_fact(Fact::Blocked);
@@ -165,17 +147,17 @@ impl<'a> Explainer<'a> {
                     return;
                 }
                 let left = reasons.join_deadline.map(|deadline| self.world.time_until(coordinator, deadline));
-                self.wait_for(&silent, "JoinGroup", left.filter(|left| *left < horizon));
+                self.wait_for(&silent, "JoinGroup", left);
                 self.add("A member that keeps sending heartbeats joins at its next poll, and the group waits for the longest max.poll.interval.ms of its members.");
                 for id in silent {
                     let Some(ends) = reasons.session_deadlines.get(id) else { continue };
                     let after = self.world.time_until(coordinator, *ends);
                     let timeout_ms = reasons.group.member(id).map_or(0, |member| member.session_timeout_ms);
                     let timeout = Duration::from_millis(timeout_ms.unsigned_abs().into());
-                    if after < horizon && left.is_none_or(|left| after < left) {
+                    if left.is_none_or(|left| after < left) {
                         self.add_fact(
                             Fact::MemberRemoved { member: id.clone(), after },
-                            format!("If member {id} has stopped sending heartbeats, it will be removed in {} (session.timeout.ms is {}).", seconds(after), seconds(timeout)),
+                            format!("The session of member {id} expires in {}, unless it sends a heartbeat (session.timeout.ms is {}).", seconds(after), seconds(timeout)),
                         );
                     }
                 }
@@ -184,11 +166,7 @@ impl<'a> Explainer<'a> {
                 self.add(format!("Group {id} is rebalancing: its members have joined, and it is waiting for the assignment."));
                 let silent = missing_members(members, "SyncGroup");
                 let left = reasons.sync_deadline.map(|deadline| self.world.time_until(coordinator, deadline));
-                self.wait_for(
-                    &silent,
-                    "SyncGroup",
-                    left.filter(|left| *left < horizon && !silent.is_empty()),
-                );
+                self.wait_for(&silent, "SyncGroup", left.filter(|_| !silent.is_empty()));
             }
             GroupState::Assigning | GroupState::Reconciling => {
                 self.add(format!(
@@ -203,11 +181,14 @@ impl<'a> Explainer<'a> {
                 self.add(format!("Group {id} has no members."));
                 self.add_event(self.last_removed(id));
             }
-            state @ (GroupState::Stable | GroupState::Dead | GroupState::NotReady) => {
-                self.add(format!("Group {id} is not rebalancing: its state is {state}."));
-                self.add_event(self.last_state(id, state));
-            }
+            state @ (GroupState::Dead | GroupState::NotReady) => self.explain_settled_state(id, state),
+            GroupState::Stable => {}
         }
+    }
+
+    fn explain_settled_state(&mut self, id: &StrBytes, state: GroupState) {
+        self.add(format!("Group {id} is not rebalancing: its state is {state}."));
+        self.add_event(self.last_state(id, state));
     }
 
     /// Lists the members that have not sent the request that the group is waiting for, and the
@@ -221,7 +202,7 @@ impl<'a> Explainer<'a> {
         if let Some(within) = left {
             self.add_fact(
                 Fact::RebalanceProceeds { within },
-                format!("The group will wait at most another {}.", seconds(within)),
+                format!("The group waits at most another {}.", seconds(within)),
             );
         }
     }
@@ -248,7 +229,7 @@ impl<'a> Explainer<'a> {
         let missing: Vec<_> = member.target.iter().filter(|at| !member.assigned.contains_key(at)).collect();
         let waits: Vec<_> = missing.into_iter().filter(|at| owned_by_others.contains(at)).collect();
         if waits.is_empty() {
-            self.add(format!("Member {id} will receive its assignment with its next heartbeat."));
+            self.add(format!("Member {id} has not sent the heartbeat that gets its new assignment yet."));
         } else {
             let waits = self.named(waits.into_iter());
             self.add(format!(

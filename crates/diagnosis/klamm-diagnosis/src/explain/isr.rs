@@ -1,7 +1,5 @@
 //! Explains why a replica is still in the ISR, or why it is not and what it needs to rejoin.
 
-use std::time::Duration;
-
 use klamm_broker::LeaderReasons;
 use klamm_common::trace::cause::MetadataCause;
 use klamm_common::trace::phrases::{count, replicas, seconds};
@@ -10,7 +8,6 @@ use klamm_wire::ApiKey;
 
 use super::Explainer;
 use super::Fact;
-use super::high_watermark::MIN_BLOCKING_LAG;
 
 impl<'a> Explainer<'a> {
     pub(super) fn isr(&mut self, at: &TopicPartition, replica: Option<NodeId>) -> Option<()> {
@@ -67,7 +64,7 @@ impl<'a> Explainer<'a> {
             }
             for id in status.isr.iter().filter(|id| **id == leader || is_requested(**id)) {
                 self.explain_replica(at, *id);
-                self.explain_fencing(*id);
+                self.explain_session(*id);
             }
             return;
         };
@@ -88,10 +85,10 @@ impl<'a> Explainer<'a> {
                     seconds(facts.max_lag)
                 ));
             }
-            self.explain_fencing(id);
+            self.explain_session(id);
         }
         if is_requested(leader) {
-            self.explain_fencing(leader);
+            self.explain_session(leader);
         }
     }
 
@@ -191,18 +188,8 @@ impl<'a> Explainer<'a> {
                  broker {id} is back."
             ));
             self.explain_controller_route(leader, ApiKey::Fetch, None);
-        } else if !is_explained
-            && (!self.can_change_isr(at, leader, facts, Duration::ZERO)
-                || self.leads_for(at, leader) < MIN_BLOCKING_LAG)
-        {
-            self.add(format!(
-                "Replica {id} has caught up, but the leader needs the controller to add it to the ISR."
-            ));
-            self.explain_controller_route(leader, ApiKey::AlterPartition, Some(at));
-            self.explain_controller_route(leader, ApiKey::Fetch, None);
         } else if !is_explained {
-            self.add(format!("Replica {id} has caught up and will join the ISR with its next fetch."));
-            self.state_fact(Fact::JoinsIsr { replica: id });
+            self.add(format!("Replica {id} has caught up. The leader proposes to add such a follower to the ISR when it fetches."));
         }
     }
 }

@@ -6,7 +6,6 @@ use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind, is_
 use klamm_wire::ApiKey;
 
 use super::Fact;
-use super::obstacles::{Impact, worst};
 use super::partition_change::describe_basis;
 use super::{Explainer, capitalize};
 
@@ -22,7 +21,7 @@ impl Explainer<'_> {
                 ));
                 self.explain_election(at, leader);
                 self.explain_replica(at, leader);
-                self.explain_fencing(leader);
+                self.explain_session(leader);
             }
             None => {
                 self.add_with_event(format!("{at} has no leader."), elected);
@@ -72,8 +71,7 @@ impl Explainer<'_> {
             let replicates = |id: &NodeId| {
                 id == former || (epoch_of(id) == epoch_of(former) && !self.cannot_fetch(at, *id, *former))
             };
-            let is_reachable = !worst(&self.client_link(*former, Some(at))).is_some_and(Impact::is_total);
-            if facts.produce_error.is_none() && is_reachable && facts.isr.iter().all(replicates) {
+            if facts.produce_error.is_none() && facts.isr.iter().all(replicates) {
                 return Some(*former);
             }
         }
@@ -96,8 +94,8 @@ impl Explainer<'_> {
             let sentence = match self.acknowledging_former_leader(at) {
                 Some(former) => format!(
                     "The controller has no leader for {at}, so clients with current metadata cannot use it. \
-                     But broker {former} still serves the clients that know it as the leader, and acknowledges \
-                     their writes with acks=all."
+                     But broker {former} and its whole ISR still consider it the leader, which is enough to \
+                     acknowledge the writes with acks=all that reach it."
                 ),
                 None => format!("{prefix}, because {partition} has no leader."),
             };
@@ -110,14 +108,13 @@ impl Explainer<'_> {
         if !self.is_alive(leader) {
             self.add_block(format!("{prefix}, because {role} (broker {leader}) is not responding."), None);
             self.explain_broker(leader);
-            self.explain_fencing(leader);
+            self.explain_session(leader);
             return Some(None);
         }
         if !self.is_serving(leader) || self.world.is_replica_offline(leader, at) {
             self.add_block(format!("{prefix}, because {role} (broker {leader}) cannot serve it."), None);
             self.explain_replica(at, leader);
-            self.explain_controller_route(leader, ApiKey::BrokerHeartbeat, None);
-            self.explain_fencing(leader);
+            self.explain_session(leader);
             return Some(None);
         }
         let facts = self.leader_reasons(at, leader);

@@ -183,11 +183,7 @@ impl Explainer<'_> {
         if after.is_none() {
             self.explain_freeze("Its session does not expire");
         }
-        let horizon = self.leads_for(&coordinator.partition, coordinator.broker);
-        // Only a classic group removes a member without a write.
-        let is_classic = reasons.group.kind == Some(GroupType::Classic);
-        let can_remove = is_classic || self.writes_promptly(&coordinator.partition, coordinator.broker);
-        if let Some(after) = after.filter(|after| *after < horizon && can_remove) {
+        if let Some(after) = after {
             self.add_fact(Fact::MemberRemoved { member: id.clone(), after }, format!(
                 "Unless it returns, it keeps them until its session expires in {} (its session timeout is {}).",
                 seconds(after),

@@ -1,10 +1,9 @@
 //! Explanations of a cluster's state in plain sentences: what holds back a high watermark, why a
 //! partition has no leader, why a consumer does not see a record.
 //!
-//! Brokers and controllers expose their rules and the state that their decisions are based on
-//! (`leader_reasons`, `candidates`), the trace provides the history, and this module puts both into
-//! words. Each cause and prediction is also a [`Fact`], which the tests in
-//! `klamm-scenario/tests/it/explanations` check on forks of the cluster.
+//! An explanation predicts nothing. It states the state of the nodes, the reasons that they have
+//! recorded and their blockers, the faults that have fired on that path, and the timers that are
+//! armed. Each cause and timer is also a [`Fact`].
 
 mod balance;
 mod brokers;
@@ -15,7 +14,6 @@ mod consume;
 mod coordinator;
 mod evictions;
 mod fact;
-mod fencing;
 mod fetch;
 mod group;
 mod high_watermark;
@@ -25,12 +23,11 @@ mod isr;
 mod leader;
 mod members;
 mod no_leader;
-mod obstacles;
 mod partition_change;
 mod produce;
 mod progress;
 mod quorum;
-mod recovery;
+mod rejections;
 mod requests;
 mod retention;
 mod routes;
@@ -42,16 +39,16 @@ use std::fmt;
 use std::time::Duration;
 
 use klamm_common::trace::phrases::{replicas, seconds};
-use klamm_common::{EventId, EventKind, NodeId, TopicPartition, TraceEvent, TracePattern};
+use klamm_common::{
+    EventId, EventKind, GroupEvent, NodeId, Removed, TopicPartition, TraceEvent, TraceKind, TracePattern,
+};
 use klamm_wire::StrBytes;
 
 pub use self::changes::{ChangeOfPartition, ChangeReader, ExplainedChange};
 pub use self::clients::recent_client_faults;
 pub use self::fact::Fact;
-pub use self::group::protocol_requirement;
-use self::obstacles::Impact;
 pub use self::progress::{Outage, blockers, blockers_within, outage, producer_id_blockers};
-use self::recovery::{Needs, Replicas};
+pub use self::rejections::describe_rejection;
 pub use self::wait_blockers::{describe_blockers, describe_wait};
 use klamm_world::World;
 
@@ -86,7 +83,7 @@ pub enum Question {
         /// The replica, or `None` for the leader.
         replica: Option<NodeId>,
     },
-    /// Why do some brokers lead more partitions than others, and when will that change?
+    /// Why do some brokers lead more partitions than others?
     Balance,
     /// Why is a partition's high watermark at its current offset, and what blocks its writes and
     /// reads?
@@ -110,7 +107,7 @@ pub struct Reason {
     pub sentence: String,
     /// The trace events that support the sentence, if they are still in the trace.
     pub events: Vec<EventId>,
-    /// The cause or prediction that the sentence states, if it states one.
+    /// The cause or timer that the sentence states, if it states one.
     pub fact: Option<Fact>,
 }
 
@@ -154,14 +151,11 @@ impl Explain for World {
     fn why_for(&self, question: &Question, scope: Scope<'_>) -> Option<Explanation> {
         let mut explainer = Explainer::new(self, scope);
         match question {
-            Question::HighWatermark(at) => explainer.high_watermark_and_recovery(at)?,
+            Question::HighWatermark(at) => explainer.high_watermark(at)?,
             Question::Partition(at) => explainer.partition(at)?,
             Question::Client(id) => explainer.client(id)?,
             Question::Leader(at) => explainer.leader(at)?,
-            Question::Isr(at, replica) => {
-                explainer.isr(at, *replica)?;
-                explainer.explain_recovery(at, Needs { replicas: Replicas::Listed(*replica), clients: None });
-            }
+            Question::Isr(at, replica) => explainer.isr(at, *replica)?,
             Question::Produce(at) => explainer.produce(at)?,
             Question::Consume { partition, offset, read_committed } => {
                 explainer.consume(partition, *offset, *read_committed)?;
@@ -186,45 +180,23 @@ impl Explain for World {
 struct Explainer<'a> {
     world: &'a World,
     scope: Scope<'a>,
-    /// The mildest impact for which a fault is named.
-    threshold: Impact,
     reasons: Vec<Reason>,
-    /// For a draft, the causes that its explanation has already named.
-    earlier_causes: Vec<Fact>,
-    /// Whether the explanation is about what happens once the named causes are removed.
-    is_about_recovery: bool,
 }
 
 impl<'a> Explainer<'a> {
     const fn new(world: &'a World, scope: Scope<'a>) -> Self {
-        Self {
-            world,
-            scope,
-            threshold: Impact::Slight,
-            reasons: Vec::new(),
-            earlier_causes: Vec::new(),
-            is_about_recovery: false,
-        }
+        Self { world, scope, reasons: Vec::new() }
     }
 
     /// Returns the sentences that `explain` would add.
     fn draft(&self, explain: impl FnOnce(&mut Self)) -> Vec<Reason> {
-        let own =
-            self.reasons.iter().filter_map(|reason| reason.fact.as_ref()).filter(|fact| fact.is_cause());
-        let earlier_causes: Vec<Fact> = self.earlier_causes.iter().chain(own).cloned().collect();
-        let mut draft = Self { reasons: Vec::new(), earlier_causes, ..*self };
+        let mut draft = Self::new(self.world, self.scope);
         explain(&mut draft);
         draft.reasons
     }
 
     fn states(&self, fact: &Fact) -> bool {
         self.reasons.iter().any(|reason| reason.fact.as_ref() == Some(fact))
-    }
-
-    /// Returns `true` if a cause has been named here, or in the explanation that this is a draft
-    /// for.
-    fn is_named(&self, cause: &Fact) -> bool {
-        self.states(cause) || self.earlier_causes.contains(cause)
     }
 
     /// Returns `true` if these sentences name a cause that has not been named yet.
@@ -301,7 +273,7 @@ impl<'a> Explainer<'a> {
         self.reasons.push(Reason { sentence: sentence.into(), events, fact: None });
     }
 
-    /// Adds a sentence that states a cause or a prediction.
+    /// Adds a sentence that states a cause or a timer.
     fn add_fact(&mut self, fact: Fact, sentence: impl Into<String>) {
         self.reasons.push(Reason { sentence: sentence.into(), events: Vec::new(), fact: Some(fact) });
     }
@@ -334,6 +306,13 @@ impl<'a> Explainer<'a> {
 
 /// Returns an event's sentence, starting with a lowercase letter.
 fn clause(world: &World, event: &TraceEvent) -> String {
+    // The trace has only the kind of a removal's cause, and its coordinator has given the values.
+    if let TraceKind::Group(GroupEvent::MemberRemoved { group, member, .. }) = &event.kind {
+        let removed = Removed::Member { group: group.clone(), member: member.clone() };
+        if let Some(removal) = world.history().removal(&removed).filter(|removal| removal.at == event.at) {
+            return rejections::describe_removal(&removed, removal);
+        }
+    }
     let is_controller = event.node.is_some_and(|node| world.settings().controllers.contains(&node));
     let mut sentence = event.sentence_by(if is_controller { "controller" } else { "broker" });
     if let Some(first) = sentence.get_mut(..1) {

@@ -1,7 +1,7 @@
 //! Explains why none of a partition's replicas can be elected, and what it takes to elect one.
 
 use klamm_common::trace::cause::StopCause;
-use klamm_common::trace::phrases::{List, replicas, seconds};
+use klamm_common::trace::phrases::{replicas, seconds};
 use klamm_common::{EventKind, LegacyBehavior, NodeId, TopicPartition, TraceEvent, TraceKind};
 use klamm_controller::Candidate;
 
@@ -33,13 +33,13 @@ impl<'a> Explainer<'a> {
         if let [electable, ..] =
             ids(&candidates, |one| one.is_acceptable_leader && eligible.contains(&one.id))[..]
         {
-            return self.explain_missed_election(at, electable);
+            return self.explain_missed_election(electable);
         }
         if trusted.is_empty() {
             self.add("No replica is known to have all committed records.");
         } else {
             self.add(format!(
-                "The controller trusts only {} to have all committed records.",
+                "The controller trusts only {} to have all committed records, and a clean election needs such a replica to be back.",
                 replicas(&trusted)
             ));
         }
@@ -50,8 +50,7 @@ impl<'a> Explainer<'a> {
             self.explain_absence_from_elr(at, &status, *id);
         }
         if !trusted.is_empty() {
-            let needs_clean_shutdown = status.isr.is_empty() && trusted != status.last_known_elr && !unclean;
-            self.explain_next_election(&trusted, &status.elr, needs_clean_shutdown);
+            self.explain_empty_disks(&trusted, &status.elr);
         } else if status.last_known_elr.iter().all(|id| !status.replicas.contains(id)) && !unclean {
             self.add_fact(
                 Fact::Permanent,
@@ -100,14 +99,6 @@ impl<'a> Explainer<'a> {
         self.last(EventKind::NodeStopped, |event| event.node == Some(broker))
     }
 
-    /// Returns `true` if a broker's disk may lack records that were written to it.
-    pub(super) fn may_have_lost_data(&self, broker: NodeId) -> bool {
-        let power_loss = TraceKind::NodeStopped { cause: StopCause::PowerLoss };
-        let has_lost_power =
-            self.last(EventKind::NodeStopped, |event| event.node == Some(broker) && event.kind == power_loss);
-        has_lost_power.is_some() || self.has_empty_disk(broker) || self.has_new_disk(broker)
-    }
-
     fn has_new_disk(&self, broker: NodeId) -> bool {
         self.world.fault_registry().infos().any(|fault| fault.fault == Fault::replace_disk(broker))
     }
@@ -121,29 +112,12 @@ impl<'a> Explainer<'a> {
     }
 
     /// Explains why a partition has no leader although a broker qualifies.
-    fn explain_missed_election(&mut self, at: &TopicPartition, broker: NodeId) {
+    fn explain_missed_election(&mut self, broker: NodeId) {
         self.add(format!(
             "Broker {broker} qualifies as the leader now, but the controller has not run an election since. It runs \
              one when it unfences a broker or rebalances leaders, and on request."
         ));
-        let absent =
-            self.world.settings().brokers.iter().map(|spec| spec.node).find(|id| !self.is_stable(*id));
-        let is_preferred = self
-            .world
-            .last_known_partition(at)
-            .is_some_and(|status| status.replicas.first() == Some(&broker));
-        match (absent, self.earliest_rebalance().filter(|_| is_preferred)) {
-            (Some(absent), _) => {
-                self.add(format!("Its next election can follow the return of broker {absent}."));
-                self.explain_broker(absent);
-                self.explain_fencing(absent);
-            }
-            (None, Some(after)) => self.add_fact(
-                Fact::PreferredElection { partitions: vec![at.clone()], after },
-                format!("The controller will next rebalance leaders in {}.", seconds(after)),
-            ),
-            (None, None) => self.state_fact(Fact::Permanent),
-        }
+        self.state_fact(Fact::Permanent);
         if self.has_new_disk(broker) {
             self.add(format!(
                 "Broker {broker} has a new disk. As in Kafka, such a broker misses its election if it is unfenced \
@@ -152,7 +126,7 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    /// Explains whether the controller will elect one of the replicas that may lack records.
+    /// Explains whether the controller may elect one of the replicas that may lack records.
     fn explain_unclean_election(&mut self, others: &[NodeId], is_enabled: bool) {
         if others.is_empty() {
             return;
@@ -168,21 +142,26 @@ impl<'a> Explainer<'a> {
         let next = self.working_controller().and_then(|active| {
             Some(self.world.time_until(active, self.world.controller(active)?.next_unclean_election()?))
         });
-        match next.filter(|next| others.iter().any(|id| self.session(*id).lasts_for() > *next)) {
+        let enabled = format!("{subject}, and unclean.leader.election.enable is true.");
+        match next {
             None => {
-                self.add(format!("{subject}, and unclean.leader.election.enable is true."));
+                self.add(enabled);
                 self.explain_freeze("The controller runs no periodic election");
             }
-            Some(after) => self.add_fact(Fact::UncleanElection { after }, format!(
-                "{subject}, and unclean.leader.election.enable is true, so the controller will elect one at the latest at its next periodic check, in {}.",
-                seconds(after)
-            )),
+            Some(after) => self.add_fact(
+                Fact::UncleanElection { after },
+                format!(
+                    "{enabled} The controller's next periodic check for unclean elections is in {}.",
+                    seconds(after)
+                ),
+            ),
         }
     }
 
     /// Explains why a running replica is not in the ELR.
     fn explain_absence_from_elr(&mut self, at: &TopicPartition, status: &PartitionStatus, id: NodeId) {
-        let min_isr = self.min_isr(at, status);
+        let Some(config) = self.world.log_config(at) else { return };
+        let min_isr = usize::try_from(config.min_insync_replicas).unwrap_or(0).min(status.replicas.len());
         // The ELR has the replicas that left the ISR since it last had enough members.
         let latest = self.last(EventKind::IsrChanged, |event| {
             matches!(&event.kind, TraceKind::IsrChanged { partition, from, to, .. } if partition == at && (from.contains(&id) || to.len() >= min_isr))
@@ -204,33 +183,17 @@ impl<'a> Explainer<'a> {
         }
     }
 
-    /// Explains which of the replicas that the controller trusts can lead when they are back.
-    fn explain_next_election(&mut self, trusted: &[NodeId], elr: &[NodeId], needs_clean_shutdown: bool) {
-        let mut electable = Vec::new();
+    /// Names the replicas that the controller trusts, although their disks have been replaced.
+    fn explain_empty_disks(&mut self, trusted: &[NodeId], elr: &[NodeId]) {
         for id in trusted {
             if self.has_empty_disk(*id) {
-                if elr.contains(id) {
-                    self.add(format!(
-                        "Broker {id} has an empty disk, so it will leave the ELR when it registers."
-                    ));
-                    continue;
-                }
-                self.add(format!("Broker {id} has an empty disk, so electing it loses all records."));
+                self.add(match elr.contains(id) {
+                    true => format!(
+                        "Broker {id} has an empty disk, and such a broker leaves the ELR when it registers."
+                    ),
+                    false => format!("Broker {id} has an empty disk, so electing it loses all records."),
+                });
             }
-            electable.push(*id);
         }
-        let back = match &electable[..] {
-            [] => {
-                return self.add(
-                    "The partition needs an unclean election, which can lose committed records. Once the \
-                     ELR is empty, the controller can elect the last known leader, even with an empty disk.",
-                );
-            }
-            [id] => format!("broker {id}"),
-            ids => format!("one of brokers {}", List(ids)),
-        };
-        let condition =
-            if needs_clean_shutdown { ", unless an unclean shutdown removes it from the ELR" } else { "" };
-        self.add(format!("The partition can have a leader again as soon as {back} is back{condition}."));
     }
 }

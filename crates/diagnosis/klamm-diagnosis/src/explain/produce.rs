@@ -6,8 +6,6 @@ use klamm_common::{EventKind, NodeId, TopicPartition};
 use klamm_wire::{ApiKey, ErrorCode};
 
 use super::clients::ClientRequests;
-use super::fetch::replica_fetch;
-use super::recovery::{Needs, Replicas};
 use super::{Explainer, Fact, replicas_are};
 
 impl Explainer<'_> {
@@ -27,23 +25,14 @@ impl Explainer<'_> {
             }
             self.explain_client_delays(leader, "its leader", requests);
         }
-        self.explain_recovery_and_detours(at, Needs { replicas: Replicas::MinIsr, clients: Some(requests) })
+        self.explain_detours(at)
     }
 
-    /// Adds the hidden causes, and explains why clients may not find a partition's working leader.
-    pub(super) fn explain_recovery_and_detours(
-        &mut self,
-        at: &TopicPartition,
-        needs: Needs<'_>,
-    ) -> Option<()> {
-        self.explain_recovery(at, needs);
+    /// Explains why clients may not find a partition's working leader.
+    pub(super) fn explain_detours(&mut self, at: &TopicPartition) -> Option<()> {
         self.explain_stale_leaders(at, &self.world.last_known_partition(at)?);
         if let Some(leader) = self.serving_leader(at).filter(|_| !self.states(&Fact::Blocked)) {
             self.explain_stale_metadata(at, leader);
-        }
-        // A former leader can return once its cause is removed.
-        if self.states(&Fact::Blocked) {
-            self.explain_recovery(at, needs);
         }
         Some(())
     }
@@ -79,20 +68,15 @@ impl Explainer<'_> {
             } else {
                 ("Produce requests are waiting", "the first")
             };
-            let waiting =
-                format!("{count} {produces} for the high watermark of {at} to pass the written records.");
             let after = self.world.time_until(leader, first);
-            if after < self.leads_for(at, leader) {
-                self.add_fact(
-                    Fact::ProduceTimesOut { after },
-                    format!(
-                        "{waiting} If it does not, {each} will fail with REQUEST_TIMED_OUT in {}.",
-                        seconds(after)
-                    ),
-                );
-            } else {
-                self.add(waiting);
-            }
+            self.add_fact(
+                Fact::ProduceTimesOut { after },
+                format!(
+                    "{count} {produces} for the high watermark of {at} to pass the written records. If it does \
+                     not, {each} times out with REQUEST_TIMED_OUT in {}.",
+                    seconds(after)
+                ),
+            );
         }
         if facts.produce_error.is_some() {
             return Some(());
@@ -121,17 +105,18 @@ impl Explainer<'_> {
                 false if follower.limits_high_watermark => "is about to join the ISR",
                 false => continue,
             };
-            if self.cannot_fetch(at, id, leader) || self.misses_leader_epoch(at, id) {
+            let obstacles = self.draft(|draft| draft.explain_fetch_failure(at, id, leader));
+            if self.cannot_fetch(at, id, leader) {
                 self.add_block(format!("{write} must wait, because replica {id}, which {role}, cannot fetch from broker {leader}."), None);
-            } else if self.impact(replica_fetch(at, id, leader)).is_some() {
+            } else if self.adds_cause(&obstacles) {
                 self.add(format!(
-                    "{write} waits for the fetches of replica {id}, which can be delayed or fail."
+                    "{write} waits for the fetches of replica {id}, which have been delayed or have failed."
                 ));
             } else {
                 continue;
             }
-            self.explain_fetch_failure(at, id, leader);
-            self.explain_fencing(id);
+            self.reasons.extend(obstacles);
+            self.explain_session(id);
         }
     }
 }

@@ -8,8 +8,6 @@ use klamm_wire::ApiKey;
 
 use super::clients::ClientRequests;
 use super::high_watermark::MIN_BLOCKING_LAG;
-use super::obstacles::{Impact, worst};
-use super::recovery::{Needs, Replicas};
 use super::{Explainer, Explanation, Fact, Scope, without};
 use klamm_world::PartitionStatus;
 use klamm_world::World;
@@ -75,16 +73,8 @@ impl Explainer<'_> {
         }
         let awaited = self.explain_reassignment(at, &status);
         if let Some((leader, facts)) = self.leader_state(at, &format!("{at} is unavailable"))? {
-            let link = self.client_link(leader, None);
-            if worst(&link).is_some_and(Impact::is_total) {
-                self.add_block(
-                    format!(
-                        "{at} is unavailable, because clients cannot reach its leader (broker {leader})."
-                    ),
-                    None,
-                );
-                self.name_obstacles(link);
-            }
+            let link = ClientRequests { discovery: &[], ..ClientRequests::for_partition(&[], at) };
+            self.explain_client_route(leader, "its leader", link, &format!("{at} is unavailable"));
             if facts.produce_error.is_some() {
                 self.explain_write(at, leader, &facts)?;
             }
@@ -102,7 +92,6 @@ impl Explainer<'_> {
             }
         }
         self.explain_stale_leaders(at, &status);
-        self.explain_recovery(at, Needs { replicas: Replicas::MinIsr, clients: None });
         Some(())
     }
 
@@ -123,9 +112,7 @@ impl Explainer<'_> {
         let started = self.last_of(EventKind::ReplicasChanged, at);
         let contradictory = without(&required, &target);
         if !contradictory.is_empty() {
-            // It is no reason for a block that has been stated.
-            let fact = if self.states(&Fact::Blocked) { Fact::StuckReassignment } else { Fact::Permanent };
-            self.add_fact(fact, format!(
+            self.add_fact(Fact::Permanent, format!(
                 "{subject} cannot complete, because it removes {}, which the reassignment that it replaced \
                  still adds.",
                 replicas(&contradictory)

@@ -1,4 +1,4 @@
-//! Explains why retention and compaction have not removed a record, and what would have to happen.
+//! Explains why retention and compaction have not removed a record.
 
 use std::time::Duration;
 
@@ -150,10 +150,10 @@ impl Explainer<'_> {
         }
     }
 
-    /// Returns the time until a task's first run that is at least `delay` away.
-    fn first_run(&self, broker: NodeId, task: PeriodicTask, delay: Duration) -> Option<Duration> {
+    /// Returns the time until a task's next run.
+    fn next_run(&self, broker: NodeId, task: PeriodicTask) -> Option<Duration> {
         let now = self.world.idle_clock(broker)?.now;
-        Some(self.world.time_until(broker, task.first_run_from(now + delay)))
+        Some(self.world.time_until(broker, task.first_run_from(now)))
     }
 
     fn explain_deletion(&mut self, subject: &Subject<'_>) -> Option<()> {
@@ -195,16 +195,20 @@ impl Explainer<'_> {
             return None;
         }
         let task = reasons.retention?;
-        let after = self.first_run(broker, task, delay)?;
-        let condition = if segment.is_active { "Unless the segment gets another record, the" } else { "The" };
-        self.add_fact(
-            Fact::SegmentDeleted { end: segment.end_offset, after },
-            format!(
-                "{condition} broker will delete it at the latest at its check in {} (log.retention.check.interval.ms is {}).",
-                span(after),
-                span(task.interval)
-            ),
+        let after = self.next_run(broker, task)?;
+        let check = format!(
+            "The broker's next retention check is in {} (log.retention.check.interval.ms is {}).",
+            span(after),
+            span(task.interval)
         );
+        if delay.is_zero() {
+            self.add_fact(
+                Fact::SegmentDeleted { end: segment.end_offset, after },
+                format!("The segment is due for deletion. {check}"),
+            );
+        } else {
+            self.add(format!("The segment expires in {}. {check}", span(delay)));
+        }
         Some(())
     }
 
@@ -350,7 +354,7 @@ impl Explainer<'_> {
                 span(millis(config.min_compaction_lag_ms))
             )),
             Some(range) if range.is_due && range.first_uncleanable_offset > range.first_dirty_offset => {
-                let after = self.first_run(broker, reasons.cleaner?, Duration::ZERO)?;
+                let after = self.next_run(broker, reasons.cleaner?)?;
                 self.add_fact(
                     Fact::Compacted { end: needed + 1, after },
                     format!("A compaction is due, and the cleaner next looks for work in {} (log.cleaner.backoff.ms).", span(after)),

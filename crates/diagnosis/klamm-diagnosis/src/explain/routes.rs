@@ -1,14 +1,19 @@
-//! The requests from one node to another, and the faults that have affected them in the past.
+//! Finds the faults that have fired at the requests from one node to another.
 
-use klamm_common::{NodeId, TopicPartition};
+use std::time::Duration;
+
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind};
 use klamm_wire::ApiKey;
-
 use klamm_world::World;
-use klamm_world::fault::LinkExt as _;
-use klamm_world::fault::PeerExt as _;
 use klamm_world::fault::{
-    ClusterFault, DiskFault, Fault, MatchedRequest, MessageFilter, NetworkFault, NodeFault, Peer,
+    DiskFault, Fault, FaultId, Hit, NodeFault, Path, RequestAction, RequestMatch, Sender,
 };
+
+use super::{Explainer, Fact};
+
+/// The round-trip time from which a link is mentioned as slow.
+const SLOW_ROUND_TRIP: Duration = Duration::from_millis(100);
 
 /// The requests of one API from one node to another, and their responses.
 #[derive(Debug, Clone, Copy)]
@@ -21,62 +26,110 @@ pub(super) struct Route<'a> {
 }
 
 impl Route<'_> {
-    /// Returns `true` if a fault can delay or fail these requests while it is armed.
-    pub(super) fn is_affected_by(self, world: &World, spec: &Fault) -> bool {
-        let Self { api, from, to, partition } = self;
-        if let Fault::Request(fault) = spec {
-            let request =
-                MatchedRequest { api: Some(api), client_id: None, connection: None, from: Some(from), to };
-            let matches_partition = partition.is_some_and(|at| {
-                fault.on.topic.as_ref().is_none_or(|topic| *topic == at.topic)
-                    && fault.on.partition.is_none_or(|index| index == at.partition)
-            });
-            return request.fits(&fault.on) && (matches_partition || !fault.on.names_topics());
-        }
-        let is_endpoint = |node: NodeId| node == from || node == to;
-        if let Fault::StaleMetadata { broker } = spec {
-            return api != ApiKey::BrokerHeartbeat && is_endpoint(*broker);
-        }
-        match spec {
-            Fault::Network(fault) => self.seen_by(world, fault).crosses(fault),
-            Fault::Node { node, fault: NodeFault::Pause } => {
-                is_endpoint(*node) || world.settings().combined.controller_of(*node).is_some_and(is_endpoint)
+    /// Iterates over the faults that have ever fired on this route.
+    pub(super) fn hits(self, world: &World) -> impl Iterator<Item = (FaultId, &Hit)> {
+        let hits = world.fault_registry().hits().filter(move |(_, path, hit)| self.includes(path, hit));
+        hits.map(|(id, _, hit)| (id, hit))
+    }
+
+    fn includes(self, path: &Path, hit: &Hit) -> bool {
+        // Any action but an error applies to the whole request, which other partitions share.
+        let is_about_partition = match &hit.rule {
+            Some((on, RequestAction::Error(_))) => names(on, self.partition),
+            _ => true,
+        };
+        path.sender == Sender::Node(self.from)
+            && path.receiver == self.to
+            && path.api.is_none_or(|api| api == self.api)
+            && is_about_partition
+    }
+}
+
+/// Returns `true` if a filter names no partition, or this one.
+pub(super) fn names(on: &RequestMatch, partition: Option<&TopicPartition>) -> bool {
+    let is_named = |at: &TopicPartition| {
+        on.topic.as_ref().is_none_or(|topic| *topic == at.topic)
+            && on.partition.is_none_or(|index| index == at.partition)
+    };
+    !on.names_topics() || partition.is_some_and(is_named)
+}
+
+/// Returns `true` if a fault has stopped the messages of a path, and does not choose them at random.
+pub(super) fn stops_all(hit: &Hit) -> bool {
+    hit.is_stopped && hit.rule.as_ref().is_none_or(|(on, _)| on.chance.is_none())
+}
+
+/// Returns `true` if a fault has fired, and slows down or suspends the work of a node.
+pub(super) fn hinders(world: &World, id: FaultId, node: NodeId) -> bool {
+    let target = match world.fault_registry().get(id) {
+        Some(
+            Fault::Node { node, fault: NodeFault::Pause | NodeFault::Slow { .. } }
+            | Fault::Disk { node, fault: DiskFault::Slow { .. } },
+        ) => Some(*node),
+        Some(Fault::Breakpoint(breakpoint)) => breakpoint.node,
+        _ => None,
+    };
+    target == Some(node) && world.fault_registry().has_fired(id)
+}
+
+impl Explainer<'_> {
+    pub(super) fn is_armed(&self, id: FaultId) -> bool {
+        self.world.fault_registry().is_armed(id)
+    }
+
+    /// Returns `true` if an armed fault has stopped the requests of a route, or their responses.
+    pub(super) fn is_stopped(&self, route: Route<'_>) -> bool {
+        route.hits(self.world).any(|(id, hit)| self.is_armed(id) && stops_all(hit))
+    }
+
+    /// Names the armed faults that have fired on a route or at its ends, and its latency.
+    pub(super) fn explain_route(&mut self, route: Route<'_>) {
+        for (id, _) in route.hits(self.world) {
+            if self.is_armed(id) {
+                self.name_fault(id);
             }
-            Fault::Node { node, fault: NodeFault::Fence } => api == ApiKey::BrokerHeartbeat && *node == from,
-            Fault::Node { fault: NodeFault::Certificate { .. }, .. }
-            | Fault::Disk { fault: DiskFault::AtPowerLoss { .. }, .. } => false,
-            Fault::Node { node, .. } | Fault::Disk { node, .. } => is_endpoint(*node),
-            Fault::Breakpoint(breakpoint) => breakpoint.node.is_some_and(is_endpoint),
-            Fault::Cluster(ClusterFault::HoldIsr { partition: held }) => {
-                api == ApiKey::AlterPartition && partition == Some(held)
-            }
-            _ => false,
+        }
+        let Route { from, to, .. } = route;
+        self.name_node_faults(from);
+        self.name_node_faults(to);
+        if let Some(time) = self.world.network().round_trip(from, to).filter(|time| *time >= SLOW_ROUND_TRIP)
+        {
+            self.add(format!(
+                "The link between nodes {from} and {to} has a round-trip time of {}.",
+                seconds(time)
+            ));
         }
     }
 
-    /// Returns the route with the ids under which a network fault sees its ends.
-    pub(super) fn seen_by(self, world: &World, fault: &NetworkFault) -> Self {
-        let combined = &world.settings().combined;
-        Self { from: combined.seen_by(fault, self.from), to: combined.seen_by(fault, self.to), ..self }
+    pub(super) fn name_node_faults(&mut self, node: NodeId) {
+        for (id, _) in self.world.fault_registry().armed() {
+            if hinders(self.world, id, node) {
+                self.name_fault(id);
+            }
+        }
     }
 
-    pub(super) fn crosses(self, fault: &NetworkFault) -> bool {
-        let Self { from, to, .. } = self;
-        match fault {
-            NetworkFault::Cut { link, messages, .. } => {
-                let stops_requests = link.carries(from, to) && *messages != MessageFilter::Responses;
-                let stops_responses = link.carries(to, from) && *messages != MessageFilter::Requests;
-                stops_requests || stops_responses
-            }
-            NetworkFault::Partition { groups, .. } => {
-                let contains = |group: &[Peer], node| group.iter().any(|peer| peer.matches(node));
-                let side = |node| groups.iter().position(|group| contains(group, node));
-                matches!((side(from), side(to)), (Some(one), Some(other)) if one != other)
-            }
-            NetworkFault::Latency { link, .. }
-            | NetworkFault::Jitter { link, .. }
-            | NetworkFault::Bandwidth { link, .. }
-            | NetworkFault::Reset { link } => link.joins(from, to),
+    /// If the cluster is frozen, states what waits for that to end, and returns `true`.
+    pub(super) fn explain_freeze(&mut self, subject: &str) -> bool {
+        let Some(fault) = self.world.freeze() else { return false };
+        self.add_fact(
+            Fact::Fault(fault),
+            format!("{subject} while the cluster is frozen. The step `heal` ends that."),
+        );
+        true
+    }
+
+    /// Names a fault as a cause.
+    pub(super) fn name_fault(&mut self, id: FaultId) {
+        let injection = self.last(
+            EventKind::FaultArmed,
+            |event| matches!(event.kind, TraceKind::FaultArmed { fault, .. } if fault == id.0),
+        );
+        match (injection, self.world.fault_registry().get(id)) {
+            (Some(_), _) => self.add_event(injection),
+            (None, Some(spec)) => self.add(format!("Fault {id} was injected: {spec}.")),
+            (None, None) => return,
         }
+        self.state_fact(Fact::Fault(id));
     }
 }

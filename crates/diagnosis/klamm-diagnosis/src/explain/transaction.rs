@@ -4,18 +4,13 @@ use std::time::Duration;
 
 use klamm_broker::{Broker, LeaderReasons, TRANSACTION_STATE_TOPIC, TransactionView};
 use klamm_common::state::TransactionState;
-use klamm_common::trace::cause::TransactionCause;
 use klamm_common::trace::phrases::{List, seconds};
-use klamm_common::{EventKind, NodeId, TopicPartition, TraceEvent, TraceKind, TransactionEvent, WallTime};
+use klamm_common::{EventKind, NodeId, TopicPartition, TraceKind, TransactionEvent, WallTime};
 use klamm_sorted::SortedSet;
 use klamm_wire::{ApiKey, StrBytes};
 
 use super::clients::ClientRequests;
 use super::coordinator::{Coordinated, Coordinator};
-use super::fencing::Session;
-use super::fetch::replica_fetch;
-use super::obstacles::{Impact, worst};
-use super::recovery::{Needs, Replicas};
 use super::routes::Route;
 use super::{Explainer, Fact, ago};
 
@@ -43,32 +38,16 @@ impl Explainer<'_> {
                 None => self.explain_producer_ids(coordinator.broker),
             }
             self.explain_client_delays(coordinator.broker, "its coordinator", requests);
-            let needs = Needs { replicas: Replicas::MinIsr, clients: Some(requests) };
-            self.explain_recovery(&coordinator.partition, needs);
         } else if let Some(view) =
             self.world.running_brokers().find_map(|(broker, _)| self.transaction_view(broker, id))
         {
             self.explain_markers(None, &view);
-        } else if self.has_trouble() {
-            self.explain_hidden_markers();
         }
         (!self.reasons.is_empty()).then_some(())
     }
 
-    /// Describes the latest change that has ended a producer's epoch against its will.
-    pub(super) fn explain_epoch_bump(&mut self, id: &StrBytes) {
-        let is_bump = |event: &TraceEvent| {
-            let TraceKind::Transaction(TransactionEvent::TransactionState {
-                transactional_id, cause, ..
-            }) = &event.kind
-            else {
-                return false;
-            };
-            let cause = *cause;
-            transactional_id == id
-                && matches!(cause, TransactionCause::TimedOut | TransactionCause::FencedByNewProducer)
-        };
-        self.add_event(self.last(EventKind::TransactionState, is_bump));
+    /// Names the clients that have used a transactional id, if there are several.
+    pub(super) fn explain_shared_id(&mut self, id: &StrBytes) {
         let connections = self.world.history().connections().map(|(_, connection)| connection);
         let users = connections.filter(|connection| connection.transactional_id.as_ref() == Some(id));
         let clients = SortedSet::from_iter(users.map(|connection| &connection.identity.client_id));
@@ -100,11 +79,13 @@ impl Explainer<'_> {
     /// Explains why a broker cannot give a new producer an id. Adds nothing if it can.
     pub(super) fn explain_producer_ids(&mut self, id: NodeId) {
         let lacks_ids = self.world.broker(id).is_some_and(klamm_broker::Broker::lacks_producer_ids);
-        if lacks_ids && !self.reaches_controller(id, ApiKey::AllocateProducerIds, None) {
+        let obstacles =
+            self.draft(|draft| draft.explain_controller_route(id, ApiKey::AllocateProducerIds, None));
+        if lacks_ids && !obstacles.is_empty() {
             self.add(format!(
                 "Broker {id} needs the controller to give a new idempotent or transactional producer an id."
             ));
-            self.explain_controller_route(id, ApiKey::AllocateProducerIds, None);
+            self.reasons.extend(obstacles);
         }
     }
 
@@ -141,7 +122,7 @@ impl Explainer<'_> {
         if !view.partitions.contains(at) && view.pending.is_none() && self.is_coordinator(node, &id) {
             self.add_fact(Fact::Permanent, format!(
                 "{subject} is held back by a hanging transaction, which the producer of {id} started at offset \
-                 {first} of {at}. Its coordinator does not list that partition, so no timeout will end it."
+                 {first} of {at}. Its coordinator does not list that partition, so no timeout applies to it."
             ));
             return self.advise_abort(at, first);
         }
@@ -156,7 +137,7 @@ impl Explainer<'_> {
             ),
             latest_change,
         );
-        // The block of the consumer is no reason to look for hidden causes at the coordinator.
+        // A draft does not count the consumer's block as one of the coordinator.
         let mut coordinator = None;
         let obstacles = self.draft(|draft| coordinator = draft.explain_transaction_coordinator(&id, None));
         self.reasons.extend(obstacles);
@@ -194,50 +175,13 @@ impl Explainer<'_> {
         );
         let Some(unavailable) = partitions.find(|own| self.serving_leader(own).is_none()) else {
             self.add_fact(
-                Fact::MayBePermanent,
+                Fact::Permanent,
                 format!("{subject} Unless its coordinator is still loading it, it is a hanging transaction."),
             );
             return self.advise_abort(at, first);
         };
         self.add(subject);
         self.leader_state(&unavailable, "Its coordinator may be unavailable");
-        self.explain_recovery(&unavailable, Needs { replicas: Replicas::MinIsr, clients: None });
-        let replicas =
-            self.world.last_known_partition(&unavailable).map(|status| status.replicas).unwrap_or_default();
-        if replicas.iter().all(|id| self.may_have_lost_data(*id)) {
-            self.add_fact(
-                Fact::MayBePermanent,
-                format!("If {unavailable} has lost the transaction's records, it is a hanging transaction."),
-            );
-        }
-        self.explain_hidden_markers();
-    }
-
-    /// Names what would keep an unavailable coordinator from ending a transaction. Only the leaders
-    /// of the partitions show that it is open.
-    fn explain_hidden_markers(&mut self) {
-        let is_known = |producer: i64| {
-            self.world
-                .running_brokers()
-                .any(|(_, broker)| broker.transactions().values().any(|view| view.producer_id == producer))
-        };
-        for (id, broker) in self.world.running_brokers() {
-            for (at, view) in broker.partitions() {
-                let is_open = view.last_stable_offset < view.log_end
-                    && self
-                        .leader_reasons(&at, id)
-                        .and_then(|facts| facts.open_transaction)
-                        .is_none_or(|producer| !is_known(producer));
-                if !is_open {
-                    continue;
-                }
-                let obstacles = self.draft(|draft| draft.explain_marker(None, &at));
-                if self.adds_cause(&obstacles) {
-                    self.add(format!("{at} has an open transaction, which may belong to this coordinator."));
-                    return self.reasons.extend(obstacles);
-                }
-            }
-        }
     }
 
     fn age(&self, coordinator: NodeId, view: &TransactionView) -> Duration {
@@ -246,26 +190,19 @@ impl Explainer<'_> {
     }
 
     /// Explains when an open transaction times out, and what keeps its markers from being written.
-    fn explain_end(&mut self, Coordinator { broker, partition }: &Coordinator, view: &TransactionView) {
+    fn explain_end(&mut self, Coordinator { broker, .. }: &Coordinator, view: &TransactionView) {
         if view.state == TransactionState::Ongoing && !self.explain_freeze("It does not time out") {
             let limit = Duration::from_millis(view.timeout_ms.max(0).unsigned_abs().into());
             let after = limit.saturating_sub(self.age(*broker, view));
-            let can_write = self.writes_promptly(partition, *broker);
-            let timeout = seconds(limit);
             let interval =
                 self.world.broker(*broker).map(Broker::transaction_check_interval).unwrap_or_default();
-            if can_write && self.leads_for(partition, *broker) > after + interval && view.pending.is_none() {
-                self.add_fact(Fact::TransactionTimesOut { after }, format!(
-                    "Unless the producer commits or aborts it, the coordinator (broker {broker}) will abort \
-                     it once it has been open for longer than transaction.timeout.ms ({timeout}). It checks that every {}.",
-                    seconds(interval)
-                ));
-            } else {
-                self.add(format!(
-                    "Its transaction.timeout.ms is {timeout}, but aborting it takes a write to {partition}."
-                ));
-                self.explain_hidden_causes(partition, Needs { replicas: Replicas::MinIsr, clients: None });
-            }
+            self.add_fact(Fact::TransactionTimesOut { after }, format!(
+                "Unless the producer commits or aborts it, it exceeds transaction.timeout.ms ({}) in {}. The \
+                 coordinator (broker {broker}) checks every {} for such transactions, to abort them.",
+                seconds(limit),
+                seconds(after),
+                seconds(interval)
+            ));
         }
         self.explain_markers(Some(*broker), view);
     }
@@ -281,27 +218,6 @@ impl Explainer<'_> {
         }
     }
 
-    /// Returns `true` if nothing delays a coordinator's writes to its partition, now or later.
-    pub(super) fn writes_promptly(&self, at: &TopicPartition, broker: NodeId) -> bool {
-        let Some(facts) = self.leader_reasons(at, broker).filter(|facts| facts.produce_error.is_none())
-        else {
-            return false;
-        };
-        let is_prompt = |id: &NodeId| {
-            let fetch = replica_fetch(at, *id, broker);
-            if *id == broker {
-                worst(&self.link_obstacles(fetch)) <= Some(Impact::Slight)
-            } else {
-                self.is_clear(fetch)
-                    && !self.cannot_fetch(at, *id, broker)
-                    && !self.misses_leader_epoch(at, *id)
-            }
-        };
-        let joining = facts.followers.iter().filter(|follower| follower.limits_high_watermark);
-        let mut awaited = facts.isr.iter().chain(joining.map(|follower| &follower.id));
-        awaited.all(|id| self.session(*id) == Session::Unchanged && is_prompt(id))
-    }
-
     /// Explains what keeps a coordinator from writing a transaction marker to a partition.
     fn explain_marker(&mut self, coordinator: Option<NodeId>, at: &TopicPartition) {
         if let Some(Some((leader, facts))) =
@@ -313,9 +229,10 @@ impl Explainer<'_> {
                 to: leader,
                 partition: Some(at),
             };
-            if !self.is_clear(route) {
+            let obstacles = self.draft(|draft| draft.explain_route(route));
+            if self.adds_cause(&obstacles) {
                 self.add(format!("The coordinator's WriteTxnMarkers requests to broker {leader}, which leads {at}, are delayed or fail."));
-                self.explain_route(route);
+                self.reasons.extend(obstacles);
             }
             if facts.produce_error.is_some() {
                 self.add_block(format!("The transaction's marker cannot be written to {at}, because its ISR is smaller than min.insync.replicas ({}).", facts.min_isr), None);
@@ -324,38 +241,5 @@ impl Explainer<'_> {
                 self.explain_next_write(at, leader, &facts, &format!("The transaction's marker in {at}"));
             }
         }
-        self.explain_hidden_causes(at, Needs { replicas: Replicas::MinIsr, clients: None });
-        let Some(status) = self.world.last_known_partition(at) else { return };
-        self.explain_unreachable_min_isr(at, &status);
-        for leader in self.leaders_during_recovery(at, &status) {
-            for from in self.next_coordinators(coordinator) {
-                let route = Route { api: ApiKey::WriteTxnMarkers, from, to: leader, partition: Some(at) };
-                let obstacles = self.draft(|draft| draft.explain_route(route));
-                if !self.is_clear(route) && self.adds_cause(&obstacles) {
-                    self.add(format!("WriteTxnMarkers requests from broker {from} to broker {leader} would also be delayed or fail."));
-                    self.reasons.extend(obstacles);
-                }
-            }
-        }
-    }
-
-    /// Returns a transaction's coordinator, and the brokers that can replace one that is
-    /// unavailable.
-    fn next_coordinators(&self, coordinator: Option<NodeId>) -> SortedSet<NodeId> {
-        let mut brokers = SortedSet::from_iter(coordinator);
-        let topic =
-            self.world.last_known_metadata().and_then(|image| image.topics.by_name(TRANSACTION_STATE_TOPIC));
-        for (index, _) in topic.into_iter().flat_map(|topic| topic.iter()) {
-            let at = TopicPartition::new(TRANSACTION_STATE_TOPIC, index);
-            let Some(status) = self.world.last_known_partition(&at) else { continue };
-            let is_candidate = match coordinator {
-                Some(_) => status.leader == coordinator,
-                None => self.serving_leader(&at).is_none(),
-            };
-            if is_candidate {
-                brokers.extend(self.next_leaders(&at, &status));
-            }
-        }
-        brokers
     }
 }

@@ -1,14 +1,19 @@
 //! States the reasons that brokers have given for delaying a client's requests, and follows them to
 //! their blockers.
 
+use std::time::Duration;
+
 use klamm_common::trace::phrases::{count, seconds};
 use klamm_common::{ConnectionId, NodeId, TopicPartition, WaitReason};
-use klamm_wire::{ApiKey, StrBytes};
+use klamm_wire::StrBytes;
 
 use super::client::Client;
 use super::requests::MIN_LATENESS;
 use super::{Explainer, Fact, ago};
-use klamm_history::{Connection, Setback, Wait};
+use klamm_history::{Connection, SentRequest, Setback, Wait};
+
+/// The number of requests in a row that must have waited for each other to count as a queue.
+const MIN_QUEUE_RUN: usize = 8;
 
 impl Explainer<'_> {
     /// Returns the reason for which a broker holds a connection's current request.
@@ -24,32 +29,56 @@ impl Explainer<'_> {
     /// Explains what a broker waits for before it responds.
     pub(super) fn explain_wait(&mut self, client: &Client<'_>, id: ConnectionId, connection: &Connection) {
         if let Some(wait) = self.current_wait(id, connection) {
-            self.follow(client, connection.broker, &wait.reason, "delays the response");
+            self.follow(client, connection.broker, &wait.reason);
         }
     }
 
-    /// Explains what a broker waited for before it rejected the latest request of an API.
-    pub(super) fn explain_failed_wait(
-        &mut self,
-        client: &Client<'_>,
-        connection: &Connection,
-        api: ApiKey,
-    ) -> Option<()> {
-        let (request, wait) =
-            (connection.finished().rfind(|request| request.api == api)?, connection.wait.as_ref()?);
-        let is_own = request.sent.time <= wait.since && Some(wait.since) < request.responded;
-        is_own
-            .then(|| self.follow(client, connection.broker, &wait.reason, "could not complete the request"))?
+    /// Explains that a connection's requests wait for each other, if each of the latest ones has.
+    pub(super) fn explain_queue(&mut self, client: &Client<'_>, connection: &Connection) -> Option<()> {
+        let pending = connection.pending().count();
+        let finished = Vec::from_iter(connection.finished().rev().take(MIN_QUEUE_RUN));
+        let (last, first) = (finished.first()?.responded?, finished.last()?.responded?);
+        let has_waited =
+            |pair: &[&SentRequest]| Some(pair[0].sent.time) < pair[1].responded && !pair[0].is_behind_wait;
+        let is_moving = connection.closed.is_none() && self.world.now().since(last) < MIN_LATENESS;
+        if pending < 2 || finished.len() < MIN_QUEUE_RUN || !is_moving || !finished.windows(2).all(has_waited)
+        {
+            return None;
+        }
+        let each = last.since(first) / u32::try_from(MIN_QUEUE_RUN - 1).ok()?;
+        if each < Duration::from_millis(1) {
+            return None;
+        }
+        let wait = connection.wait.as_ref().filter(|wait| wait.since >= first).map(|wait| &wait.reason);
+        let cause = match wait {
+            Some(WaitReason::Replication { .. }) => ", in which it waits for replication to the ISR",
+            Some(WaitReason::Verification { .. }) => ", in which it waits for the transaction coordinator",
+            Some(WaitReason::Controller(_)) => ", in which it waits for the controller",
+            _ => "",
+        };
+        let sentence = format!(
+            "Client {} has {pending} requests queued on its connection to broker {}. A broker handles one \
+             request of a connection at a time, and each has recently taken {}{cause}.",
+            client.id,
+            connection.broker,
+            seconds(each)
+        );
+        self.add_new_fact(Fact::Queued { client_id: client.id.clone() }, sentence);
+        self.name_faults_of(client, connection.broker, finished[0].api, None);
+        if let Some(WaitReason::Replication { partition, .. }) = wait {
+            let facts = self.leader_reasons(partition, connection.broker)?;
+            self.explain_next_write(
+                partition,
+                connection.broker,
+                &facts,
+                &format!("Each write to {partition}"),
+            );
+        }
+        Some(())
     }
 
     /// States a reason, and explains its blocker. Adds nothing if the wait is over.
-    fn follow(
-        &mut self,
-        client: &Client<'_>,
-        broker: NodeId,
-        reason: &WaitReason,
-        predicate: &str,
-    ) -> Option<()> {
+    fn follow(&mut self, client: &Client<'_>, broker: NodeId, reason: &WaitReason) -> Option<()> {
         let fact = Fact::Waits { client_id: client.id.clone(), reason: reason.clone() };
         let (condition, blockers) = match reason {
             WaitReason::Replication { partition, offset } => {
@@ -91,7 +120,9 @@ impl Explainer<'_> {
         if matches!(reason, WaitReason::Controller(_)) && blockers.is_empty() {
             return None;
         }
-        if !self.add_new_fact(fact, format!("Broker {broker} {predicate}, because it needs {condition}.")) {
+        if !self
+            .add_new_fact(fact, format!("Broker {broker} delays the response, because it needs {condition}."))
+        {
             return None;
         }
         self.reasons.extend(blockers);
@@ -100,7 +131,7 @@ impl Explainer<'_> {
 
     fn explain_replication(&mut self, at: &TopicPartition, broker: NodeId) -> Option<()> {
         if self.serving_leader(at) == Some(broker) {
-            return self.high_watermark_and_recovery(at);
+            return self.high_watermark(at);
         }
         self.explain_stale_leaders(at, &self.world.last_known_partition(at)?);
         Some(())

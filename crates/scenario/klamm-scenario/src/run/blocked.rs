@@ -106,7 +106,7 @@ impl<T: Backend> Runner<T> {
         self.blocked.lacked_controller = lacks_controller;
         let before = std::mem::take(&mut self.blocked.explained);
         self.explain_partitions(&before);
-        let own = self.symptoms_of_step(step, failures);
+        let own = self.symptoms_of_step(step);
         let has_client = !own.is_empty();
         let mut symptoms = own;
         symptoms.extend(self.background_symptoms());

@@ -4,12 +4,10 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_diagnosis::explain::{Explain as _, Explanation, Question, Scope};
-use klamm_wire::{ErrorCode, StrBytes};
 use klamm_world::World;
 
 use super::Runner;
 use crate::backend::Backend;
-use crate::report::Failure;
 use crate::step::Step;
 
 /// Something that a client needs of the cluster.
@@ -19,8 +17,6 @@ pub(super) enum Symptom {
     Question { question: Question, client: Option<String> },
     /// An idempotent producer needs its id.
     ProducerId,
-    /// A consumer needs an assignor in common with this group.
-    Assignor(StrBytes),
 }
 
 impl Symptom {
@@ -34,7 +30,6 @@ impl Symptom {
                 world.why_for(question, Scope { client_id: client.as_deref(), omits_history })
             }
             Self::ProducerId => klamm_diagnosis::explain::producer_id_blockers(world),
-            Self::Assignor(group) => klamm_diagnosis::explain::protocol_requirement(world, group),
         }
     }
 
@@ -42,7 +37,7 @@ impl Symptom {
     pub(super) fn subject(&self) -> String {
         match self {
             Self::Question { question, .. } => format!("{question:?}"),
-            Self::ProducerId | Self::Assignor(_) => format!("{self:?}"),
+            Self::ProducerId => format!("{self:?}"),
         }
     }
 
@@ -59,7 +54,7 @@ impl Symptom {
 
 impl<T: Backend> Runner<T> {
     /// Returns what the client of a step needs.
-    pub(super) fn symptoms_of_step(&self, step: &Step, failures: &[Failure]) -> Vec<Symptom> {
+    pub(super) fn symptoms_of_step(&self, step: &Step) -> Vec<Symptom> {
         match step {
             Step::Send { send, .. } => self.producer_symptoms(&send.client, std::slice::from_ref(&send.to)),
             Step::Await { client, .. } | Step::EndLoad { client, .. } => {
@@ -67,15 +62,7 @@ impl<T: Backend> Runner<T> {
             }
             Step::Transaction(transaction) => self.producer_symptoms(&transaction.client, &[]),
             Step::Consume(consume) => vec![self.read_symptom(&consume.client, consume.partition.clone())],
-            Step::Member { client, error, .. } => {
-                let result = failures.first().map_or(error, |failure| &failure.actual);
-                match self.member_spec(client).and_then(|spec| spec.member.group.as_ref()) {
-                    Some(group) if result == ErrorCode::InconsistentGroupProtocol.name() => {
-                        vec![Symptom::Assignor(group.group_id.clone())]
-                    }
-                    _ => self.member_symptoms(client),
-                }
-            }
+            Step::Member { client, .. } => self.member_symptoms(client),
             _ => Vec::new(),
         }
     }

@@ -6,7 +6,7 @@ use klamm_common::{EventId, NodeId, Timestamp, Trace, TraceKind};
 use klamm_sorted::{SortedMap, SortedSet};
 
 use crate::fault::faulted_request::FaultedRequest;
-use crate::fault::{DiskFault, Fault, FaultId, FaultStatus};
+use crate::fault::{DiskFault, Fault, FaultId, FaultStatus, Hit, Path};
 
 /// Every fault that was ever injected.
 #[derive(Debug, Clone, Default)]
@@ -25,6 +25,7 @@ struct Entry {
     fired: u64,
     /// The reason that an immediate fault had no effect.
     no_effect: Option<String>,
+    hits: SortedMap<Path, Hit>,
 }
 
 impl Registry {
@@ -33,7 +34,7 @@ impl Registry {
         if let Fault::Disk { node, fault: DiskFault::BitRot { .. } } = &fault {
             self.corrupted_nodes.insert(*node);
         }
-        self.all.insert(id, Entry { fault, fired: 0, no_effect: None });
+        self.all.insert(id, Entry { fault, fired: 0, no_effect: None, hits: SortedMap::new() });
         self.armed.insert(id);
     }
 
@@ -57,6 +58,24 @@ impl Registry {
         if trace.is_enabled() {
             trace.record(at, node, TraceKind::FaultFired { fault: id.0, text: text() });
         }
+    }
+
+    /// Records the path of a message at which a fault has fired.
+    pub(crate) fn hit(
+        &mut self,
+        id: FaultId,
+        path: Path,
+        at: Timestamp,
+        first_hit: impl FnOnce(&Fault) -> Hit,
+    ) {
+        if let Some(Entry { fault, hits, .. }) = self.all.get_mut(&id) {
+            hits.entry(path).or_insert_with(|| first_hit(fault)).last = at;
+        }
+    }
+
+    /// Iterates over the paths on which any fault has fired, by fault.
+    pub fn hits(&self) -> impl Iterator<Item = (FaultId, &Path, &Hit)> {
+        self.all.iter().flat_map(|(id, entry)| entry.hits.iter().map(|(path, hit)| (*id, path, hit)))
     }
 
     /// Makes an immediate fault count as unfired. Its `FaultFired` event remains, because the

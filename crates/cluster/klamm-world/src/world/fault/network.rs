@@ -8,7 +8,7 @@ use klamm_sim_client::{self as client, ClientEvent};
 use crate::event::Event;
 use crate::fault::LinkExt as _;
 use crate::fault::armed::{HeldMessage, Passage};
-use crate::fault::{CutMode, Fault, FaultId, Link, MessageFilter, NetworkFault};
+use crate::fault::{CutMode, Fault, FaultId, Hit, Link, MessageFilter, NetworkFault, Path, Sender};
 use crate::input::Output;
 use crate::network::{Body, Message, OUTSIDE, PeerName, client_of};
 use crate::world::World;
@@ -67,6 +67,7 @@ impl World {
             Passage::Arrives(delays) => {
                 let extra: Duration = delays.iter().map(|(_, by)| *by).sum();
                 for (id, by) in delays {
+                    self.hit_link(id, self.path_of(from, to, kind, &event), false);
                     self.fired(id, None, || {
                         format!("delayed a message {} -> {} by {by:?}", PeerName(from), PeerName(to))
                     });
@@ -78,6 +79,7 @@ impl World {
             Passage::Stopped(by, fate) => {
                 // TCP retransmits a close until it is acknowledged, so a close is never lost.
                 let fate = if event.closes().is_some() { CutMode::Held } else { fate };
+                self.hit_link(by, self.path_of(from, to, kind, &event), true);
                 self.fired(by, None, || {
                     let fate = if fate == CutMode::Held { "held" } else { "lost" };
                     format!("a message {} -> {} is {fate}", PeerName(from), PeerName(to))
@@ -91,6 +93,25 @@ impl World {
                 }
             }
         }
+    }
+
+    fn path_of(&self, from: NodeId, to: NodeId, kind: MessageFilter, event: &Event) -> Path {
+        let (caller, receiver) = if kind == MessageFilter::Responses { (to, from) } else { (from, to) };
+        let sender = match self.slot(caller) {
+            Some(_) => Sender::Node(caller),
+            None => self.client_sender(event.client_connection()),
+        };
+        Path { sender, receiver, api: None }
+    }
+
+    pub(super) fn client_sender(&self, connection: Option<ConnectionId>) -> Sender {
+        let connection = connection.and_then(|id| self.history().connection(id));
+        Sender::Client(connection.map(|open| open.identity.client_id.clone()).unwrap_or_default())
+    }
+
+    pub(super) fn hit_link(&mut self, id: FaultId, path: Path, is_stopped: bool) {
+        let now = self.now();
+        self.faults.registry.hit(id, path, now, |_| Hit { first: now, last: now, is_stopped, rule: None });
     }
 
     /// Returns the flag that is set once a client's connection has lost a message in this

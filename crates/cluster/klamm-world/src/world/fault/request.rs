@@ -11,7 +11,7 @@ use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
 use crate::fault::faulted_request::describe_firing;
 use crate::fault::faulted_request::{FaultedRequest, timing};
-use crate::fault::{CutMode, FaultId, RequestAction, RequestMatch, RequestOrigin};
+use crate::fault::{CutMode, Fault, FaultId, Hit, Path, RequestAction, RequestMatch, RequestOrigin, Sender};
 use crate::input::{Output, ResponseCorruption};
 use crate::world::World;
 
@@ -266,6 +266,7 @@ impl World {
     /// Records that a fault has fired at a request. See [`FaultedRequest`] for `was_handled`.
     pub(super) fn fired_at_request(&mut self, fault: PendingResponseFault, to: ReplyTo, was_handled: bool) {
         let PendingResponseFault { id, action, api, node, correlation_id } = fault;
+        self.hit_request(fault, to);
         self.fired(id, Some(node), || {
             describe_firing(action, &describe_request(api, &to)) + timing(was_handled)
         });
@@ -273,6 +274,30 @@ impl World {
             let request = FaultedRequest { api, connection, correlation_id, action, was_handled };
             self.faults.registry.attach_request(&self.trace, request);
         }
+    }
+
+    fn hit_request(
+        &mut self,
+        PendingResponseFault { id, action, api, node, .. }: PendingResponseFault,
+        to: ReplyTo,
+    ) {
+        let sender = match to {
+            ReplyTo::Client { connection, .. } => self.client_sender(Some(connection)),
+            ReplyTo::Node { node, .. } => Sender::Node(node),
+        };
+        let is_delayed = matches!(
+            action,
+            RequestAction::Delay(_) | RequestAction::DelayResponse(_) | RequestAction::Throttle(_)
+        );
+        let (now, rules) = (self.now(), &self.faults.requests);
+        self.faults.registry.hit(id, Path { sender, receiver: node, api: Some(api) }, now, |fault| {
+            // The rule of a fault that is exhausted is gone.
+            let on = match fault {
+                Fault::Request(fault) => Some(&fault.on),
+                _ => rules.iter().find(|rule| rule.id == id).map(|rule| &rule.on),
+            };
+            Hit { first: now, last: now, is_stopped: !is_delayed, rule: on.map(|on| (on.clone(), action)) }
+        });
     }
 
     /// Returns the client request of a `FaultFired` event that is retained, or that a subscriber

@@ -55,7 +55,7 @@ pub struct Sentence {
     pub text: String,
     /// The ids of the trace events that support the sentence, as far as they are retained.
     pub events: Vec<u64>,
-    /// The cause or prediction that the sentence states, if it states one.
+    /// The cause or timer that the sentence states, if it states one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fact: Option<Fact>,
 }

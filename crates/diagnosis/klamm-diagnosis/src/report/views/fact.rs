@@ -1,4 +1,4 @@
-//! The causes and predictions of explanations, as JSON.
+//! The causes and timers of explanations, as JSON.
 
 use std::time::Duration;
 
@@ -6,19 +6,15 @@ use crate::explain::Fact as Source;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// A conclusion, a cause or a prediction. Later releases can add kinds.
+/// A conclusion, a cause or an armed timer. Later releases can add kinds.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Fact {
     /// What the question is about cannot happen now.
     Blocked,
-    /// The block would remain if every fault were healed and every node started.
+    /// The cause is a setting or a state, and not a fault or a node that is down.
     Permanent,
-    /// The block would remain too if a transaction log has lost records, which cannot be known yet.
-    MayBePermanent,
-    /// Apart from the block, a reassignment can never complete.
-    StuckReassignment,
-    /// An armed fault contributes to the block, or to a delay.
+    /// A fault has fired at a node or a request that is needed.
     Fault { fault: u32 },
     /// A node that is needed is not running, or is shutting down.
     NodeDown { node: i32 },
@@ -26,16 +22,13 @@ pub enum Fact {
     UncleanShutdown { broker: i32 },
     /// A follower was last caught up `for_ms` ago.
     Lagging { replica: i32, for_ms: u64 },
-    /// A follower leaves the ISR, unless it catches up.
+    /// The leader proposes to remove a follower from the ISR, unless that catches up.
     LeavesIsr { replica: i32, in_ms: u64 },
-    /// A follower joins the ISR with its next fetch.
-    JoinsIsr { replica: i32 },
-    /// The controller fences a broker, unless a heartbeat arrives. The registration of a restarted
-    /// broker can bring that forward.
+    /// The session of a broker expires, unless a heartbeat arrives.
     Fenced { broker: i32, in_ms: u64 },
-    /// The controller elects a leader that may be missing records.
+    /// The controller checks for partitions that need an unclean election.
     UncleanElection { in_ms: u64 },
-    /// The controller returns these partitions to their preferred leaders, unless they change.
+    /// The controller checks for preferred leaders, to which it could return these partitions now.
     PreferredElection { partitions: Vec<String>, in_ms: u64 },
     /// The oldest waiting Produce request times out, unless the high watermark passes it.
     ProduceTimesOut { in_ms: u64 },
@@ -43,13 +36,13 @@ pub enum Fact {
     MemberRemoved { member: String, in_ms: u64 },
     /// The current phase of a rebalance ends at the latest after this time.
     RebalanceProceeds { in_ms: u64 },
-    /// The coordinator aborts a transaction at its first check after this time, unless it ends.
+    /// A transaction exceeds its timeout, unless it ends.
     TransactionTimesOut { in_ms: u64 },
     /// The first record that is written after this time starts a new segment.
     SegmentRolls { in_ms: u64 },
-    /// Retention deletes the records below offset `end`, unless their segment gets another record.
+    /// The next retention check runs, and the records below offset `end` have expired already.
     SegmentDeleted { end: i64, in_ms: u64 },
-    /// The cleaner compacts the records below offset `end`.
+    /// The cleaner looks for work, and the records below offset `end` are due for compaction.
     Compacted { end: i64, in_ms: u64 },
     /// A quota, such as `consumer_byte_rate`, is delaying the requests of a `client.id`.
     QuotaExceeded { client_id: String, quota: String },
@@ -68,6 +61,8 @@ pub enum Fact {
     /// A broker delays the response to that request. The reason is `connection_limit`,
     /// `replication`, `log_start`, `verification`, `share_state` or `controller`.
     Waits { client_id: String, reason: String },
+    /// Each request on a connection waits for the one before it.
+    Queued { client_id: String },
     /// A broker delays a fetch for which it has records, because they are below `fetch.min.bytes`.
     BelowMinBytes { client_id: String, min_bytes: i32 },
     /// A leader has sent a consumer to a read replica that is down or affected by a fault.
@@ -95,8 +90,6 @@ impl From<Source> for Fact {
         match fact {
             Source::Blocked => Self::Blocked,
             Source::Permanent => Self::Permanent,
-            Source::MayBePermanent => Self::MayBePermanent,
-            Source::StuckReassignment => Self::StuckReassignment,
             Source::Fault(id) => Self::Fault { fault: id.0 },
             Source::NodeDown(node) => Self::NodeDown { node: node.0 },
             Source::UncleanShutdown(broker) => Self::UncleanShutdown { broker: broker.0 },
@@ -106,7 +99,6 @@ impl From<Source> for Fact {
             Source::LeavesIsr { replica, after } => {
                 Self::LeavesIsr { replica: replica.0, in_ms: millis(after) }
             }
-            Source::JoinsIsr { replica } => Self::JoinsIsr { replica: replica.0 },
             Source::Fenced { broker, after } => Self::Fenced { broker: broker.0, in_ms: millis(after) },
             Source::UncleanElection { after } => Self::UncleanElection { in_ms: millis(after) },
             Source::PreferredElection { partitions, after } => Self::PreferredElection {
@@ -145,6 +137,7 @@ impl From<Source> for Fact {
             Source::Waits { client_id, reason } => {
                 Self::Waits { client_id: client_id.to_string(), reason: reason.name().to_owned() }
             }
+            Source::Queued { client_id } => Self::Queued { client_id: client_id.to_string() },
             Source::BelowMinBytes { client_id, min_bytes } => {
                 Self::BelowMinBytes { client_id: client_id.to_string(), min_bytes }
             }

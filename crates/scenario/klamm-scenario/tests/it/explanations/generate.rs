@@ -103,7 +103,7 @@ fn request_fault(rng: &mut Rng) -> String {
 }
 
 /// Returns a step that stops a node or injects a fault. It can be invalid in the current state.
-pub(super) fn fault(play: &Play, rng: &mut Rng) -> String {
+fn fault(play: &Play, rng: &mut Rng) -> String {
     let (one, other) = (node(play, rng), node(play, rng));
     let broker = broker(rng);
     match rng.below(27) {
@@ -157,16 +157,8 @@ pub(super) fn act(play: &mut Play, rng: &mut Rng) {
     }
     let limit = pick(rng, &[100, 3_000, 15_000, 70_000]);
     play.run(&format!("advance {}ms", 1 + rng.below(limit)));
-    let isr = play.partition(&t0()).map(|status| status.isr).unwrap_or_default();
-    for node in play.inspect(World::nodes).iter().filter(|node| node.ready && isr.contains(&node.node)) {
-        play.started_as_eligible.remove(&node.node);
-    }
 }
 
 fn start(play: &mut Play, node: NodeId) {
-    let status = play.partition(&t0());
-    if status.is_none_or(|status| status.isr.contains(&node) || status.elr.contains(&node)) {
-        play.started_as_eligible.insert(node);
-    }
     let _ = play.try_run(&format!("start {node}"));
 }

@@ -6,7 +6,7 @@ use klamm_scenario::{IncrementalRunner, OpenOptions};
 use klamm_world::{World, is_internal_topic};
 
 use super::play::Play;
-use super::{Verdicts, predictions, stalls};
+use super::{Verdicts, observations, stalls};
 
 /// The numbers of steps after which a scenario is stopped.
 const STOPS: [usize; 5] = [4, 7, 11, 17, usize::MAX];
@@ -22,20 +22,20 @@ pub(super) fn check(name: &str, text: &str, verdicts: &mut Verdicts) {
             return;
         }
         let script = Vec::from_iter(text.lines().take(line)).join("\n");
-        let mut play = Play::of(session.world(), &format!("// {name}\n{script}"));
-        let questions = choose_questions(&mut play);
-        predictions::check_answers(&play, &questions, false, verdicts);
+        let play = Play::of(session.world(), &format!("// {name}\n{script}"));
+        for question in choose_questions(&play) {
+            observations::check_facts(&play, &play.why(&question), verdicts);
+        }
         stalls::check_waits(&play, verdicts);
     }
 }
 
 /// Returns the questions about the first partition and the first group.
-fn choose_questions(play: &mut Play) -> Vec<Question> {
+fn choose_questions(play: &Play) -> Vec<Question> {
     let mut questions = vec![Question::Balance];
     let topic = play.inspect(World::topics).into_keys().find(|topic| !is_internal_topic(topic));
     let partitions = topic.and_then(|topic| play.inspect(|world| partitions_of(world, &topic)));
     if let Some(at) = partitions.into_iter().flatten().next() {
-        play.subject = at.clone();
         questions.extend([
             Question::Produce(at.clone()),
             Question::HighWatermark(at.clone()),
@@ -45,7 +45,6 @@ fn choose_questions(play: &mut Play) -> Vec<Question> {
         ]);
     }
     if let Some(group) = play.inspect(World::groups).into_keys().next() {
-        play.group = group.clone();
         questions.push(Question::Group(group));
     }
     questions

@@ -1,18 +1,16 @@
 //! The oracle for explanations. It stops seeded runs at random moments, asks every question, and
-//! checks the answers on forks of the cluster, whose clients keep running.
+//! checks the answers against what the cluster and new clients do.
 //!
 //! `KLAMM_TEST_SEEDS` selects other seeds, as in `1000..2000`.
 
-mod bystanders;
-mod causes;
-mod claims;
 mod generate;
 mod included;
+mod observations;
 mod play;
-mod predictions;
 mod retention;
 mod stalls;
 mod symptom;
+mod timers;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -84,41 +82,37 @@ fn run(default: Range<u64>, saved: &[u64], required: &[&str], check: fn(&mut Rng
     verdicts.assert_passed(if is_default { required } else { &[] });
 }
 
-/// The seeds on which a prediction or a remedy has failed.
-const SAVED: &[u64] = &[
-    22, 47, 114, 165, 340, 492, 742, 814, 887, 1004, 1011, 1217, 1234, 1347, 2184, 2857, 3459, 700_116,
-    700_167, 700_209, 700_450, 700_644, 700_678, 710_125, 710_978, 730_033, 730_225, 730_632, 750_677,
-    750_890, 760_098, 770_094, 770_832,
-];
-
 #[test]
-fn predictions_come_true_and_named_causes_end_the_block() {
-    let required = ["leaves the ISR", "fenced", "remedy", "names a cause", "remedy of blocked lines"];
-    run(0..13, SAVED, &required, |rng, verdicts| {
+fn explanations_state_what_was_observed() {
+    let required = ["a named fault has fired", "no bystander is named", "a failed attempt is explained"];
+    run(0..60, &[], &required, |rng, verdicts| {
         let mut play = generate::cluster(rng);
+        let bystanders = observations::add_bystanders(&mut play);
         for _ in 0..2 {
             for _ in 0..=rng.below(3) {
                 generate::act(&mut play, rng);
             }
-            predictions::check(&play, verdicts);
-            causes::check(&play, verdicts);
+            observations::check(&play, &bystanders, verdicts);
             stalls::check_waits(&play, verdicts);
         }
+        observations::check_attempt(play, rng, verdicts);
     });
 }
 
 #[test]
-fn faults_without_effect_are_not_named() {
-    run(
-        0..12,
-        &[937, 700_779, 700_789, 700_437, 720_056, 720_100, 720_736, 730_216, 730_227, 730_271, 730_419],
-        &["bystanders"],
-        bystanders::check,
-    );
+fn stated_timers_fire() {
+    let required = [
+        "a session expires",
+        "a follower exceeds its lag",
+        "leaders are checked",
+        "a member expires",
+        "a transaction times out",
+    ];
+    run(0..30, &[], &required, timers::check);
 }
 
 #[test]
-fn records_are_removed_as_predicted() {
+fn records_that_are_due_are_removed() {
     run(0..12, &[], &["segment deleted", "segment rolls", "compacted", "record stays"], retention::check);
 }
 
@@ -139,11 +133,11 @@ fn share_groups_name_their_locks_only_if_those_hold_them_up() {
 }
 
 #[test]
-fn predictions_come_true_in_the_included_scenarios() {
+fn explanations_are_true_in_the_included_scenarios() {
     let mut verdicts = Verdicts::default();
     for (name, text) in crate::files::all() {
         verdicts.case.clone_from(&name);
         included::check(&name, &text, &mut verdicts);
     }
-    verdicts.assert_passed(&["leaves the ISR", "fenced", "every delay has a reason"]);
+    verdicts.assert_passed(&["a named fault has fired", "every delay has a reason"]);
 }

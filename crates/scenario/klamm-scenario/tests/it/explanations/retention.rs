@@ -74,7 +74,6 @@ fn check_offset(play: &Play, offset: i64, verdicts: &mut Verdicts) {
         fork.advance(time.max(Duration::from_millis(1)));
         offsets(&fork).contains(&offset)
     };
-    let mut is_removal_predicted = false;
     for fact in explanation.facts() {
         match *fact {
             Fact::SegmentDeleted { after, .. } => {
@@ -96,10 +95,5 @@ fn check_offset(play: &Play, offset: i64, verdicts: &mut Verdicts) {
             }
             _ => {}
         }
-        is_removal_predicted |= matches!(fact, Fact::SegmentDeleted { .. } | Fact::Compacted { .. });
-    }
-    // Compaction can become due as its segments age.
-    if !is_removal_predicted && play.script.contains("\"delete\"") {
-        verdicts.check("record stays", remains_after(Duration::from_secs(150)), context);
     }
 }

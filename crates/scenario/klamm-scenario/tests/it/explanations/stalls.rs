@@ -11,7 +11,7 @@ use klamm_world::ClientId;
 
 use super::generate::pick;
 use super::play::Play;
-use super::{Verdicts, claims};
+use super::{Verdicts, observations};
 
 const HIGH_QUOTA: &str = "alter-quota client-id=a consumer_byte_rate=1000000000\n\
                           alter-quota client-id=b consumer_byte_rate=1000000000";
@@ -85,7 +85,7 @@ pub(super) fn check(rng: &mut Rng, verdicts: &mut Verdicts) {
     let explanation = play.why(&Question::Group("g".into()));
     let facts = Vec::from_iter(explanation.facts().cloned());
     let context = || format!("{}\n{explanation}", play.script);
-    claims::check(&explanation, verdicts);
+    observations::check_facts(&play, &explanation, verdicts);
     check_waits(&play, verdicts);
     for fact in &facts {
         match fact {
@@ -150,6 +150,10 @@ pub(super) fn check_waits(play: &Play, verdicts: &mut Verdicts) {
     verdicts.check("every delay has a reason", unexplained.is_empty(), || {
         format!("API keys {unexplained:?}\n{}", play.script)
     });
+    let errors = play.inspect(|world| Vec::from_iter(world.history().unexplained_errors()));
+    verdicts.check("every error has a reason", errors.is_empty(), || {
+        format!("API keys and codes {errors:?}\n{}", play.script)
+    });
     let late = play.inspect(|world| {
         let mut late = BTreeSet::new();
         for (_, connection) in world.history().connections().filter(|(_, it)| it.closed.is_none()) {
@@ -164,9 +168,11 @@ pub(super) fn check_waits(play: &Play, verdicts: &mut Verdicts) {
     });
     for client in late {
         let explanation = play.why(&Question::Client(client));
-        claims::check(&explanation, verdicts);
-        let is_named =
-            |fact: &Fact| fact.is_cause() || matches!(fact, Fact::Waits { .. } | Fact::QuotaExceeded { .. });
+        observations::check_facts(play, &explanation, verdicts);
+        let is_named = |fact: &Fact| {
+            fact.is_cause()
+                || matches!(fact, Fact::Waits { .. } | Fact::Queued { .. } | Fact::QuotaExceeded { .. })
+        };
         verdicts.check("a late request has a blocker", explanation.facts().any(is_named), || {
             format!("{}\n{explanation}", play.script)
         });
@@ -193,7 +199,7 @@ pub(super) fn check_share_group(rng: &mut Rng, verdicts: &mut Verdicts) {
     let has_nothing = |play: &Play| play.fork().run("expect { acquired b; }");
     let explanation = play.why(&Question::Client("b".into()));
     let context = || format!("{}\n{explanation}", play.script);
-    claims::check(&explanation, verdicts);
+    observations::check_facts(&play, &explanation, verdicts);
     check_waits(&play, verdicts);
     let names_locks = explanation.facts().any(|fact| matches!(fact, Fact::ShareLocksExhausted { .. }));
     if has_nothing(&play) {

@@ -55,6 +55,15 @@ pub(super) fn describe_removal(removed: &Removed, removal: &Removal) -> String {
         }
         Removed::Records(partition) => format!("deleted the oldest records of {partition}"),
         Removed::FetchSession(id) => format!("evicted fetch session {id}"),
+        Removed::ShareSession { group, member } => {
+            format!("removed the share session of member {member} of group {group}")
+        }
+        Removed::ShareLocks { group, partition } => {
+            format!("released records of {partition} in group {group}")
+        }
+        Removed::ShareRecords { group, partition } => {
+            format!("archived records of {partition} in group {group}")
+        }
         Removed::Connection(_) => "closed the connection".to_owned(),
     };
     format!("broker {} {action}: {}.", removal.node, removal.reason.trim_end_matches('.'))

@@ -85,8 +85,6 @@ pub struct TimelineEntry {
     pub changes: Vec<ExplainedChange>,
     /// An explanation for each partition that the step has newly found blocked.
     pub blocked: Vec<String>,
-    /// The causes and predictions that these explanations state.
-    pub blocked_facts: Vec<klamm_diagnosis::explain::Fact>,
     /// The checks that failed.
     pub failures: Vec<Failure>,
     /// The trace events of the step.
@@ -112,7 +110,6 @@ impl TimelineEntry {
             record_results: Vec::new(),
             changes: Vec::new(),
             blocked: Vec::new(),
-            blocked_facts: Vec::new(),
             failures: vec![failure],
             trace: Vec::new(),
             state: State::default(),

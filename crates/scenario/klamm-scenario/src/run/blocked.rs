@@ -32,7 +32,6 @@ pub(super) struct BlockedPartitions {
     /// The partition of each producer's latest `send` or `load`.
     pub(super) targets: SortedMap<String, TopicPartition>,
     pending: Vec<String>,
-    pending_facts: Vec<Fact>,
 }
 
 /// What must change for an explanation to be repeated.
@@ -48,15 +47,9 @@ impl BlockedPartitions {
         std::mem::take(&mut self.pending)
     }
 
-    /// Takes the facts of the explanations since the last call.
-    pub(super) fn take_facts(&mut self) -> Vec<Fact> {
-        std::mem::take(&mut self.pending_facts)
-    }
-
     fn add(&mut self, explanation: Option<Explanation>) {
         let Some(explanation) = explanation else { return };
         self.pending.push(explanation.to_string());
-        self.pending_facts.extend(explanation.facts().cloned());
     }
 }
 

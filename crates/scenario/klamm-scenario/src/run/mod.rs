@@ -533,7 +533,6 @@ impl<T: Backend> Runner<T> {
             record_results,
             changes: explained.unwrap_or_default(),
             blocked: self.blocked.take(),
-            blocked_facts: self.blocked.take_facts(),
             failures,
             trace,
             state,

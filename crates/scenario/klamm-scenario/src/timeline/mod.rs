@@ -225,7 +225,6 @@ impl Timeline {
             record_results: Vec::new(),
             changes: Vec::new(),
             blocked: Vec::new(),
-            blocked_facts: Vec::new(),
             failures: Vec::new(),
             trace: self.events.drain(..).map(|event| TraceEvent::clone(&event)).collect(),
             state: State::of_partitions(world, partitions, max_records),

@@ -64,6 +64,9 @@ pub(super) fn describe_removal(removed: &Removed, removal: &Removal) -> String {
         Removed::ShareRecords { group, partition } => {
             format!("archived records of {partition} in group {group}")
         }
+        Removed::ProducerEpoch { transactional_id, epoch, .. } => {
+            format!("fenced epoch {epoch} of transactional id {transactional_id}")
+        }
         Removed::Connection(_) => "closed the connection".to_owned(),
     };
     format!("broker {} {action}: {}.", removal.node, removal.reason.trim_end_matches('.'))
@@ -128,9 +131,11 @@ impl Explainer<'_> {
                 self.add_if_troubled(|draft| _ = draft.transaction(id));
                 self.explain_shared_id(id);
             }
-            Blocker::Removal(Removed::Transaction(id) | Removed::TransactionalId(id)) => {
-                self.explain_shared_id(id)
-            }
+            Blocker::Removal(
+                Removed::Transaction(id)
+                | Removed::TransactionalId(id)
+                | Removed::ProducerEpoch { transactional_id: id, .. },
+            ) => self.explain_shared_id(id),
             Blocker::Controller(api) => self.explain_controller_route(broker, *api, None),
             Blocker::Fault(id) => self.name_fault(FaultId(*id)),
             // The question about a client explains its groups, and the reason has the removal.

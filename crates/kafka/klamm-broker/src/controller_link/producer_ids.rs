@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use klamm_common::{ConnectionId, Ctx, ReplyTo, SendError, WaitReason};
+use klamm_common::{Blocker, ConnectionId, Ctx, Rejection, ReplyTo, SendError, WaitReason};
 use klamm_wire::messages::{
     AllocateProducerIdsRequest, BrokerId, InitProducerIdResponse, ProducerId, ResponseKind,
 };
@@ -41,7 +41,7 @@ impl ProducerIdManager {
         to: ReplyTo,
     ) {
         if self.waiting.len() >= MAX_WAITING {
-            return ctx.reply(to, load_in_progress());
+            return reject(ctx, to, &format!("{MAX_WAITING} requests are already waiting for one"));
         }
         self.waiting.push_back(to);
         self.serve(config, epoch, channel, ctx);
@@ -110,7 +110,7 @@ impl ProducerIdManager {
         }
         if epoch < 0 {
             for to in std::mem::take(&mut self.waiting) {
-                ctx.reply(to, load_in_progress());
+                reject(ctx, to, "cannot request more before it has registered");
             }
             return;
         }
@@ -148,8 +148,12 @@ impl ProducerIdManager {
                 true
             }
             _ => {
+                let detail = match block.and_then(|block| ErrorCode::from_code(block.error_code)) {
+                    Some(error) => format!("the controller returned {} instead of more", error.name()),
+                    None => "got no response when it requested more from the controller".to_owned(),
+                };
                 for to in std::mem::take(&mut self.waiting) {
-                    ctx.reply(to, load_in_progress());
+                    reject(ctx, to, &detail);
                 }
                 false
             }
@@ -168,8 +172,13 @@ fn response(producer_id: i64, error: ErrorCode) -> ResponseKind {
     )
 }
 
-/// Returns Kafka's response for when the next block is not available yet. Older clients treat any
-/// other retriable error as fatal.
-fn load_in_progress() -> ResponseKind {
-    response(-1, ErrorCode::CoordinatorLoadInProgress)
+/// Sends Kafka's response for when the next block is not available yet. Older clients treat any
+/// other retriable error as fatal. `detail` completes the reason.
+#[cold]
+fn reject(ctx: &mut Ctx<'_>, to: ReplyTo, detail: &str) {
+    let reason = format!("the broker has no unused producer id, and {detail}");
+    let rejection = Rejection::new(ErrorCode::CoordinatorLoadInProgress, reason)
+        .blocked_by(Blocker::Controller(ApiKey::AllocateProducerIds));
+    let error = ctx.reject(to, &rejection);
+    ctx.reply(to, response(-1, error));
 }

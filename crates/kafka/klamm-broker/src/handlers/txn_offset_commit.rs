@@ -49,6 +49,7 @@ pub(crate) fn handle(
         let known = resolved.known;
         if let Some((name, id)) = &known {
             topic_response.topic_id = *id;
+            // Use the metadata's copy of the name, which is stored.
             topic.name = TopicName::from(name.clone());
             topic.topic_id = *id;
             topic_response.name = topic.name.clone();

@@ -81,7 +81,7 @@ impl ShareStateResult {
     /// Returns the rejection for a client whose request depends on this failed result.
     #[cold]
     pub fn rejection(&self, key: &SharePartitionKey) -> Rejection {
-        let detail = self.message.as_deref().unwrap_or(self.error.name());
+        let detail = self.message.as_deref().unwrap_or_else(|| self.error.name());
         let reason = format!("the request for the state of {} failed: {detail}", key.coordinator_key());
         Rejection::new(self.error, reason)
     }

@@ -231,7 +231,11 @@ fn rejected_partitions_merge_into_one_topic_entry() {
     ]);
     let rc = h.rc(COMMIT);
     let request = commit_request("g", -1, "", "t", 1, "");
-    h.step(|coordinator, broker, ctx| coordinator.commit(broker, ctx, &rc, request, vec![rejected]));
+    h.step(|coordinator, broker, ctx| {
+        // The broker's handler states the reason for the partitions that it rejects.
+        ctx.reject(rc.reply_to, &crate::unknown_partition("t", 9, None));
+        coordinator.commit(broker, ctx, &rc, request, vec![rejected]);
+    });
     let Some(ResponseKind::OffsetCommit(response)) = h.response(h.requests_sent()) else {
         panic!("no OffsetCommit response");
     };

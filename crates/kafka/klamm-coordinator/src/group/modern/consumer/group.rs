@@ -129,7 +129,7 @@ impl ConsumerGroup {
         self.classic_members
     }
 
-    /// Whether a classic member with these protocols is compatible with the current members
+    /// Checks that a classic member with these protocols is compatible with the current members
     /// (`supportsClassicProtocols`).
     pub(crate) fn validate_classic_protocols(
         &self,

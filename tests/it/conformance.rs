@@ -3,19 +3,20 @@
 
 use klamm_conformance::suites::SUITES;
 use klamm_conformance::{Transcript, golden, klamm_arguments, run, unexpected};
-use klamm_tests::serve::Serve;
+
+use crate::reasons::RecordedServe;
 
 fn assert_matches_kafka(subject: &str) {
     let subject = SUITES.iter().find(|known| known.name == subject).unwrap();
     let recorded = Transcript::parse(&std::fs::read_to_string(golden(subject.name)).unwrap());
     let arguments = klamm_arguments(subject);
-    let klamm = Serve::start(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
-    let actual = run(subject, klamm.bootstrap(), klamm.listener("LOGIN")).unwrap();
-    assert!(klamm.stop().unwrap().success());
+    let klamm = RecordedServe::start(&arguments);
+    let actual = run(subject, klamm.serve.bootstrap(), klamm.serve.listener("LOGIN")).unwrap();
     let (differences, stale) = unexpected(subject.name, recorded.compare(&actual));
     let lines: Vec<String> = differences.iter().map(ToString::to_string).collect();
     assert!(differences.is_empty(), "{} differences\n{}", differences.len(), lines.join("\n"));
     assert!(stale.is_empty(), "these known differences no longer occur: {stale:?}");
+    klamm.stop_and_check_reasons();
 }
 
 macro_rules! subjects {

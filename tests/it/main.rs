@@ -41,6 +41,7 @@ mod packages;
 mod proxy;
 mod quorum;
 mod racks;
+mod reasons;
 mod recording;
 mod sasl;
 mod secured;

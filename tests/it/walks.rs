@@ -4,24 +4,24 @@
 use std::path::Path;
 
 use klamm_conformance::walks::{GRACE, first_unexpected, klamm_arguments, read, recorded, walk};
-use klamm_tests::serve::Serve;
+
+use crate::reasons::RecordedServe;
 
 #[test]
 fn recorded_walks_match_kafka() {
     let arguments = klamm_arguments();
-    let klamm = Serve::start(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap();
+    let klamm = RecordedServe::start(&arguments);
     let mut paths: Vec<_> = recorded().read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     assert!(!paths.is_empty(), "no walk is recorded");
     // Run the walks in parallel: they are independent and mostly wait.
     let differences: Vec<String> = std::thread::scope(|scope| {
-        let bootstrap = klamm.bootstrap();
+        let bootstrap = klamm.serve.bootstrap();
         let walking = paths.iter().zip(0..);
         let walking = walking.map(|(path, number)| scope.spawn(move || replay(path, number, bootstrap)));
         let walking: Vec<_> = walking.collect();
         walking.into_iter().filter_map(|walk| walk.join().unwrap()).collect()
     });
-    assert!(klamm.stop().unwrap().success());
     assert!(
         differences.is_empty(),
         "{} of {} walks differ\n{}",
@@ -29,6 +29,7 @@ fn recorded_walks_match_kafka() {
         paths.len(),
         differences.join("\n")
     );
+    klamm.stop_and_check_reasons();
 }
 
 /// Replays a walk and returns the first difference from Kafka, if any.

@@ -58,6 +58,12 @@ pub(crate) struct Cluster {
     waiting: Vec<Sent>,
 }
 
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        crate::reasons::assert_errors_have_reasons(&self.world);
+    }
+}
+
 impl Cluster {
     pub(crate) fn start(brokers: i32, config: &[(&str, &str)]) -> Self {
         Self::with_link(brokers, config, LinkSettings::default())

@@ -2,6 +2,7 @@
 
 mod acls;
 mod admin;
+mod admin_reasons;
 mod alter_log_dirs;
 mod authorization;
 mod causes;
@@ -24,6 +25,8 @@ mod oauth;
 mod partitions;
 mod produce_and_fetch;
 mod quotas;
+#[path = "../reasons.rs"]
+mod reasons;
 mod reassignment;
 mod recovery;
 mod replication;

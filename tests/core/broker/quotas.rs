@@ -16,6 +16,7 @@ use klamm_wire::{ErrorCode, StrBytes};
 use klamm_world::fault::NodeFault;
 use klamm_world::{Command, Fault, WorldSettings};
 
+use crate::admin_reasons::close_reason;
 use crate::cluster::{Cluster, Outcome, Sent, fetch, topic_name};
 use crate::sasl::{MECHANISMS, authenticate_plain};
 
@@ -438,7 +439,12 @@ fn connections_over_the_ip_rate_quota_are_closed() {
         assert_eq!(outcomes[..10], [Some(0); 10]);
         assert_eq!(outcomes[10..], [None, None], "{:?}", c.world.trace().events().last());
     }
+    let rejected = c.connect(1);
     c.run(Duration::from_secs(20));
+    assert_eq!(
+        close_reason(&c, rejected),
+        "127.0.0.1 had exceeded its connection_creation_rate of 1 per second"
+    );
     assert_eq!(connect(&mut c, 1, 1), [Some(0)]);
     alter(&mut c, &[("ip", Some("127.0.0.1"))], "connection_creation_rate", None);
     c.run(Duration::from_secs(1));

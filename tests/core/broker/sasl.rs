@@ -19,6 +19,7 @@ use klamm_wire::messages::{
 use klamm_wire::{ErrorCode, KafkaVersion, Request, Response, StrBytes};
 use klamm_world::SaslState;
 
+use crate::admin_reasons::close_reason;
 use crate::cluster::{Cluster, Outcome, Sent};
 
 const USERS: (&str, &str) = (
@@ -167,6 +168,10 @@ fn invalid_password_is_reported_after_the_failure_delay() {
         Some("Authentication failed: Invalid username or password")
     );
     assert_eq!(c.outcome(queued), Some(&Outcome::Closed));
+    assert_eq!(
+        close_reason(&c, connection),
+        "it could not authenticate (Authentication failed: Invalid username or password)"
+    );
     let trace = trace(&c);
     assert!(trace.contains("authentication from 127.0.0.1 failed: Authentication failed"), "{trace}");
     assert!(!trace.contains("guess") && !trace.contains("cret"), "{trace}");
@@ -255,6 +260,7 @@ fn session_expires_unless_the_client_reauthenticates() {
     assert!(is_served(&mut c, connection), "re-authentication extended the session");
     c.run(Duration::from_secs(1));
     assert!(!is_served(&mut c, connection), "the session has expired");
+    assert!(close_reason(&c, connection).starts_with("the SASL session of User:alice had expired"));
 
     let connection = connect(&mut c);
     authenticate_plain(&mut c, connection, "\0alice\0se cret").unwrap();

@@ -10,6 +10,8 @@ mod max_timestamp;
 mod metrics;
 mod quorum;
 mod quorum_property;
+#[path = "../reasons.rs"]
+mod reasons;
 mod registrations;
 mod replication_fast_path;
 mod response_deadlines;

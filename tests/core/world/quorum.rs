@@ -43,6 +43,12 @@ pub(crate) struct Cluster {
     next: u64,
 }
 
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        crate::reasons::assert_errors_have_reasons(&self.world);
+    }
+}
+
 impl Cluster {
     pub(crate) fn new(settings: WorldSettings) -> Self {
         let (brokers, controllers) = (settings.brokers.len() as i32, settings.controllers.clone());

@@ -36,6 +36,12 @@ pub(crate) struct Simulation {
     events_written: u64,
 }
 
+impl Drop for Simulation {
+    fn drop(&mut self) {
+        crate::reasons::assert_errors_have_reasons(&self.world);
+    }
+}
+
 impl Simulation {
     pub(crate) fn new(seed: u64) -> Self {
         let mut rng = Rng::stream(seed, "test");

@@ -63,8 +63,8 @@ pub use self::partitions::{Activity, PartitionId};
 use self::partitions::{Partitions, Topics};
 use self::prune::Growth;
 pub use self::readers::{PartitionReaders, Reach, Reader, ReaderOf};
-use self::reasons::Reasons;
 pub use self::reasons::Removal;
+use self::reasons::{Reasons, describes_failed_partition, retain_returned};
 use self::requests::Derived;
 pub use self::requests::{Ending, FaultRef, RequestChanges, Sent};
 use self::setbacks::first_error;
@@ -332,10 +332,11 @@ impl History {
             return;
         };
         let Some(Finished { api, sent }) = connection.finish(correlation_id, time) else { return };
-        let rejections = connection.rejections.take(correlation_id);
+        let mut rejections = connection.rejections.take(correlation_id);
         if let Some(response) = response {
+            retain_returned(&mut rejections, response);
             let code = first_error(response);
-            if code != 0 {
+            if code != 0 || describes_failed_partition(response) {
                 self.reasons.check(api, response, &rejections);
             }
             connection.setbacks.on_response(time, api, code, rejections);

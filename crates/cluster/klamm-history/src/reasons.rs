@@ -1,8 +1,9 @@
 //! The reasons that nodes have given for their error codes, and for what they have removed.
 
 use klamm_common::{ConnectionId, NodeId, Rejection, Removed, Timestamp};
-use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{ApiKey, ErrorCode, Response};
+use klamm_sorted::SortedMap;
+use klamm_wire::messages::ResponseKind;
+use klamm_wire::{Api, ApiKey, ErrorCode, Response};
 
 use crate::prune::cutoff;
 use crate::{History, Sequence};
@@ -25,8 +26,8 @@ pub(crate) struct Reasons {
     /// Each removal, with its position among all of them.
     removals: SortedMap<Removed, (Sequence, Removal)>,
     removal_count: Sequence,
-    /// The API keys and the error codes.
-    unexplained_errors: SortedSet<(i16, i16)>,
+    /// Each pair appears once.
+    unexplained_errors: Vec<(ApiKey, ErrorCode)>,
 }
 
 /// The rejections of a connection whose responses have not reached the client, with their
@@ -52,26 +53,53 @@ impl PendingRejections {
 }
 
 impl Reasons {
-    /// Notes the errors of a response that have no rejection.
+    /// Notes the errors of a response that have no rejection. The APIs that only nodes use need none.
     #[cold]
     pub(crate) fn check(&mut self, api: ApiKey, response: &Response, rejections: &[Rejection]) {
-        let codes = match response {
-            Response::Other(response) => response.error_codes(),
-            Response::Fetch(response) => {
-                let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
-                partitions
-                    .map(|data| data.error_code)
-                    .chain([response.error_code])
-                    .map(ErrorCode::code)
-                    .collect()
-            }
-        };
-        for code in codes {
-            if code != 0 && rejections.iter().all(|rejection| rejection.code.code() != code) {
-                self.unexplained_errors.insert((api as i16, code));
+        if !Api::of(api).is_advertised_by_broker() {
+            return;
+        }
+        for code in errors_of(response) {
+            let has_reason = rejections.iter().any(|rejection| rejection.code == code);
+            if !has_reason && !self.unexplained_errors.contains(&(api, code)) {
+                self.unexplained_errors.push((api, code));
             }
         }
     }
+}
+
+/// Drops the rejections whose codes a response does not have, such as that of a standby controller
+/// for a forwarded request which the broker has then retried.
+#[inline]
+pub(crate) fn retain_returned(rejections: &mut Vec<Rejection>, response: &Response) {
+    if !rejections.is_empty() {
+        let errors = errors_of(response);
+        rejections.retain(|rejection| errors.contains(&rejection.code));
+    }
+}
+
+/// Returns whether a Metadata response has an error for a partition, which is not a setback.
+#[inline]
+pub(crate) fn describes_failed_partition(response: &Response) -> bool {
+    let Response::Other(response) = response else { return false };
+    let ResponseKind::Metadata(response) = &**response else { return false };
+    response.topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.error_code != 0)
+}
+
+/// Returns the errors at all levels of a response.
+#[cold]
+fn errors_of(response: &Response) -> Vec<ErrorCode> {
+    let mut codes: Vec<ErrorCode> = match response {
+        Response::Other(response) => {
+            response.error_codes().into_iter().filter_map(ErrorCode::from_code).collect()
+        }
+        Response::Fetch(response) => {
+            let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
+            partitions.map(|data| data.error_code).chain([response.error_code]).collect()
+        }
+    };
+    codes.retain(|code| *code != ErrorCode::None);
+    codes
 }
 
 impl History {
@@ -97,9 +125,9 @@ impl History {
         self.reasons.removals.get(removed).map(|(_, removal)| removal)
     }
 
-    /// Iterates over the API keys and the error codes that clients have received without a reason.
-    /// Tests require that there are none.
-    pub fn unexplained_errors(&self) -> impl Iterator<Item = (i16, i16)> {
-        self.reasons.unexplained_errors.iter().copied()
+    /// Returns the errors that clients have received without a reason, each with its API. Tests
+    /// require that there are none.
+    pub fn unexplained_errors(&self) -> &[(ApiKey, ErrorCode)] {
+        &self.reasons.unexplained_errors
     }
 }

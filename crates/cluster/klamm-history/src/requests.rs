@@ -6,6 +6,7 @@ use klamm_common::{ConnectionId, EventId, NodeId, Rejection, TopicPartition};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{Request, StrBytes};
 
+use crate::reasons::retain_returned;
 use crate::{ClientEvent, ClientRequest, ClosedBy, Cluster, Commit, FetchStart, History, Moment};
 
 /// A fault that can be the cause of what happened to a request or a member.
@@ -118,6 +119,9 @@ impl History {
             connection.fetch_ended = self.now;
         }
         for (sent, _) in &mut changes.ended {
+            if let Some(response) = event.intact_response() {
+                retain_returned(&mut sent.rejections, response);
+            }
             self.end_commits(cluster, sent, event.intact_response());
             self.end_member_request(cluster, sent, event.intact_response());
         }

@@ -38,7 +38,7 @@ pub(crate) enum Event {
     /// A broker is notified that a client's connection has closed.
     ConnectionClosed { broker: NodeId, connection: ConnectionId },
     /// A broker closes a connection that it rejected.
-    RejectConnection { broker: NodeId, connection: ConnectionId },
+    RejectConnection { broker: NodeId, connection: ConnectionId, reason: String },
     /// A broker closes the connection of a client that failed authentication, after sending
     /// `response` if there is one.
     CloseUnauthenticated { broker: NodeId, to: ReplyTo, response: Option<Response> },

@@ -494,8 +494,9 @@ impl World {
             Event::ToExternalClient { broker, output } => {
                 self.deliver_to_external_client(broker, output, out)
             }
-            Event::RejectConnection { broker, connection } => {
+            Event::RejectConnection { broker, connection, reason } => {
                 if self.connections.is_open(connection) {
+                    self.report_close(connection, reason);
                     self.close_from_broker(broker, connection);
                     self.send_to_client(broker, Output::Close { connection }, out);
                 }

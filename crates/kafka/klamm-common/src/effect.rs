@@ -68,6 +68,14 @@ impl Origin {
             Self::Node(_) => Principal::ANONYMOUS,
         }
     }
+
+    /// Returns the client's own request if it was forwarded, and `reply_to` otherwise.
+    pub(crate) fn client_request(&self, reply_to: ReplyTo) -> ReplyTo {
+        match self {
+            Self::Forwarded { client, .. } => client.request,
+            Self::Client { .. } | Self::Node(_) => reply_to,
+        }
+    }
 }
 
 /// An incoming request and its context.
@@ -90,6 +98,12 @@ pub struct Incoming {
 }
 
 impl Incoming {
+    /// Returns the request to pass to [`Ctx::reject`](crate::Ctx::reject), like
+    /// [`RequestContext::client_request`](crate::RequestContext::client_request).
+    pub fn client_request(&self) -> ReplyTo {
+        self.origin.client_request(self.reply_to)
+    }
+
     /// Returns the time that the request spent queued.
     pub fn waited(&self, now: Timestamp) -> Duration {
         self.arrived.map_or(Duration::ZERO, |arrived| now.since(arrived))

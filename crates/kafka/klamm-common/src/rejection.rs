@@ -31,11 +31,12 @@ impl Rejection {
         Self { code, details: Box::new(Details { reason: reason.into(), message: None, blocker: None }) }
     }
 
-    /// Creates a rejection whose reason is also the error message of the response.
+    /// Creates a rejection whose reason is the error message of the response, without its final
+    /// period.
     #[cold]
     pub fn from_message(code: ErrorCode, message: impl Into<StrBytes>) -> Self {
         let message = message.into();
-        Self::new(code, message.clone()).with_message(message)
+        Self::new(code, message.strip_suffix('.').unwrap_or(&message).to_owned()).with_message(message)
     }
 
     /// Sets the error message of the response, where Kafka's message lacks the reason.

@@ -32,10 +32,7 @@ impl RequestContext {
     /// Returns the request to pass to [`Ctx::reject`](crate::Ctx::reject). For a forwarded request,
     /// that is the one which the client has sent.
     pub fn client_request(&self) -> ReplyTo {
-        match &self.origin {
-            Origin::Forwarded { client, .. } => client.request,
-            Origin::Client { .. } | Origin::Node(_) => self.reply_to,
-        }
+        self.origin.client_request(self.reply_to)
     }
 
     /// Returns the client's identity for forwarding the request, or `None` for another node's own

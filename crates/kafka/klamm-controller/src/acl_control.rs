@@ -1,6 +1,6 @@
 //! ACL creation and deletion (`AclControlManager`, plus the validation in `AclApis`).
 
-use klamm_common::Rng;
+use klamm_common::{Rejection, Rng};
 use klamm_metadata::acl::{AclFilter, CLUSTER_NAME, Subnet};
 use klamm_metadata::record::RemoveAccessControlEntryRecord;
 use klamm_metadata::{
@@ -9,7 +9,7 @@ use klamm_metadata::{
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::create_acls_request::AclCreation;
 use klamm_wire::messages::delete_acls_request::DeleteAclsFilter;
-use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes, Uuid};
+use klamm_wire::{ErrorCode, KafkaVersion, StrBytes, Uuid};
 
 use crate::raft::MAX_RECORDS_PER_BATCH;
 
@@ -21,7 +21,7 @@ pub(crate) fn create(
     rng: &mut Rng,
     requested: &[AclCreation],
     records: &mut Vec<MetadataRecord>,
-) -> Vec<Option<ApiError>> {
+) -> Vec<Option<Rejection>> {
     let mut new = SortedSet::new();
     let mut create = |requested| {
         let acl = parse_acl(requested, release)?;
@@ -43,7 +43,7 @@ fn new_id(image: &AclsImage, rng: &mut Rng) -> Uuid {
     }
 }
 
-fn parse_acl(requested: &AclCreation, release: KafkaVersion) -> Result<Acl, ApiError> {
+fn parse_acl(requested: &AclCreation, release: KafkaVersion) -> Result<Acl, Rejection> {
     let resource = ResourceType::from_code(requested.resource_type);
     let name = &requested.resource_name;
     if resource == Some(ResourceType::Cluster) && **name != *CLUSTER_NAME {
@@ -78,7 +78,7 @@ fn parse_acl(requested: &AclCreation, release: KafkaVersion) -> Result<Acl, ApiE
     Ok(acl)
 }
 
-fn check_host(host: &StrBytes) -> Result<(), ApiError> {
+fn check_host(host: &StrBytes) -> Result<(), Rejection> {
     if host.is_empty() {
         return Err(invalid("Host pattern cannot be null or empty"));
     }
@@ -100,7 +100,7 @@ pub(crate) fn delete<'a>(
     image: &'a AclsImage,
     filters: &[DeleteAclsFilter],
     records: &mut Vec<MetadataRecord>,
-) -> Result<Vec<Result<Vec<&'a Acl>, ApiError>>, ApiError> {
+) -> Result<Vec<Result<Vec<&'a Acl>, Rejection>>, Rejection> {
     let mut ids = SortedSet::new();
     let mut results = Vec::with_capacity(filters.len());
     for filter in filters.iter().map(AclFilter::from) {
@@ -128,6 +128,6 @@ pub(crate) fn delete<'a>(
     Ok(results)
 }
 
-fn invalid(message: impl Into<String>) -> ApiError {
-    ApiError::new(ErrorCode::InvalidRequest, message)
+fn invalid(message: impl Into<StrBytes>) -> Rejection {
+    Rejection::from_message(ErrorCode::InvalidRequest, message)
 }

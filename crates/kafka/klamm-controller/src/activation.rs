@@ -3,13 +3,13 @@
 
 use klamm_common::config::BrokerConfig;
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::{Ctx, NodeId, TraceKind};
+use klamm_common::{Blocker, Ctx, NodeId, Rejection, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::record::AbortTransactionRecord;
 use klamm_metadata::{MetadataPublisher, MetadataRecord};
-use klamm_wire::error_response::error_response;
+use klamm_wire::api::api_of;
 use klamm_wire::record::batch::BatchIter;
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, Request, StrBytes};
 
 use crate::controller::{Controller, DeferredResponse};
 use crate::raft::join;
@@ -18,12 +18,13 @@ use crate::{feature_control, replication_control};
 
 /// Returns the `NOT_CONTROLLER` error of a controller that is not, or no longer, active
 /// (`ControllerExceptions.newWrongControllerException`).
-pub(crate) fn not_controller_error(leader: Option<NodeId>) -> ApiError {
+pub(crate) fn not_controller_error(request: &Request, leader: Option<NodeId>) -> Rejection {
     let message = match leader {
         Some(leader) => format!("The active controller appears to be node {leader}."),
         None => "No controller appears to be active.".to_owned(),
     };
-    ApiError::new(ErrorCode::NotController, message)
+    Rejection::from_message(ErrorCode::NotController, message)
+        .blocked_by(Blocker::Controller(api_of(request).key))
 }
 
 impl Controller {
@@ -84,12 +85,13 @@ impl Controller {
         let Some(epoch) = self.active_epoch.take() else { return Ok(()) };
         let deferred = std::mem::take(&mut self.deferred).into_values().flatten();
         for DeferredResponse { to, request, .. } in deferred {
-            let response = request
-                .and_then(|(version, request)| error_response(&request, version, not_controller_error(None)));
-            match response {
-                Some(response) => ctx.reply(to, response),
-                None => ctx.close(to),
-            }
+            let Some((rc, request)) = request else {
+                ctx.close(to);
+                continue;
+            };
+            let rejection = not_controller_error(&request, None)
+                .in_context("the controller lost its leadership before the request was committed");
+            ctx.reply_with_error(&rc, &request, &rejection);
         }
         self.timers.clear();
         self.raft.metrics.resign();

@@ -1,12 +1,12 @@
 //! Broker registration and heartbeat handling (`ClusterControlManager`, and the heartbeat part of
 //! `ReplicationControlManager`).
 
-use klamm_common::{NodeId, Timestamp};
+use klamm_common::{NodeId, Rejection, Timestamp};
 use klamm_metadata::record::{BrokerEndpoint, BrokerFeature, RegisterBrokerRecord};
 use klamm_metadata::{MetadataRecord, features, is_reserved_directory};
 use klamm_sorted::DynSort as _;
 use klamm_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest};
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::broker_heartbeat::{BrokerState, HeartbeatInfo};
 use crate::replication_control;
@@ -24,9 +24,9 @@ pub(crate) fn register_broker(
     next_offset: i64,
     now: Timestamp,
     records: &mut Vec<MetadataRecord>,
-) -> Result<i64, ApiError> {
+) -> Result<i64, Rejection> {
     if request.cluster_id != state.cluster_id {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::InconsistentClusterId,
             format!("Expected cluster ID {}, but got cluster ID {}", state.cluster_id, request.cluster_id),
         ));
@@ -38,14 +38,14 @@ pub(crate) fn register_broker(
         && !same_incarnation
         && state.heartbeats.has_valid_session(id, existing.epoch, now)
     {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::DuplicateBrokerRegistration,
             "Another broker is registered with that broker id. If the broker was recently restarted this should \
              self-resolve once the heartbeat manager expires the broker's session.",
         ));
     }
     if request.is_migrating_zk_broker {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::BrokerIdNotRegistered,
             "Controller does not support registering ZK brokers.",
         ));
@@ -101,8 +101,8 @@ fn check_directories(
     state: &ClusterState,
     id: NodeId,
     request: &BrokerRegistrationRequest,
-) -> Result<(), ApiError> {
-    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidRegistration, message));
+) -> Result<(), Rejection> {
+    let reject = |message: String| Err(Rejection::from_message(ErrorCode::InvalidRegistration, message));
     if request.log_dirs.is_empty() {
         return reject("No directories specified in request".to_owned());
     }
@@ -124,14 +124,14 @@ fn check_directories(
 
 /// Checks that the broker supports the finalized level of every feature. A feature that is not
 /// finalized has level 0.
-fn check_features(state: &ClusterState, request: &BrokerRegistrationRequest) -> Result<(), ApiError> {
+fn check_features(state: &ClusterState, request: &BrokerRegistrationRequest) -> Result<(), Rejection> {
     let finalized = &state.image.features;
     let check = |name: &str, min: i16, max: i16| {
         let level = finalized.level(name);
         if (min..=max).contains(&level) {
             return Ok(());
         }
-        Err(ApiError::new(
+        Err(Rejection::from_message(
             ErrorCode::UnsupportedVersion,
             format!(
                 "Unable to register because the broker does not support finalized version {level} of {name}. The \
@@ -144,7 +144,7 @@ fn check_features(state: &ClusterState, request: &BrokerRegistrationRequest) -> 
     }
     let supports = |name: &str| request.features.iter().any(|feature| &*feature.name == name);
     if !supports(features::METADATA_VERSION) {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::InvalidRegistration,
             format!("Request features do not contain '{}'", features::METADATA_VERSION),
         ));
@@ -166,10 +166,10 @@ pub(crate) fn heartbeat(
     state: &ClusterState,
     request: &BrokerHeartbeatRequest,
     records: &mut Vec<MetadataRecord>,
-) -> Result<HeartbeatResult, ApiError> {
+) -> Result<HeartbeatResult, Rejection> {
     let id = NodeId(request.broker_id.0);
     let register_offset = state.register_offset(id).ok_or_else(|| {
-        ApiError::new(
+        Rejection::from_message(
             ErrorCode::StaleBrokerEpoch,
             format!("Receive a heartbeat from broker {id} before registration"),
         )

@@ -1,6 +1,7 @@
 //! Dynamic configuration of topics, brokers, groups and client metrics
 //! (`ConfigurationControlManager`, `ControllerConfigurationValidator`).
 
+use klamm_common::Rejection;
 use klamm_common::config::{
     ConfigError, ConfigKey, ConfigKind, broker, broker_key, cordoned_log_dirs, topic, topic_key,
     validate_dynamic_broker_configs, validate_group_configs, validate_group_defaults, validate_topic_configs,
@@ -9,7 +10,7 @@ use klamm_metadata::client_metrics::ClientMetricsSubscription;
 use klamm_metadata::record::{ClearElrRecord, ConfigRecord};
 use klamm_metadata::{ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_sorted::SortedMap;
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::state::ClusterState;
 use klamm_metadata::topic_name;
@@ -57,7 +58,7 @@ pub(crate) fn incremental_alter(
     resource: &ConfigResource,
     ops: &ConfigOps,
     new: bool,
-) -> Result<Vec<MetadataRecord>, ApiError> {
+) -> Result<Vec<MetadataRecord>, Rejection> {
     let current = state.image.configs.get(resource);
     let mut changed = Vec::new();
     for (key, (op, operand)) in ops {
@@ -82,7 +83,7 @@ pub(crate) fn legacy_alter(
     state: &ClusterState,
     resource: &ConfigResource,
     configs: &SortedMap<StrBytes, Option<StrBytes>>,
-) -> Result<Vec<MetadataRecord>, ApiError> {
+) -> Result<Vec<MetadataRecord>, Rejection> {
     let empty = SortedMap::new();
     let current = state.image.configs.get(resource).unwrap_or(&empty);
     let changed = configs
@@ -115,7 +116,7 @@ fn validate_and_build_records(
     changed: Vec<ConfigRecord>,
     deleted: Vec<ConfigRecord>,
     new: bool,
-) -> Result<Vec<MetadataRecord>, ApiError> {
+) -> Result<Vec<MetadataRecord>, Rejection> {
     validate(state, resource, &changed, &deleted, new)?;
     // The ELR depends on min.insync.replicas, so clear it when that changes (KIP-966).
     let changes_min_isr =
@@ -168,7 +169,7 @@ fn edit_list(
     op: ConfigOp,
     old: Option<&StrBytes>,
     operand: &Option<StrBytes>,
-) -> Result<StrBytes, ApiError> {
+) -> Result<StrBytes, Rejection> {
     let definition = key_of(resource.kind, key);
     if definition.is_none_or(|definition| definition.kind != ConfigKind::List) {
         let message = match (resource.kind, op) {
@@ -180,7 +181,7 @@ fn edit_list(
             }
             _ => format!("Can't {} to key {key} because its type is not LIST.", op.name()),
         };
-        return Err(ApiError::new(ErrorCode::InvalidConfig, message));
+        return Err(Rejection::from_message(ErrorCode::InvalidConfig, message));
     }
     let old = old.map(|value| &**value).or_else(|| definition?.default).unwrap_or("");
     let mut entries: Vec<&str> = old.split(',').filter(|entry| !entry.is_empty()).collect();
@@ -204,7 +205,7 @@ fn validate(
     changed: &[ConfigRecord],
     deleted: &[ConfigRecord],
     new: bool,
-) -> Result<(), ApiError> {
+) -> Result<(), Rejection> {
     let existing = state.configs(resource);
     let mut all = existing.clone();
     for record in changed.iter().chain(deleted) {
@@ -213,13 +214,13 @@ fn validate(
                 all.remove(&*record.name);
             }
             Some(value) if value.chars().count() > MAX_VALUE_LENGTH => {
-                return Err(ApiError::new(
-                    ErrorCode::InvalidConfig,
-                    format!(
-                        "The configuration value cannot be added because it exceeds the maximum value size of \
-                         {MAX_VALUE_LENGTH} bytes."
-                    ),
-                ));
+                let reason =
+                    format!("the value of {} has more than {MAX_VALUE_LENGTH} characters", record.name);
+                let message = format!(
+                    "The configuration value cannot be added because it exceeds the maximum value size of \
+                     {MAX_VALUE_LENGTH} bytes."
+                );
+                return Err(Rejection::new(ErrorCode::InvalidConfig, reason).with_message(message));
             }
             Some(value) => {
                 all.insert(record.name.to_string(), value.to_string());
@@ -242,7 +243,7 @@ fn check_min_isr_with_elr(
     state: &ClusterState,
     resource: &ConfigResource,
     record: &ConfigRecord,
-) -> Result<(), ApiError> {
+) -> Result<(), Rejection> {
     let name = topic::MIN_INSYNC_REPLICAS.name();
     if &*record.name != name
         || resource.kind != ConfigResourceKind::Broker
@@ -250,7 +251,7 @@ fn check_min_isr_with_elr(
     {
         return Ok(());
     }
-    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidConfig, message));
+    let reject = |message: String| Err(Rejection::from_message(ErrorCode::InvalidConfig, message));
     if !resource.name.is_empty() {
         return reject(format!("Broker-level {name} cannot be altered while ELR is enabled."));
     }
@@ -266,7 +267,7 @@ fn check_cordoned_log_dirs(
     state: &ClusterState,
     resource: &ConfigResource,
     record: &ConfigRecord,
-) -> Result<(), ApiError> {
+) -> Result<(), Rejection> {
     let name = broker::CORDONED_LOG_DIRS.name();
     if resource.kind != ConfigResourceKind::Broker
         || &*record.name != name
@@ -275,7 +276,7 @@ fn check_cordoned_log_dirs(
         return Ok(());
     }
     let message = format!("{name} cannot be set before metadata.version is 4.3-IV0.");
-    Err(ApiError::new(ErrorCode::InvalidConfig, message))
+    Err(Rejection::from_message(ErrorCode::InvalidConfig, message))
 }
 
 fn validate_resource(
@@ -283,16 +284,17 @@ fn validate_resource(
     resource: &ConfigResource,
     existing: &SortedMap<String, String>,
     all: &SortedMap<String, String>,
-) -> Result<(), ApiError> {
-    let invalid = |message: String| ApiError::new(ErrorCode::InvalidRequest, message);
-    let invalid_config = |error: ConfigError| ApiError::new(ErrorCode::InvalidConfig, error.to_string());
+) -> Result<(), Rejection> {
+    let invalid = |message: String| Rejection::from_message(ErrorCode::InvalidRequest, message);
+    let invalid_config =
+        |error: ConfigError| Rejection::from_message(ErrorCode::InvalidConfig, error.to_string());
     match resource.kind {
         ConfigResourceKind::Topic => {
             if resource.name.is_empty() {
                 return Err(invalid("Default topic resources are not allowed.".to_owned()));
             }
             topic_name::validate(&resource.name)
-                .map_err(|message| ApiError::new(ErrorCode::InvalidTopicException, message))?;
+                .map_err(|message| Rejection::from_message(ErrorCode::InvalidTopicException, message))?;
             validate_topic_configs(&state.config, existing, all).map_err(invalid_config)
         }
         ConfigResourceKind::Broker => {
@@ -326,16 +328,18 @@ fn validate_resource(
 }
 
 /// Checks that the resource exists (`QuorumController.ConfigResourceExistenceChecker`).
-fn check_exists(state: &ClusterState, resource: &ConfigResource) -> Result<(), ApiError> {
+fn check_exists(state: &ClusterState, resource: &ConfigResource) -> Result<(), Rejection> {
     match resource.kind {
-        ConfigResourceKind::Topic if state.image.topics.id(&resource.name).is_none() => Err(ApiError::new(
-            ErrorCode::UnknownTopicOrPartition,
-            format!("The topic '{}' does not exist.", resource.name),
-        )),
+        ConfigResourceKind::Topic if state.image.topics.id(&resource.name).is_none() => {
+            Err(Rejection::from_message(
+                ErrorCode::UnknownTopicOrPartition,
+                format!("The topic '{}' does not exist.", resource.name),
+            ))
+        }
         ConfigResourceKind::Broker if !resource.name.is_empty() => {
             let id = klamm_common::NodeId(resource.name.parse().unwrap_or(-1));
             if state.image.cluster.broker(id).is_none() && id != state.node {
-                return Err(ApiError::new(
+                return Err(Rejection::from_message(
                     ErrorCode::BrokerIdNotRegistered,
                     format!("No node with id {id} found."),
                 ));

@@ -10,8 +10,8 @@ use std::time::Duration;
 use klamm_common::config::{BrokerConfig, broker};
 use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{
-    Address, CallId, Ctx, Effect, EventId, LegacyBehavior, NodeId, Origin, ReplyTo, SendError, TimerTable,
-    Timestamp, TraceKind,
+    Address, CallId, Ctx, Effect, EventId, LegacyBehavior, NodeId, Origin, Rejection, ReplyTo,
+    RequestContext, SendError, TimerTable, Timestamp, TraceKind,
 };
 use klamm_log::disk::FlushOutcome;
 use klamm_log::{AppendError, Disk, LogError};
@@ -23,7 +23,7 @@ use klamm_metadata::{
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::ResponseKind;
 use klamm_wire::throttle::{set_throttle_time, throttle_time};
-use klamm_wire::{ApiError, ErrorCode, Request, Response, StrBytes};
+use klamm_wire::{ErrorCode, Request, Response, StrBytes};
 
 use crate::metrics::ElectionMetrics;
 use crate::mutation_quota::MutationQuotas;
@@ -57,9 +57,8 @@ pub(crate) struct DeferredResponse {
     pub(crate) to: ReplyTo,
     response: Response,
     since: Timestamp,
-    /// The API version and the request, to build an error response if this controller loses
-    /// leadership first.
-    pub(crate) request: Option<(i16, Request)>,
+    /// The request, to build an error response if this controller loses leadership first.
+    pub(crate) request: Option<(RequestContext, Request)>,
 }
 
 /// A KRaft controller (`QuorumController`): a state machine driven by requests, responses and
@@ -514,13 +513,13 @@ impl Controller {
     }
 
     /// Stores the request that was just handled alongside its response, if that was deferred.
-    pub(crate) fn attach_request(&mut self, to: ReplyTo, version: i16, request: Request) {
+    pub(crate) fn attach_request(&mut self, rc: RequestContext, request: Request) {
         let last = self.deferred.last_entry();
         if let Some(mut responses) = last
             && let Some(deferred) = responses.get_mut().last_mut()
-            && deferred.to == to
+            && deferred.to == rc.reply_to
         {
-            deferred.request = Some((version, request));
+            deferred.request = Some((rc, request));
         }
     }
 
@@ -551,12 +550,14 @@ impl Controller {
 }
 
 /// Rejects an operation whose records do not fit in one batch (`MAX_RECORDS_PER_USER_OP`).
-pub(crate) fn check_size(records: &[MetadataRecord]) -> Result<(), ApiError> {
+pub(crate) fn check_size(records: &[MetadataRecord]) -> Result<(), Rejection> {
     if records.len() > MAX_RECORDS_PER_BATCH {
-        return Err(ApiError::new(
-            ErrorCode::PolicyViolation,
-            "Unable to perform excessively large batch operation.",
-        ));
+        let reason = format!(
+            "the request needs {} metadata records, and the limit is {MAX_RECORDS_PER_BATCH}",
+            records.len()
+        );
+        let message = "Unable to perform excessively large batch operation.";
+        return Err(Rejection::new(ErrorCode::PolicyViolation, reason).with_message(message));
     }
     Ok(())
 }

@@ -4,14 +4,14 @@
 //! until one is unregistered. Only then is the difference observable, so only then are the
 //! registrations written to the log.
 
-use klamm_common::NodeId;
+use klamm_common::{NodeId, Rejection};
 use klamm_metadata::record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord, UnregisterControllerRecord,
 };
 use klamm_metadata::{MetadataRecord, supported_features};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::ControllerRegistrationRequest;
-use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
+use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::controller::Controller;
 
@@ -23,10 +23,10 @@ use crate::controller::Controller;
 pub(crate) fn register(
     controller: &Controller,
     request: &ControllerRegistrationRequest,
-) -> Result<MetadataRecord, ApiError> {
+) -> Result<MetadataRecord, Rejection> {
     if !controller.state.image.features.supports_controller_registration() {
         let message = "The current MetadataVersion is too old to support controller registrations.";
-        return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
+        return Err(Rejection::from_message(ErrorCode::UnsupportedVersion, message));
     }
     let endpoints = request.listeners.iter().map(|listener| ControllerEndpoint {
         name: listener.name.clone(),
@@ -56,15 +56,15 @@ pub(crate) fn register(
 ///
 /// Returns an error if the controller is active or not registered, or if `metadata.version` does
 /// not support unregistration.
-pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<MetadataRecord>, ApiError> {
+pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<MetadataRecord>, Rejection> {
     let (me, image) = (controller.settings.node, &controller.state.image);
     if id == me {
         let message = "Controller cannot unregister itself while it is active.";
-        return Err(ApiError::new(ErrorCode::InvalidRequest, message));
+        return Err(Rejection::from_message(ErrorCode::InvalidRequest, message));
     }
     if !image.features.supports_controller_unregistration() {
         let message = "The current MetadataVersion is too old to support controller unregistration.";
-        return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
+        return Err(Rejection::from_message(ErrorCode::UnsupportedVersion, message));
     }
     let implicitly_registered = match image.controllers.has_registrations() {
         true => SortedSet::new(),
@@ -72,7 +72,7 @@ pub(crate) fn unregister(controller: &Controller, id: NodeId) -> Result<Vec<Meta
     };
     if image.controllers.get(id).is_none() && !implicitly_registered.contains(&id) {
         let message = format!("Controller ID {id} is not currently registered.");
-        return Err(ApiError::new(ErrorCode::ControllerIdNotRegistered, message));
+        return Err(Rejection::from_message(ErrorCode::ControllerIdNotRegistered, message));
     }
     let mut records: Vec<MetadataRecord> =
         implicitly_registered.into_iter().map(|id| controller.registration_record(id).into()).collect();

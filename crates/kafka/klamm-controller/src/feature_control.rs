@@ -1,15 +1,15 @@
 //! Feature levels: the bootstrap levels of a new cluster (`ActivationRecordsGenerator`) and later
 //! updates (`FeatureControlManager`).
 
-use klamm_common::NodeId;
 use klamm_common::config::{BrokerConfig, topic};
+use klamm_common::{NodeId, Rejection};
 use klamm_metadata::record::{
     BeginTransactionRecord, ConfigRecord, EndTransactionRecord, FeatureLevelRecord, NoOpRecord,
 };
 use klamm_metadata::{ConfigResourceKind, FeaturesImage, MetadataRecord, features, supported_features};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::update_features_request::FeatureUpdateKey;
-use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
+use klamm_wire::{ErrorCode, KafkaVersion, StrBytes};
 
 use crate::config_control;
 use crate::state::ClusterState;
@@ -84,10 +84,10 @@ pub(crate) fn update(
     node: NodeId,
     update: &FeatureUpdateKey,
     records: &mut Vec<MetadataRecord>,
-) -> Result<(), ApiError> {
+) -> Result<(), Rejection> {
     let (name, level) = (&update.feature, update.max_version_level);
     let reject = |reason: String| {
-        Err(ApiError::new(
+        Err(Rejection::from_message(
             ErrorCode::InvalidUpdateVersion,
             format!("Invalid update version {level} for feature {name}. {reason}"),
         ))

@@ -34,15 +34,16 @@ mod unregister_controller;
 mod update_features;
 mod update_raft_voter;
 
-use klamm_common::{Ctx, EventId, Incoming, Origin, ReplyTo, Timestamp};
+use klamm_common::{Ctx, EventId, Incoming, Origin, Rejection, RequestContext, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::Authorizer;
 use klamm_metadata::handlers::illegal_sasl_state;
-use klamm_wire::error_response::error_response;
-use klamm_wire::{ApiError, ErrorCode, Request, Response};
+use klamm_wire::api::api_of;
+use klamm_wire::{ErrorCode, Request};
 
 use crate::activation::not_controller_error;
 use crate::controller::Controller;
+use crate::raft::Requester;
 
 impl Controller {
     /// Handles the arrival of a request that is queued until this node can take a step. Kafka's
@@ -76,8 +77,8 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         incoming.arrived = incoming.arrived.or(Some(ctx.now));
     }
     let authorizer = controller.authorizer(&incoming.origin);
-    if let Some(error) = authorize::authorize_request(&authorizer, &incoming.request) {
-        reject(ctx, &incoming, error);
+    if let Err(rejection) = authorize::authorize_request(&authorizer, &incoming.request) {
+        reject(ctx, &incoming, &rejection);
         return Ok(());
     }
     if expired::reject_if_expired(controller, ctx, &incoming) {
@@ -91,10 +92,14 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         Request::EndQuorumEpoch(request) => controller.raft.on_end_epoch(ctx, to, request)?,
         Request::FetchSnapshot(request) => controller.raft.on_fetch_snapshot(ctx, to, request)?,
         Request::DescribeQuorum(request) => {
-            describe_quorum::handle(controller, ctx, to, incoming.api_version, request);
+            describe_quorum::handle(controller, ctx, &incoming, request);
         }
-        Request::AddRaftVoter(request) => controller.raft.on_add_voter(ctx, to, request),
-        Request::RemoveRaftVoter(request) => controller.raft.on_remove_voter(ctx, to, request)?,
+        Request::AddRaftVoter(request) => {
+            controller.raft.on_add_voter(ctx, Requester::of(&incoming), request)
+        }
+        Request::RemoveRaftVoter(request) => {
+            controller.raft.on_remove_voter(ctx, Requester::of(&incoming), request)?
+        }
         Request::UpdateRaftVoter(request) => update_raft_voter::handle(controller, ctx, to, request)?,
         Request::ApiVersions(request) => {
             api_versions::handle(controller, ctx, to, incoming.api_version, request);
@@ -105,40 +110,54 @@ fn dispatch(controller: &mut Controller, ctx: &mut Ctx<'_>, mut incoming: Incomi
         Request::DescribeConfigs(request) => {
             describe_configs::handle(controller, ctx, to, &authorizer, request);
         }
-        request @ (Request::DescribeAcls(_) | Request::CreateAcls(_) | Request::DeleteAcls(_))
-            if acls::try_handle_locally(controller, ctx, to, incoming.api_version, request) => {}
+        Request::DescribeAcls(_) | Request::CreateAcls(_) | Request::DeleteAcls(_)
+            if acls::try_handle_locally(controller, ctx, &incoming) => {}
         Request::CreateDelegationToken(_)
         | Request::RenewDelegationToken(_)
         | Request::ExpireDelegationToken(_)
             if delegation_tokens::reject_if_unauthorized(ctx, &authorizer, &incoming) => {}
         // Kafka's controllers advertise these two APIs but have no handler for them.
         Request::DescribeDelegationToken(_) | Request::DescribeUserScramCredentials(_) => {
-            reject(ctx, &incoming, ErrorCode::UnknownServerError.into());
+            let reason = format!("only brokers handle {} requests", api_of(&incoming.request).name);
+            reject(ctx, &incoming, &Rejection::new(ErrorCode::UnknownServerError, reason));
         }
         Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => {
-            reject(ctx, &incoming, illegal_sasl_state())
+            reject(ctx, &incoming, &illegal_sasl_state())
         }
         request if !requires_active_controller(request) => ctx.close(to),
-        _ if !controller.is_active() => {
-            reject(ctx, &incoming, not_controller_error(controller.raft.leader()));
+        request if !controller.is_active() => {
+            reject(ctx, &incoming, &not_controller_error(request, controller.raft.leader()));
         }
         _ => {
             dispatch_active(controller, ctx, &authorizer, &incoming);
-            controller.attach_request(to, incoming.api_version, *incoming.request);
+            controller.attach_request(request_context(&incoming), *incoming.request);
         }
     }
     Ok(())
 }
 
-fn reject(ctx: &mut Ctx<'_>, incoming: &Incoming, error: ApiError) {
-    respond_or_close(ctx, incoming.reply_to, error_response(&incoming.request, incoming.api_version, error));
+fn request_context(incoming: &Incoming) -> RequestContext {
+    RequestContext {
+        reply_to: incoming.reply_to,
+        origin: incoming.origin.clone(),
+        api_version: incoming.api_version,
+        client_id: incoming.client_id.clone(),
+    }
 }
 
-/// Sends the response, or closes the connection if there is none.
-fn respond_or_close(ctx: &mut Ctx<'_>, to: ReplyTo, response: Option<Response>) {
-    match response {
-        Some(response) => ctx.reply(to, response),
-        None => ctx.close(to),
+/// Rejects a whole request immediately.
+fn reject(ctx: &mut Ctx<'_>, incoming: &Incoming, rejection: &Rejection) {
+    ctx.reply_with_error(&request_context(incoming), &incoming.request, rejection);
+}
+
+/// States the reasons for the errors that the response to a request will have.
+fn state_reasons<'a>(
+    ctx: &mut Ctx<'_>,
+    incoming: &Incoming,
+    rejections: impl IntoIterator<Item = &'a Rejection>,
+) {
+    for rejection in rejections {
+        ctx.reject(incoming.client_request(), rejection);
     }
 }
 
@@ -189,7 +208,9 @@ fn dispatch_active(
         Request::DeleteTopics(request) => {
             delete_topics::handle(controller, ctx, authorizer, incoming, request);
         }
-        Request::AlterClientQuotas(request) => alter_client_quotas::handle(controller, ctx, to, request),
+        Request::AlterClientQuotas(request) => {
+            alter_client_quotas::handle(controller, ctx, incoming, request)
+        }
         Request::AlterConfigs(request) => {
             alter_configs::handle(controller, ctx, authorizer, incoming, request)
         }
@@ -207,23 +228,23 @@ fn dispatch_active(
             broker_heartbeat::expire(controller, ctx, to, request, waited);
         }
         Request::BrokerHeartbeat(request) => broker_heartbeat::handle(controller, ctx, to, request, waited),
-        Request::ElectLeaders(request) => elect_leaders::handle(controller, ctx, to, request),
+        Request::ElectLeaders(request) => elect_leaders::handle(controller, ctx, incoming, request),
         Request::AlterPartitionReassignments(request) => {
-            alter_partition_reassignments::handle(controller, ctx, to, request);
+            alter_partition_reassignments::handle(controller, ctx, incoming, request);
         }
         Request::ListPartitionReassignments(request) => {
             list_partition_reassignments::handle(controller, ctx, to, request);
         }
-        Request::UnregisterBroker(request) => unregister_broker::handle(controller, ctx, to, request),
+        Request::UnregisterBroker(request) => unregister_broker::handle(controller, ctx, incoming, request),
         Request::UnregisterController(request) => {
-            unregister_controller::handle(controller, ctx, to, request);
+            unregister_controller::handle(controller, ctx, incoming, request);
         }
         Request::ControllerRegistration(request) => {
             controller_registration::handle(controller, ctx, to, request);
         }
-        Request::UpdateFeatures(request) => update_features::handle(controller, ctx, to, version, request),
+        Request::UpdateFeatures(request) => update_features::handle(controller, ctx, incoming, request),
         Request::AlterUserScramCredentials(request) => {
-            alter_user_scram_credentials::handle(controller, ctx, to, request);
+            alter_user_scram_credentials::handle(controller, ctx, incoming, request);
         }
         Request::CreateDelegationToken(request) => {
             delegation_tokens::create(controller, ctx, incoming, request)
@@ -234,8 +255,8 @@ fn dispatch_active(
         Request::ExpireDelegationToken(request) => {
             delegation_tokens::expire(controller, ctx, incoming, request)
         }
-        Request::CreateAcls(request) => acls::create(controller, ctx, to, request),
-        Request::DeleteAcls(request) => acls::delete(controller, ctx, to, request),
+        Request::CreateAcls(request) => acls::create(controller, ctx, incoming, request),
+        Request::DeleteAcls(request) => acls::delete(controller, ctx, incoming, request),
         Request::AllocateProducerIds(request) => allocate_producer_ids::handle(controller, ctx, to, request),
         Request::AssignReplicasToDirs(request) => {
             assign_replicas_to_dirs::handle(controller, ctx, to, request);

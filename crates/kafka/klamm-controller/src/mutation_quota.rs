@@ -5,12 +5,12 @@
 //! (`StrictControllerMutationQuota`). Older clients do not support that error, so their requests
 //! are accepted and throttled instead (`PermissiveControllerMutationQuota`).
 
-use klamm_common::Incoming;
 use klamm_common::config::{BrokerConfig, broker};
+use klamm_common::{Incoming, Rejection};
 use klamm_metadata::ClientQuotasImage;
 use klamm_metadata::quotas::{CONTROLLER_MUTATION_RATE, QuotaTags};
 use klamm_sorted::SortedMap;
-use klamm_wire::{ApiError, ErrorCode};
+use klamm_wire::ErrorCode;
 
 /// The interval between purges of full buckets, which are equivalent to new ones, in milliseconds.
 const PURGE_INTERVAL_MS: i64 = 1_000;
@@ -99,11 +99,16 @@ impl MutationQuota<'_> {
     ///
     /// Returns `THROTTLING_QUOTA_EXCEEDED`, and charges nothing, if the quota is strict and the
     /// bucket is negative.
-    pub(crate) fn record(&mut self, partitions: usize) -> Result<(), ApiError> {
+    pub(crate) fn record(&mut self, partitions: usize) -> Result<(), Rejection> {
         let Some(bucket) = &mut self.bucket else { return Ok(()) };
         if self.strict && bucket.tokens < 0.0 {
             self.throttle_ms = (-bucket.tokens / self.bound * 1_000.0).round() as i32;
-            return Err(ErrorCode::ThrottlingQuotaExceeded.into());
+            let reason = format!(
+                "the client has exceeded its {CONTROLLER_MUTATION_RATE} of {} partitions per second, and is \
+                 throttled for {} ms",
+                self.bound, self.throttle_ms
+            );
+            return Err(Rejection::new(ErrorCode::ThrottlingQuotaExceeded, reason));
         }
         bucket.tokens -= partitions as f64;
         if !self.strict && bucket.tokens < 0.0 {

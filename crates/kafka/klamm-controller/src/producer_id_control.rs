@@ -1,9 +1,9 @@
 //! Allocation of producer id blocks (`ProducerIdControlManager`).
 
-use klamm_common::NodeId;
+use klamm_common::{NodeId, Rejection};
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::record::ProducerIdsRecord;
-use klamm_wire::{ApiError, ErrorCode};
+use klamm_wire::ErrorCode;
 
 use crate::state::ClusterState;
 
@@ -15,11 +15,11 @@ pub(crate) fn allocate(
     state: &ClusterState,
     broker: NodeId,
     broker_epoch: i64,
-) -> Result<(i64, MetadataRecord), ApiError> {
+) -> Result<(i64, MetadataRecord), Rejection> {
     state.check_broker_epoch(broker, broker_epoch)?;
     let first = state.image.producer_ids.next_producer_id;
     let next = first.checked_add(i64::from(BLOCK_SIZE)).ok_or_else(|| {
-        ApiError::new(
+        Rejection::from_message(
             ErrorCode::UnknownServerError,
             "Exhausted all producerIds as the next block's end producerId has exceeded the int64 type limit",
         )

@@ -2,13 +2,14 @@
 
 use std::net::IpAddr;
 
+use klamm_common::Rejection;
 use klamm_metadata::quotas::{
     CLIENT_ID, CONNECTION_CREATION_RATE, CONSUMER_BYTE_RATE, CONTROLLER_MUTATION_RATE, IP,
     PRODUCER_BYTE_RATE, REQUEST_PERCENTAGE, USER, quota_record,
 };
 use klamm_metadata::{ClientQuotasImage, MetadataRecord, QuotaEntity};
 use klamm_sorted::SortedMap;
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
 /// The type of a quota value (`ConfigDef.Type`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,7 +24,7 @@ pub(crate) fn alter(
     image: &ClientQuotasImage,
     entity: &QuotaEntity,
     values: &SortedMap<StrBytes, Option<f64>>,
-) -> Result<Vec<MetadataRecord>, ApiError> {
+) -> Result<Vec<MetadataRecord>, Rejection> {
     validate_entity(entity)?;
     let mut records = Vec::new();
     for (key, value) in values {
@@ -43,11 +44,11 @@ pub(crate) fn alter(
     Ok(records)
 }
 
-fn invalid(message: impl Into<String>) -> ApiError {
-    ApiError::new(ErrorCode::InvalidRequest, message)
+fn invalid(message: impl Into<StrBytes>) -> Rejection {
+    Rejection::from_message(ErrorCode::InvalidRequest, message)
 }
 
-fn validate_entity(entity: &QuotaEntity) -> Result<(), ApiError> {
+fn validate_entity(entity: &QuotaEntity) -> Result<(), Rejection> {
     if entity.parts().len() == 0 {
         return Err(invalid("Invalid empty client quota entity"));
     }
@@ -75,7 +76,7 @@ fn validate_entity(entity: &QuotaEntity) -> Result<(), ApiError> {
     }
 }
 
-fn validate_value(entity: &QuotaEntity, key: &StrBytes, value: f64) -> Result<(), ApiError> {
+fn validate_value(entity: &QuotaEntity, key: &StrBytes, value: f64) -> Result<(), Rejection> {
     let value_type = match (&**key, entity.part(IP).is_some()) {
         (PRODUCER_BYTE_RATE | CONSUMER_BYTE_RATE, false) => ValueType::Long,
         (CONTROLLER_MUTATION_RATE | REQUEST_PERCENTAGE, false) => ValueType::Double,

@@ -23,10 +23,10 @@ pub(crate) use leaders::{
 };
 pub(crate) use reassignments::{alter_reassignments, list_reassignments};
 
-use klamm_common::NodeId;
+use klamm_common::{NodeId, Rejection};
 use klamm_metadata::record::PartitionRecord;
 use klamm_metadata::{ClusterImage, DIRECTORY_UNASSIGNED};
-use klamm_wire::{ApiError, ErrorCode, KafkaVersion, Uuid};
+use klamm_wire::{ErrorCode, KafkaVersion, Uuid};
 
 use crate::placement::UsableBroker;
 use crate::state::ClusterState;
@@ -79,8 +79,8 @@ fn validate_assignment(
     state: &ClusterState,
     replicas: &[NodeId],
     replication_factor: Option<usize>,
-) -> Result<(), ApiError> {
-    let reject = |message: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
+) -> Result<(), Rejection> {
+    let reject = |message: String| Err(Rejection::from_message(ErrorCode::InvalidReplicaAssignment, message));
     if replicas.is_empty() {
         return reject("The manual partition assignment includes an empty replica list.".to_owned());
     }

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use klamm_common::config::{BrokerConfig, broker, topic};
-use klamm_common::{EventId, LegacyBehaviors, NodeId, Timestamp, TopicIdPartition};
+use klamm_common::{EventId, LegacyBehaviors, NodeId, Rejection, Timestamp, TopicIdPartition};
 use klamm_metadata::{
     ConfigResource, MetadataDelta, MetadataError, MetadataImage, MetadataPublisher, MetadataRecord,
     Provenance,
 };
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::record::batch::RecordBatch;
-use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
+use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::broker_heartbeat::HeartbeatManager;
 use crate::forced_changes::LeaderRemovals;
@@ -247,13 +247,13 @@ impl ClusterState {
     }
 
     /// Rejects a request from an unregistered broker, or with a stale broker epoch.
-    pub(crate) fn check_broker_epoch(&self, broker: NodeId, epoch: i64) -> Result<(), ApiError> {
+    pub(crate) fn check_broker_epoch(&self, broker: NodeId, epoch: i64) -> Result<(), Rejection> {
         match self.image.cluster.epoch(broker) {
-            None => Err(ApiError::new(
+            None => Err(Rejection::from_message(
                 ErrorCode::StaleBrokerEpoch,
                 format!("No broker registration found for broker id {broker}"),
             )),
-            Some(expected) if expected != epoch => Err(ApiError::new(
+            Some(expected) if expected != epoch => Err(Rejection::from_message(
                 ErrorCode::StaleBrokerEpoch,
                 format!("Expected broker epoch {expected}, but got broker epoch {epoch}"),
             )),

@@ -1,7 +1,11 @@
 //! Creation, renewal and expiry of delegation tokens (`DelegationTokenControlManager`).
 
+use std::time::Duration;
+
 use klamm_common::config::broker;
-use klamm_common::{Principal, Rng, uuid_text};
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{Principal, Rejection, Rng, uuid_text};
+use klamm_metadata::handlers::delegation_tokens::token_key;
 use klamm_metadata::record::RemoveDelegationTokenRecord;
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{MetadataRecord, TokensImage};
@@ -31,10 +35,11 @@ pub(crate) struct TokenSpec {
 ///
 /// Returns an error if no key is configured, or `metadata.version` does not support delegation
 /// tokens.
-pub(crate) fn key(state: &ClusterState) -> Result<TokenKey, ErrorCode> {
-    let key = TokenKey::read(&state.config).ok_or(ErrorCode::DelegationTokenAuthDisabled)?;
+pub(crate) fn key(state: &ClusterState) -> Result<TokenKey, Rejection> {
+    let key = token_key(&state.config)?;
     if !state.image.features.supports_delegation_tokens() {
-        return Err(ErrorCode::UnsupportedVersion);
+        let reason = "the cluster's metadata.version is too old for delegation tokens";
+        return Err(Rejection::new(ErrorCode::UnsupportedVersion, reason));
     }
     Ok(key)
 }
@@ -43,22 +48,20 @@ pub(crate) fn key(state: &ClusterState) -> Result<TokenKey, ErrorCode> {
 ///
 /// # Errors
 ///
-/// Returns an error if a renewer is not of type `User`, or the principal names are too large.
+/// Returns an error if the principal names are too large.
 pub(crate) fn create(
     state: &ClusterState,
     rng: &mut Rng,
     now_ms: i64,
     requested: TokenSpec,
-) -> Result<DelegationToken, ErrorCode> {
+) -> Result<DelegationToken, Rejection> {
     let TokenSpec { owner, requester, renewers, lifetime_ms } = requested;
-    if renewers.iter().any(|renewer| *renewer.kind != *Principal::USER) {
-        return Err(ErrorCode::InvalidPrincipalType);
-    }
     let principals = renewers.iter().chain([&owner, &requester]);
-    if principals.map(|principal| principal.kind.len() + principal.name.len() + 2).sum::<usize>()
-        > MAX_PRINCIPAL_BYTES
-    {
-        return Err(ErrorCode::RecordListTooLarge);
+    let bytes: usize = principals.map(|principal| principal.kind.len() + principal.name.len() + 2).sum();
+    if bytes > MAX_PRINCIPAL_BYTES {
+        let reason =
+            format!("the token's principals have {bytes} bytes, and the limit is {MAX_PRINCIPAL_BYTES}");
+        return Err(Rejection::new(ErrorCode::RecordListTooLarge, reason));
     }
     let max = state.config.get(broker::DELEGATION_TOKEN_MAX_LIFETIME_MS);
     let max_ms = now_ms.saturating_add(at_most(max, lifetime_ms));
@@ -80,13 +83,9 @@ pub(crate) fn renew(
     principal: &Principal,
     now_ms: i64,
     period_ms: i64,
-) -> Result<i64, ErrorCode> {
-    if token.is_expired(now_ms) {
-        return Err(ErrorCode::DelegationTokenExpired);
-    }
-    if !token.can_be_renewed_by(principal) {
-        return Err(ErrorCode::DelegationTokenOwnerMismatch);
-    }
+) -> Result<i64, Rejection> {
+    check_not_expired(token, now_ms)?;
+    check_renewer(token, principal)?;
     let period = at_most(state.config.get(broker::DELEGATION_TOKEN_EXPIRY_TIME_MS), period_ms);
     Ok(token.max_ms.min(now_ms.saturating_add(period)))
 }
@@ -102,17 +101,30 @@ pub(crate) fn expire(
     principal: &Principal,
     now_ms: i64,
     period_ms: i64,
-) -> Result<Option<i64>, ErrorCode> {
-    if !token.can_be_renewed_by(principal) {
-        return Err(ErrorCode::DelegationTokenOwnerMismatch);
-    }
+) -> Result<Option<i64>, Rejection> {
+    check_renewer(token, principal)?;
     if period_ms < 0 {
         return Ok(None);
     }
-    if token.is_expired(now_ms) {
-        return Err(ErrorCode::DelegationTokenExpired);
-    }
+    check_not_expired(token, now_ms)?;
     Ok(Some(token.max_ms.min(now_ms.saturating_add(period_ms))))
+}
+
+fn check_not_expired(token: &DelegationToken, now_ms: i64) -> Result<(), Rejection> {
+    if !token.is_expired(now_ms) {
+        return Ok(());
+    }
+    let ago = Duration::from_millis(now_ms.abs_diff(token.expires_ms.min(token.max_ms)));
+    let reason = format!("the token of {} expired {} ago", token.owner, seconds(ago));
+    Err(Rejection::new(ErrorCode::DelegationTokenExpired, reason))
+}
+
+fn check_renewer(token: &DelegationToken, principal: &Principal) -> Result<(), Rejection> {
+    if token.can_be_renewed_by(principal) {
+        return Ok(());
+    }
+    let reason = format!("the token belongs to {}, and {principal} is not one of its renewers", token.owner);
+    Err(Rejection::new(ErrorCode::DelegationTokenOwnerMismatch, reason))
 }
 
 /// Adds records that remove expired tokens. Returns `true` if there may be more.

@@ -1,10 +1,11 @@
 //! Client metrics subscriptions (`ClientMetricsConfigs`, KIP-714), which define the clients that
 //! push metrics, the metrics and the push interval.
 
+use klamm_common::Rejection;
 use klamm_common::config::client_metrics::{INTERVAL_MS, MATCH, METRICS};
 use klamm_common::config::{ConfigType, Key, client_metrics_key};
 use klamm_sorted::{SortedMap, SortedSet};
-use klamm_wire::{ApiError, ErrorCode};
+use klamm_wire::ErrorCode;
 use regex::{Regex, RegexBuilder};
 
 /// The allowed range of the push interval, in milliseconds.
@@ -62,8 +63,8 @@ impl ClientMetricsSubscription {
     /// # Errors
     ///
     /// Returns an error if a key is unknown or a value is invalid.
-    pub fn read(set: &SortedMap<String, String>) -> Result<Self, ApiError> {
-        let invalid = |message| ApiError::new(ErrorCode::InvalidRequest, message);
+    pub fn read(set: &SortedMap<String, String>) -> Result<Self, Rejection> {
+        let invalid = |message| Rejection::from_message(ErrorCode::InvalidRequest, message);
         if let Some(unknown) = set.keys().find(|name| client_metrics_key(name).is_none()) {
             return Err(invalid(format!("Unknown client metrics configuration: {unknown}")));
         }
@@ -78,12 +79,12 @@ impl ClientMetricsSubscription {
         if texts.len() > MAX_PATTERNS {
             let message =
                 format!("match has {} patterns, but at most {MAX_PATTERNS} are allowed", texts.len());
-            return Err(ApiError::new(ErrorCode::InvalidConfig, message));
+            return Err(Rejection::from_message(ErrorCode::InvalidConfig, message));
         }
         for text in texts {
             let (attribute, pattern) = pattern(&text).ok_or_else(|| {
                 let message = format!("Illegal client matching pattern: {text}");
-                ApiError::new(ErrorCode::InvalidConfig, message)
+                Rejection::from_message(ErrorCode::InvalidConfig, message)
             })?;
             patterns.insert(attribute, pattern);
         }
@@ -99,11 +100,11 @@ impl ClientMetricsSubscription {
     }
 }
 
-fn value<T: ConfigType>(set: &SortedMap<String, String>, key: Key<T>) -> Result<T, ApiError> {
+fn value<T: ConfigType>(set: &SortedMap<String, String>, key: Key<T>) -> Result<T, Rejection> {
     let definition = client_metrics_key(key.name()).expect("the key is in the config table");
     let text = set.get(key.name()).map(String::as_str).or(definition.default).unwrap_or_default();
     let read = definition.parse(text);
-    let read = read.map_err(|error| ApiError::new(ErrorCode::InvalidConfig, error.to_string()))?;
+    let read = read.map_err(|error| Rejection::from_message(ErrorCode::InvalidConfig, error.to_string()))?;
     Ok(T::from_value(Some(&read)).expect("the value has the type in the config table"))
 }
 

@@ -12,12 +12,13 @@ use crate::image::{ClientQuotasImage, QuotaEntity};
 use crate::quotas::{CONNECTION_CREATION_RATE, IP};
 
 /// The decision for a new connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Admission {
     /// The connection is accepted after this delay.
     Accepted(Duration),
-    /// The address has exceeded its quota, and the connection is closed after this delay.
-    Rejected(Duration),
+    /// The address has exceeded its quota of connections per second, and the connection is closed
+    /// after a delay.
+    Rejected { after: Duration, quota: f64 },
 }
 
 /// The connection limits of one listener (`ListenerConnectionQuota`).
@@ -133,7 +134,7 @@ impl ConnectionQuotas {
         for (acceptor, _) in acceptors {
             acceptor.rate.record(-1.0, at_ms);
         }
-        Admission::Rejected(after(at_ms + wait_ms))
+        Admission::Rejected { after: after(at_ms + wait_ms), quota: bound }
     }
 }
 

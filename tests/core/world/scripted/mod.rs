@@ -32,6 +32,12 @@ pub(crate) struct Harness {
     clients: u32,
 }
 
+impl Drop for Harness {
+    fn drop(&mut self) {
+        crate::reasons::assert_errors_have_reasons(&self.world);
+    }
+}
+
 impl Harness {
     /// Starts three brokers, with 1 ms links.
     pub(crate) fn new(seed: u64, config: &[(&str, &str)]) -> Self {

@@ -387,6 +387,10 @@ impl Connection {
                 // (`Selector.maybeCloseOldestConnection`).
                 Woken::Idle => {
                     self.is_closed_by_broker = true;
+                    if let Some(max_idle) = self.limits.max_idle {
+                        self.driver
+                            .inspect("disconnect", |state| state.world.report_idle_close(self.id, max_idle));
+                    }
                     return Ok(Some(CloseReason::Dropped("idle for connections.max.idle.ms")));
                 }
             }

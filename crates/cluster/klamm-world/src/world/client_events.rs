@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 
 use klamm_broker::Broker;
-use klamm_common::{ConnectionId, NodeId, Rejection, ReplyTo, StatedReason, Timestamp, TopicPartition};
+use klamm_common::{
+    ConnectionId, NodeId, Rejection, Removed, ReplyTo, StatedReason, Timestamp, TopicPartition,
+};
 use klamm_history::{
     ClientEvent, Clients, ClosedBy, Cluster, History, Instant, Nodes, Removal, Subscription,
 };
@@ -68,6 +70,13 @@ impl World {
             let correlation_id = request.correlation_id;
             self.emit(connection, ClientEvent::Rejecting { correlation_id, rejection });
         }
+    }
+
+    /// Records why a broker closes an open connection.
+    #[cold]
+    pub(super) fn report_close(&mut self, connection: ConnectionId, reason: String) {
+        let Some(node) = self.connections.get(connection).map(|open| open.broker) else { return };
+        self.history.on_removal(Removed::Connection(connection), Removal { node, at: self.now, reason });
     }
 
     /// Emits the events of an output that reaches an external client.

@@ -79,6 +79,12 @@ impl World {
             });
             let oldest = unprotected.min_by_key(|(_, open)| open.last_used).map(|(id, _)| id);
             let Some(connection) = oldest else { return };
+            let reason = format!(
+                "it was the least recently used of {} connections, and max.connections is {}",
+                self.accepted(slot).count(),
+                self.max_connections(slot)
+            );
+            self.report_close(connection, reason);
             self.close_from_broker(broker, connection);
             self.send_to_client(broker, Output::Close { connection }, out);
         }

@@ -68,8 +68,10 @@ impl World {
         let by = match node.admit(now, &host, limits.as_ref()) {
             Admission::Accepted(by) if by.is_zero() => return,
             Admission::Accepted(by) => by,
-            Admission::Rejected(by) => {
-                let reject = Event::RejectConnection { broker, connection: id };
+            Admission::Rejected { after: by, quota } => {
+                let reason =
+                    format!("{host} had exceeded its {CONNECTION_CREATION_RATE} of {quota} per second");
+                let reject = Event::RejectConnection { broker, connection: id, reason };
                 self.schedule.push(self.now, self.now + by, reject);
                 by
             }
@@ -102,6 +104,7 @@ impl World {
             Err(cause) => {
                 let rejected = TraceKind::LoginRefused { host: client.host.clone(), cause: cause.clone() };
                 self.trace.record(self.now, Some(broker), rejected);
+                self.report_close(id, format!("its client certificate was rejected: {cause}"));
                 out.push(Output::LoginRefused { client, cause: Some(cause) });
                 self.send_to_client(broker, Output::Close { connection: id }, out);
                 self.close_connection(id, out);
@@ -235,6 +238,7 @@ impl World {
         } else if connection.queue.len() < MAX_QUEUED {
             connection.queue.push_back(request);
         } else {
+            self.report_close(id, format!("it had more than {MAX_QUEUED} queued requests"));
             self.send_to_client(broker, Output::Close { connection: id }, out);
             self.close_connection(id, out);
         }

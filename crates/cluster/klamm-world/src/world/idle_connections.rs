@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use klamm_common::trace::phrases::seconds;
 use klamm_common::{ConnectionId, NodeId, ReplyTo};
 use klamm_sim_client::ClientId;
 use klamm_wire::ApiKey;
@@ -25,6 +26,15 @@ pub struct IdleClose {
 }
 
 impl World {
+    /// Records that a connection is about to be closed because it is idle. A driver with sockets
+    /// calls this too. It changes nothing but the history.
+    pub fn report_idle_close(&mut self, connection: ConnectionId, max_idle: Duration) {
+        self.report_close(
+            connection,
+            format!("it was idle for {} (connections.max.idle.ms)", seconds(max_idle)),
+        );
+    }
+
     /// Closes the connections whose request has waited for `connections.max.idle.ms`, and adds them
     /// to `closed`.
     pub fn close_idle_connections(&mut self, closed: &mut Vec<IdleClose>, out: &mut Vec<Output>) {
@@ -35,6 +45,7 @@ impl World {
             if let (Some(max_idle), Some(request)) = (max_idle, request)
                 && self.now.since(request.timing.arrived) > max_idle
             {
+                self.report_idle_close(connection, max_idle);
                 self.disconnect_caller(broker, ReplyTo::Client { connection, ordinal: request.ordinal }, out);
                 let client = klamm_sim_client::owner(connection);
                 closed.push(IdleClose { connection, client, broker, api: request.api_key, max_idle });

@@ -7,10 +7,8 @@
 
 use klamm_common::{Ctx, RequestContext};
 use klamm_metadata::AclOperation;
-use klamm_metadata::authorizer::cluster_authorization_error;
 use klamm_metadata::handlers::acls::{describe, has_unknown_elements, security_disabled_response};
 use klamm_wire::Request;
-use klamm_wire::error_response::error_response;
 
 use crate::components::BrokerComponents;
 use crate::handlers::forward;
@@ -28,18 +26,15 @@ pub(crate) fn handle(
     match &request {
         request if has_unknown_elements(request) => ctx.close(rc.reply_to),
         Request::DescribeAcls(_) if services.config.authorizer.is_none() => {
-            ctx.reply(rc.reply_to, security_disabled_response())
+            let response = security_disabled_response(ctx, rc.reply_to);
+            ctx.reply(rc.reply_to, response);
         }
-        Request::DescribeAcls(_) if !services.authorizer(&rc).allows_cluster(AclOperation::Describe) => {
-            if let Some(response) = error_response(
-                &request,
-                rc.api_version,
-                cluster_authorization_error(&request, AclOperation::Describe),
-            ) {
-                ctx.reply(rc.reply_to, response);
+        Request::DescribeAcls(filter) => {
+            match services.authorizer(&rc).check_cluster_request(AclOperation::Describe, &request) {
+                Ok(()) => ctx.reply(rc.reply_to, describe(&services.image().acls, filter)),
+                Err(rejection) => ctx.reply_with_error(&rc, &request, &rejection),
             }
         }
-        Request::DescribeAcls(request) => ctx.reply(rc.reply_to, describe(&services.image().acls, request)),
         _ => forward::handle(
             pending_requests,
             &services.config,

@@ -8,10 +8,10 @@
 //! Differences from Kafka: the client telemetry APIs are advertised while a subscription exists.
 //! Kafka advertises them if a plugin receives the metrics (`DefaultApiVersionManager`).
 
-use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
+use klamm_common::{Ctx, Rejection, RequestContext};
+use klamm_metadata::handlers::api_versions::{api_versions_response, validate};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
-use klamm_wire::{Api, ApiKey, ErrorCode, StrBytes};
+use klamm_wire::{Api, ApiKey, ErrorCode};
 
 use crate::components::BrokerComponents;
 
@@ -37,20 +37,26 @@ pub(crate) fn handle(
             };
             api_versions_response(broker.services.image(), release, rc.api_version, is_advertised)
         }
-        Err(error) => ApiVersionsResponse::default().with_error_code(error.code()),
+        Err(rejection) => {
+            ApiVersionsResponse::default().with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+        }
     };
     ctx.reply(rc.reply_to, ResponseKind::ApiVersions(response));
 }
 
 /// Validates the request, and checks that the client has reached the broker that it expects.
-fn check(broker: &BrokerComponents, version: i16, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
-    if !is_valid(version, request) {
-        return Err(ErrorCode::InvalidRequest);
-    }
+fn check(broker: &BrokerComponents, version: i16, request: &ApiVersionsRequest) -> Result<(), Rejection> {
+    validate(version, request)?;
     let settings = &broker.services.config.settings;
-    let is_this = |cluster: &StrBytes| *cluster == settings.cluster_id && request.node_id == settings.node.0;
-    if version >= 5 && !request.cluster_id.as_ref().is_none_or(is_this) {
-        return Err(ErrorCode::RebootstrapRequired);
+    if version >= 5
+        && let Some(cluster_id) = &request.cluster_id
+        && (*cluster_id != settings.cluster_id || request.node_id != settings.node.0)
+    {
+        let reason = format!(
+            "the client expects node {} of cluster {cluster_id}, and has reached node {} of cluster {}",
+            request.node_id, settings.node, settings.cluster_id
+        );
+        return Err(Rejection::new(ErrorCode::RebootstrapRequired, reason));
     }
     Ok(())
 }

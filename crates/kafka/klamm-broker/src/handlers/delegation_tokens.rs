@@ -7,17 +7,17 @@
 //!
 //! Differences from Kafka: tokens are described in ID order.
 
-use klamm_common::{Ctx, Principal, RequestContext};
+use klamm_common::{Ctx, Principal, Rejection, RequestContext};
 use klamm_metadata::handlers::delegation_tokens::{
-    authorize_token_request, create_token_error_response, owner,
+    authorize_token_request, check_renewers, create_token_error_response, owner, token_key,
 };
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{AclOperation, Authorizer, ResourceType};
+use klamm_wire::Request;
 use klamm_wire::messages::describe_delegation_token_response::{
     DescribedDelegationToken, DescribedDelegationTokenRenewer,
 };
 use klamm_wire::messages::{DescribeDelegationTokenRequest, DescribeDelegationTokenResponse, ResponseKind};
-use klamm_wire::{ErrorCode, Request};
 
 use crate::components::BrokerComponents;
 use crate::handlers::forward;
@@ -34,24 +34,21 @@ pub(crate) fn handle(
 ) {
     let services = &broker.services;
     let (requester, authorizer) = (rc.principal(), services.authorizer(&rc));
-    if let Some(rejection) = authorize_token_request(rc.api_version, &request, &requester, &authorizer) {
-        return ctx.reply(rc.reply_to, rejection);
+    if let Some(response) = authorize_token_request(ctx, &rc, &request, &authorizer) {
+        return ctx.reply(rc.reply_to, response);
     }
     match &request {
-        Request::CreateDelegationToken(requested)
-            if requested.renewers.iter().any(|renewer| *renewer.principal_type != *Principal::USER) =>
-        {
+        Request::CreateDelegationToken(requested) if let Err(rejection) = check_renewers(requested) => {
             let owner = owner(requested, &requester).unwrap_or_else(|| requester.clone());
-            let rejection = create_token_error_response(
-                rc.api_version,
-                ErrorCode::InvalidPrincipalType,
-                &owner,
-                &requester,
-            );
-            ctx.reply(rc.reply_to, rejection);
+            let error = ctx.reject(rc.reply_to, &rejection);
+            ctx.reply(rc.reply_to, create_token_error_response(rc.api_version, error, &owner, &requester));
         }
         Request::DescribeDelegationToken(requested) => {
-            let response = describe(services, rc.api_version, &requester, &authorizer, requested);
+            let response = DescribeDelegationTokenResponse::default();
+            let response = match describe(services, rc.api_version, &requester, &authorizer, requested) {
+                Ok(tokens) => response.with_tokens(tokens),
+                Err(rejection) => response.with_error_code(ctx.reject(rc.reply_to, &rejection).code()),
+            };
             ctx.reply(rc.reply_to, ResponseKind::DescribeDelegationToken(response));
         }
         _ => forward::handle(
@@ -72,11 +69,8 @@ fn describe(
     requester: &Principal,
     authorizer: &Authorizer,
     requested: &DescribeDelegationTokenRequest,
-) -> DescribeDelegationTokenResponse {
-    let response = DescribeDelegationTokenResponse::default();
-    let Some(key) = TokenKey::read(services.config.layers()) else {
-        return response.with_error_code(ErrorCode::DelegationTokenAuthDisabled.code());
-    };
+) -> Result<Vec<DescribedDelegationToken>, Rejection> {
+    let key = token_key(services.config.layers())?;
     let owners: Option<Vec<Principal>> = requested.owners.as_ref().map(|owners| {
         let principal = |kind, name| Principal { kind, ..Principal::user(name) };
         owners.iter().map(|o| principal(o.principal_type.clone(), o.principal_name.clone())).collect()
@@ -90,7 +84,7 @@ fn describe(
             || authorizer.allows(AclOperation::DescribeTokens, ResourceType::User, &token.owner.to_string())
     };
     let tokens = services.image().tokens.iter().filter(matches_owner).filter(may_describe);
-    response.with_tokens(tokens.map(|token| described(version, &key, token)).collect())
+    Ok(tokens.map(|token| described(version, &key, token)).collect())
 }
 
 fn described(version: i16, key: &TokenKey, token: &DelegationToken) -> DescribedDelegationToken {

@@ -3,7 +3,7 @@
 //!
 //! * v1 flexible
 
-use klamm_common::{Ctx, RequestContext, java_hash_code};
+use klamm_common::{Ctx, Rejection, RequestContext, java_hash_code};
 use klamm_metadata::quotas::{CLIENT_ID, IP, USER};
 use klamm_metadata::{ClientQuotasImage, QuotaEntity};
 use klamm_sorted::SortedMap;
@@ -40,16 +40,16 @@ pub(crate) fn handle(
             &filter,
             request.strict,
         ))),
-        Err((error, message)) => response
-            .with_error_code(error.code())
-            .with_error_message(Some(StrBytes::from_string(message)))
+        Err(rejection) => response
+            .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+            .with_error_message(rejection.message())
             .with_entries(None),
     };
     ctx.reply(rc.reply_to, ResponseKind::DescribeClientQuotas(response));
 }
 
-fn filter(request: &DescribeClientQuotasRequest) -> Result<SortedMap<&str, Match>, (ErrorCode, String)> {
-    let invalid = |message: String| Err((ErrorCode::InvalidRequest, message));
+fn filter(request: &DescribeClientQuotasRequest) -> Result<SortedMap<&str, Match>, Rejection> {
+    let invalid = |message: String| Err(Rejection::from_message(ErrorCode::InvalidRequest, message));
     let mut filter = SortedMap::new();
     for component in &request.components {
         let kind = &*component.entity_type;
@@ -60,7 +60,10 @@ fn filter(request: &DescribeClientQuotasRequest) -> Result<SortedMap<&str, Match
             return invalid(format!("Entity type {kind} cannot appear more than once in the filter."));
         }
         if ![IP, USER, CLIENT_ID].contains(&kind) {
-            return Err((ErrorCode::UnsupportedVersion, format!("Unsupported entity type {kind}")));
+            return Err(Rejection::from_message(
+                ErrorCode::UnsupportedVersion,
+                format!("Unsupported entity type {kind}"),
+            ));
         }
         let wanted = match (component.match_type, &component._match) {
             (0, Some(name)) => Match::Exact(name.clone()),

@@ -5,7 +5,7 @@
 //! Differences from Kafka: none known.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
+use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response, rejected_response};
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, ResponseKind};
 
@@ -25,7 +25,10 @@ pub(crate) fn handle(
         Ok(response) => response
             .with_cluster_id(broker.services.config.settings.cluster_id.clone())
             .with_controller_id(random_alive_broker(&broker.services, ctx)),
-        Err(error_response) => return ctx.reply(rc.reply_to, ResponseKind::DescribeCluster(*error_response)),
+        Err(rejection) => {
+            let response = rejected_response(ctx, rc.reply_to, &rejection);
+            return ctx.reply(rc.reply_to, ResponseKind::DescribeCluster(response));
+        }
     };
     if request.include_cluster_authorized_operations {
         response.cluster_authorized_operations = cluster_operations(&broker.services.authorizer(&rc));

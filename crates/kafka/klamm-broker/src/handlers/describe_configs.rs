@@ -6,9 +6,7 @@
 //! logging.
 
 use klamm_common::{Ctx, RequestContext};
-use klamm_metadata::handlers::describe_configs::{
-    DescribeConfigsContext, describe_configs_response, take_unauthorized,
-};
+use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::components::BrokerComponents;
@@ -18,18 +16,15 @@ pub(crate) fn handle(
     broker: &mut BrokerComponents,
     ctx: &mut Ctx<'_>,
     rc: RequestContext,
-    mut request: DescribeConfigsRequest,
+    request: DescribeConfigsRequest,
 ) {
     let services = &broker.services;
     let authorizer = services.authorizer(&rc);
-    let unauthorized =
-        if authorizer.is_enforced() { take_unauthorized(&authorizer, &mut request) } else { Vec::new() };
     let source = DescribeConfigsContext {
         node: services.config.settings.node,
         image: services.image(),
         config: services.config.layers(),
     };
-    let mut response = describe_configs_response(&source, &request);
-    response.results.extend(unauthorized);
+    let response = describe_configs_response(ctx, rc.reply_to, &source, &authorizer, &request);
     ctx.reply(rc.reply_to, ResponseKind::DescribeConfigs(response));
 }

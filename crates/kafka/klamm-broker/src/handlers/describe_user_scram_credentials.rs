@@ -1,7 +1,7 @@
 //! DescribeUserScramCredentials (key 50), version 0 (KIP-554). Corresponds to
 //! `ScramImage.describe`.
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_metadata::ScramImage;
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_user_scram_credentials_response::{
@@ -29,28 +29,36 @@ pub(crate) fn handle(
     if requested.is_empty() {
         requested = image.users().map(|user| (user.clone(), 1)).collect();
     }
-    let results = requested.into_iter().map(|(user, times)| describe(image, user, times));
-    let response = DescribeUserScramCredentialsResponse::default().with_results(results.collect());
+    let mut results = Vec::new();
+    for (user, times) in requested {
+        let result = DescribeUserScramCredentialsResult::default();
+        let result = match describe(image, &user, times) {
+            Ok(infos) => result.with_credential_infos(infos),
+            Err(rejection) => result
+                .with_error_code(ctx.reject(rc.reply_to, &rejection).code())
+                .with_error_message(rejection.message()),
+        };
+        results.push(result.with_user(user));
+    }
+    let response = DescribeUserScramCredentialsResponse::default().with_results(results);
     ctx.reply(rc.reply_to, ResponseKind::DescribeUserScramCredentials(response));
 }
 
-fn describe(image: &ScramImage, user: StrBytes, times: usize) -> DescribeUserScramCredentialsResult {
+fn describe(image: &ScramImage, user: &StrBytes, times: usize) -> Result<Vec<CredentialInfo>, Rejection> {
+    if times > 1 {
+        let message =
+            format!("Cannot describe SCRAM credentials for the same user twice in a single request: {user}");
+        return Err(Rejection::from_message(ErrorCode::DuplicateResource, message));
+    }
     let infos: Vec<_> = image
-        .of(&user)
+        .of(user)
         .map(|(mechanism, credential)| {
             CredentialInfo::default().with_mechanism(mechanism.id()).with_iterations(credential.iterations)
         })
         .collect();
-    let (error, message) = if times > 1 {
-        let message = "Cannot describe SCRAM credentials for the same user twice in a single request: ";
-        (ErrorCode::DuplicateResource, message)
-    } else if infos.is_empty() {
-        (ErrorCode::ResourceNotFound, "Attempt to describe a user credential that does not exist: ")
-    } else {
-        return DescribeUserScramCredentialsResult::default().with_credential_infos(infos).with_user(user);
-    };
-    DescribeUserScramCredentialsResult::default()
-        .with_error_code(error.code())
-        .with_error_message(Some(StrBytes::from_string(format!("{message}{user}"))))
-        .with_user(user)
+    if infos.is_empty() {
+        let message = format!("Attempt to describe a user credential that does not exist: {user}");
+        return Err(Rejection::from_message(ErrorCode::ResourceNotFound, message));
+    }
+    Ok(infos)
 }

@@ -9,7 +9,8 @@
 
 use std::time::Duration;
 
-use klamm_common::{Ctx, RequestContext, SendError, WaitReason};
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{Blocker, Ctx, Rejection, RequestContext, SendError, WaitReason};
 use klamm_metadata::quotas::CONTROLLER_MUTATION_RATE;
 use klamm_wire::api::api_of;
 use klamm_wire::error_response::error_response;
@@ -33,10 +34,9 @@ pub(crate) fn handle(
 ) {
     // The controller's queue rejects a request whose deadline has passed on arrival
     // (`KafkaEventQueue`).
-    if is_already_expired(&request)
-        && let Some(response) = error_response(&request, rc.api_version, ErrorCode::RequestTimedOut)
-    {
-        return ctx.reply(rc.reply_to, response);
+    if is_already_expired(&request) {
+        let reason = "the request's timeout is not positive, so it expires before the controller handles it";
+        return ctx.reply_with_error(&rc, &request, &Rejection::new(ErrorCode::RequestTimedOut, reason));
     }
     let id = pending_requests.next_forwarded_id;
     pending_requests.next_forwarded_id += 1;
@@ -46,6 +46,7 @@ pub(crate) fn handle(
         api_version: rc.api_version,
         requester: rc.client_identity(),
         request,
+        timeout,
         deadline: ctx.now + timeout,
     };
     ctx.wait(WaitReason::Controller(api_of(&forwarded.request).key));
@@ -108,7 +109,13 @@ impl PendingRequests {
 
     fn fail_with_timeout(&mut self, ctx: &mut Ctx<'_>, id: u64) {
         let Some(forwarded) = self.forwarded.remove(&id) else { return };
-        let error = ErrorCode::RequestTimedOut;
+        let reason = format!(
+            "no active controller responded to the forwarded request within {} (request.timeout.ms)",
+            seconds(forwarded.timeout)
+        );
+        let blocker = Blocker::Controller(api_of(&forwarded.request).key);
+        let rejection = Rejection::new(ErrorCode::RequestTimedOut, reason).blocked_by(blocker);
+        let error = ctx.reject(forwarded.reply_to, &rejection);
         match error_response(&forwarded.request, forwarded.api_version, error) {
             Some(response) => ctx.reply(forwarded.reply_to, response),
             None => ctx.close(forwarded.reply_to),

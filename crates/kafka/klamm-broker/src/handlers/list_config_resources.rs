@@ -6,7 +6,7 @@
 //!
 //! Differences from Kafka: resources come in a stable order; Kafka's is that of hash tables.
 
-use klamm_common::{Ctx, RequestContext};
+use klamm_common::{Ctx, Rejection, RequestContext};
 use klamm_metadata::ConfigResourceKind;
 use klamm_wire::messages::list_config_resources_response::ConfigResource;
 use klamm_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse, ResponseKind};
@@ -35,7 +35,12 @@ pub(crate) fn handle(
 ) {
     let known = if rc.api_version == 0 { &[ConfigResourceKind::ClientMetrics][..] } else { KINDS };
     let requested = &request.resource_types;
-    let response = if requested.iter().all(|code| known.iter().any(|kind| kind.code() == *code)) {
+    let unknown = requested.iter().find(|code| known.iter().all(|kind| kind.code() != **code));
+    let response = if let Some(code) = unknown {
+        let reason = format!("version {} of this API has no resource type {code}", rc.api_version);
+        let error = ctx.reject(rc.reply_to, &Rejection::new(ErrorCode::UnsupportedVersion, reason));
+        ListConfigResourcesResponse::default().with_error_code(error.code())
+    } else {
         let wanted = known.iter().filter(|kind| requested.is_empty() || requested.contains(&kind.code()));
         let resources = wanted.flat_map(|kind| {
             names(&broker.services, *kind).into_iter().map(|name| {
@@ -43,8 +48,6 @@ pub(crate) fn handle(
             })
         });
         ListConfigResourcesResponse::default().with_config_resources(resources.collect())
-    } else {
-        ListConfigResourcesResponse::default().with_error_code(ErrorCode::UnsupportedVersion.code())
     };
     ctx.reply(rc.reply_to, ResponseKind::ListConfigResources(response));
 }

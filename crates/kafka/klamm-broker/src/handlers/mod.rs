@@ -42,9 +42,8 @@ mod share_state;
 pub(crate) mod txn_offset_commit;
 pub(crate) mod write_txn_markers;
 
-use klamm_common::{Ctx, Incoming, RequestContext};
+use klamm_common::{Ctx, Incoming, Rejection, RequestContext};
 use klamm_metadata::handlers::illegal_sasl_state;
-use klamm_wire::error_response::error_response;
 use klamm_wire::{ErrorCode, Request};
 
 use self::pending_requests::PendingRequests;
@@ -59,11 +58,8 @@ pub(crate) fn dispatch(
 ) {
     let Incoming { reply_to, origin, api_version, client_id, request, inspected, arrived: _ } = incoming;
     let rc = RequestContext { reply_to, origin, api_version, client_id };
-    if let Some(error) = authorize::authorize_request(&broker.services, &rc, &request) {
-        return match error_response(&request, api_version, error) {
-            Some(response) => ctx.reply(rc.reply_to, response),
-            None => ctx.close(rc.reply_to),
-        };
+    if let Err(rejection) = authorize::authorize_request(&broker.services, &rc, &request) {
+        return ctx.reply_with_error(&rc, &request, &rejection);
     }
     match *request {
         Request::Produce(request) => produce::handle(broker, pending_requests, ctx, rc, request, inspected),
@@ -140,9 +136,9 @@ pub(crate) fn dispatch(
         // Version 0 stores offsets in ZooKeeper, which a KRaft cluster does not have. Kafka 3
         // accepts it only to return this error.
         request @ (Request::OffsetCommit(_) | Request::OffsetFetch(_)) if rc.api_version == 0 => {
-            if let Some(response) = error_response(&request, 0, ErrorCode::UnsupportedVersion) {
-                ctx.reply(rc.reply_to, response);
-            }
+            let reason =
+                "version 0 of this API keeps offsets in ZooKeeper, which a KRaft cluster does not have";
+            ctx.reply_with_error(&rc, &request, &Rejection::new(ErrorCode::UnsupportedVersion, reason));
         }
         request @ (Request::OffsetCommit(_)
         | Request::OffsetFetch(_)
@@ -176,9 +172,7 @@ pub(crate) fn dispatch(
 
         // On a SASL listener, these reach this point only after authentication has completed.
         request @ (Request::SaslHandshake(_) | Request::SaslAuthenticate(_)) => {
-            if let Some(response) = error_response(&request, rc.api_version, illegal_sasl_state()) {
-                ctx.reply(rc.reply_to, response);
-            }
+            ctx.reply_with_error(&rc, &request, &illegal_sasl_state());
         }
 
         // Not handled by brokers (or not yet), and never advertised. Close the connection, as Kafka

@@ -1,6 +1,7 @@
 //! Requests that are waiting for a response from another node, or for a topic to be created.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use klamm_common::{CallId, ClientIdentity, ConnectionId, ReplyTo, RequestContext, TimerTable, Timestamp};
 use klamm_sorted::SortedMap;
@@ -29,6 +30,7 @@ pub(super) struct Forwarded {
     pub(super) api_version: i16,
     pub(super) requester: Option<Box<ClientIdentity>>,
     pub(super) request: Request,
+    pub(super) timeout: Duration,
     pub(super) deadline: Timestamp,
 }
 

@@ -6,6 +6,7 @@
 
 use klamm_common::config::broker::TELEMETRY_MAX_BYTES;
 use klamm_common::{Ctx, RequestContext};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::{PushTelemetryRequest, PushTelemetryResponse, ResponseKind};
 
 use crate::components::BrokerComponents;
@@ -18,7 +19,10 @@ pub(crate) fn handle(
     request: &PushTelemetryRequest,
 ) {
     let max_bytes = broker.services.config.get(TELEMETRY_MAX_BYTES);
-    let error = broker.telemetry.push(ctx, rc, request, max_bytes);
+    let error = match broker.telemetry.push(ctx, rc, request, max_bytes) {
+        Ok(()) => ErrorCode::None,
+        Err(rejection) => ctx.reject(rc.reply_to, &rejection),
+    };
     let response = PushTelemetryResponse::default().with_error_code(error.code());
     ctx.reply(rc.reply_to, ResponseKind::PushTelemetry(response));
 }

@@ -13,17 +13,19 @@ use std::time::Duration;
 
 use klamm_common::config::{PrincipalRules, SSL_PRINCIPAL_MAPPING_RULES, broker};
 use klamm_common::sasl_outcome::{AuthenticationError, Progress};
+use klamm_common::trace::phrases::List;
 use klamm_common::{
-    ConnectionId, Ctx, Effect, Incoming, Origin, Principal, ReplyTo, Timestamp, TraceKind, WallTime,
+    ConnectionId, Ctx, Effect, Incoming, Origin, Principal, Rejection, Removed, ReplyTo, Timestamp,
+    TraceKind, WallTime,
 };
-use klamm_metadata::handlers::api_versions::is_valid;
+use klamm_metadata::handlers::api_versions::validate;
 use klamm_sorted::SortedMap;
 use klamm_wire::error_response::error_response;
 use klamm_wire::messages::{
     ResponseKind, SaslAuthenticateRequest, SaslAuthenticateResponse, SaslHandshakeRequest,
     SaslHandshakeResponse,
 };
-use klamm_wire::{Api, ApiError, ErrorCode, Request, Response, StrBytes};
+use klamm_wire::{Api, ErrorCode, Request, Response, StrBytes};
 
 use self::mechanism::{Exchange, Mechanism};
 #[cfg(feature = "oauth")]
@@ -69,7 +71,10 @@ impl Authentication {
     /// Registers a connection that must authenticate with the mechanisms of `listener`.
     pub(crate) fn require_sasl(&mut self, connection: ConnectionId, listener: StrBytes) {
         let phase = Some(Phase::Handshake { has_versions: false });
-        self.clients.insert(connection, SaslServerAuthenticator { listener, phase, session: None });
+        self.clients.insert(
+            connection,
+            SaslServerAuthenticator { listener, phase, session: None, token_error: None },
+        );
     }
 
     /// Authenticates a client by its TLS certificate, on a listener without SASL
@@ -90,6 +95,7 @@ impl Authentication {
             listener: listener.to_owned().into(),
             phase: None,
             session: Some(session),
+            token_error: None,
         };
         self.clients.insert(connection, user);
         Ok(principal)
@@ -137,6 +143,12 @@ impl Authentication {
                 session.last_reauth = Some(ctx.now);
                 authenticator.phase = Some(Phase::Handshake { has_versions: true });
             } else if session.expires_at.is_some_and(|end| ctx.now > end) {
+                let reason = format!(
+                    "the SASL session of {} had expired without a re-authentication (connections.max.reauth.ms, \
+                     or the lifetime of its credential)",
+                    session.principal
+                );
+                ctx.report_removal(Removed::Connection(*connection), reason);
                 ctx.close(to);
                 return None;
             } else {
@@ -147,7 +159,7 @@ impl Authentication {
         let mut sasl = SaslContext { services, jwks: &self.jwks, ctx, to, connection: *connection, host };
         match (&mut authenticator.phase, &*incoming.request) {
             (Some(Phase::Handshake { has_versions }), Request::ApiVersions(request)) if !*has_versions => {
-                *has_versions = is_valid(version, request);
+                *has_versions = validate(version, request).is_ok();
                 return Some(incoming);
             }
             (Some(Phase::Handshake { .. }), Request::SaslHandshake(request)) => {
@@ -164,8 +176,9 @@ impl Authentication {
                     "Unexpected Kafka request of type {} during SASL authentication.",
                     Api::of(klamm_wire::api::api_of(request).key).name
                 );
-                let error = ApiError::new(ErrorCode::IllegalSaslState, reason.clone());
-                sasl.fail_authentication(error_response(request, version, error), Some(reason));
+                let rejection = Rejection::from_message(ErrorCode::IllegalSaslState, reason.clone());
+                sasl.ctx.reject(to, &rejection);
+                sasl.fail_authentication(error_response(request, version, &rejection), Some(reason));
             }
             (_, request) => sasl.close_immediately(format!(
                 "Unexpected Kafka request of type {} during SASL handshake.",
@@ -185,6 +198,8 @@ struct SaslServerAuthenticator {
     phase: Option<Phase>,
     /// The most recently authenticated session.
     session: Option<Session>,
+    /// The reason for which the latest OAUTHBEARER token was rejected.
+    token_error: Option<String>,
 }
 
 /// The progress of an authentication.
@@ -246,8 +261,14 @@ impl SaslContext<'_, '_> {
     fn close(&mut self, response: Option<Response>, after: Duration, cause: Option<String>) {
         if let Some(cause) = &cause {
             self.trace(cause);
+            self.report_close(cause);
         }
         self.ctx.effects.push(Effect::FailAuthentication { to: self.to, response, after, cause });
+    }
+
+    fn report_close(&mut self, cause: &str) {
+        let reason = format!("it could not authenticate ({})", cause.trim_end_matches('.'));
+        self.ctx.report_removal(Removed::Connection(self.connection), reason);
     }
 
     fn trace(&mut self, cause: &str) {
@@ -267,8 +288,15 @@ impl SaslServerAuthenticator {
         let names = enabled.iter().map(|mechanism| StrBytes::from_static_str(mechanism.name())).collect();
         let response = SaslHandshakeResponse::default().with_mechanisms(names);
         let Some(mechanism) = enabled.into_iter().find(|user| user.name() == &*request.mechanism) else {
-            let response = response.with_error_code(ErrorCode::UnsupportedSaslMechanism.code());
             let requested: String = request.mechanism.chars().take(100).collect();
+            let reason = format!(
+                "the client requested {requested}, and sasl.enabled.mechanisms of listener {} has {}",
+                self.listener,
+                List(&response.mechanisms)
+            );
+            let error =
+                sasl.ctx.reject(sasl.to, &Rejection::new(ErrorCode::UnsupportedSaslMechanism, reason));
+            let response = response.with_error_code(error.code());
             let cause = format!("Unsupported SASL mechanism {requested}");
             return sasl.fail_authentication(Some(ResponseKind::SaslHandshake(response).into()), Some(cause));
         };
@@ -302,6 +330,7 @@ impl SaslServerAuthenticator {
             }
             Ok(Progress::Rejected { message, cause, missing_key: unknown_key }) => {
                 sasl.trace(&cause);
+                self.token_error = Some(cause.clone());
                 sasl.ctx.effects.push(Effect::TokenRejected { to: sasl.to, cause, unknown_key });
                 let response =
                     SaslAuthenticateResponse::default().with_auth_bytes(message.into_bytes().into());
@@ -334,8 +363,15 @@ impl SaslServerAuthenticator {
                         (self.generic_error_message(mechanism), Some(cause))
                     }
                 };
+                let reason =
+                    cause.clone().or_else(|| self.token_error.take()).unwrap_or_else(|| message.clone());
+                if cause.is_none() {
+                    sasl.report_close(&reason);
+                }
+                let error =
+                    sasl.ctx.reject(sasl.to, &Rejection::new(ErrorCode::SaslAuthenticationFailed, reason));
                 let response = SaslAuthenticateResponse::default()
-                    .with_error_code(ErrorCode::SaslAuthenticationFailed.code())
+                    .with_error_code(error.code())
                     .with_error_message(Some(message.into()));
                 sasl.fail_authentication(
                     (!raw).then(|| ResponseKind::SaslAuthenticate(response).into()),

@@ -1,5 +1,6 @@
 //! The state of one telemetry client (`ClientMetricsInstance`).
 
+use klamm_common::Rejection;
 use klamm_log::checkpoint::encode_uuid;
 use klamm_metadata::client_metrics::{ClientAttribute, ClientMetricsSubscription};
 use klamm_sorted::SortedSet;
@@ -112,6 +113,16 @@ impl ClientMetricsInstance {
             self.last_push_ms = now_ms;
         }
         allowed
+    }
+
+    /// Returns the rejection of a request that [`Self::may_get`] or [`Self::may_push`] does not allow.
+    pub(super) fn too_early(&self, now_ms: i64) -> Rejection {
+        let reason = format!(
+            "the client's previous telemetry request was {} ms ago, and its push interval is {} ms",
+            now_ms - self.last_get_ms.max(self.last_push_ms),
+            self.interval_ms
+        );
+        Rejection::new(ErrorCode::ThrottlingQuotaExceeded, reason)
     }
 }
 

@@ -9,7 +9,7 @@ mod payload;
 mod protobuf;
 mod store;
 
-use klamm_common::{ConnectionId, Ctx, Origin, RequestContext, TraceKind};
+use klamm_common::{ConnectionId, Ctx, Origin, Rejection, RequestContext, TraceKind};
 use klamm_metadata::client_metrics::ClientMetricsSubscription;
 use klamm_metadata::{ConfigResourceKind, ConfigsImage};
 use klamm_sorted::SortedMap;
@@ -93,7 +93,7 @@ impl ClientMetricsManager {
         let instance = self.get_or_create_instance(rc, id, now_ms);
         let resubscribe_errors = [ErrorCode::UnknownSubscriptionId, ErrorCode::UnsupportedCompressionType];
         if !instance.may_get(now_ms) && !resubscribe_errors.contains(&instance.last_error) {
-            let error = ErrorCode::ThrottlingQuotaExceeded.code();
+            let error = ctx.reject(rc.reply_to, &instance.too_early(now_ms)).code();
             return GetTelemetrySubscriptionsResponse::default().with_error_code(error);
         }
         instance.last_error = ErrorCode::None;
@@ -115,10 +115,11 @@ impl ClientMetricsManager {
         rc: &RequestContext,
         request: &PushTelemetryRequest,
         max_bytes: i32,
-    ) -> ErrorCode {
+    ) -> Result<(), Rejection> {
         let id = request.client_instance_id;
         if id.as_u128() <= 1 {
-            return ErrorCode::InvalidRequest;
+            let reason = format!("the client instance id {} is reserved", instance::format_id(id));
+            return Err(Rejection::new(ErrorCode::InvalidRequest, reason));
         }
         let now_ms = ctx.wall.millis();
         let limit = usize::try_from(max_bytes).unwrap_or(0);
@@ -130,12 +131,14 @@ impl ClientMetricsManager {
             if request.metrics.is_empty() {
                 return Ok(());
             }
-            let payload = Payload::read(codec, &request.metrics, limit).ok_or(ErrorCode::InvalidRecord)?;
+            let payload = Payload::read(codec, &request.metrics, limit).ok_or_else(|| {
+ let reason = format!("the metrics are malformed, or exceed {limit} bytes after decompression (telemetry.max.bytes)");
+ Rejection::new(ErrorCode::InvalidRecord, reason) })?;
             store_payload(ctx, &instance.client, self.received.entry(id, instance, now_ms), &payload);
             Ok(())
         });
-        instance.last_error = taken.err().unwrap_or(ErrorCode::None);
-        instance.last_error
+        instance.last_error = taken.as_ref().err().map_or(ErrorCode::None, |rejection| rejection.code);
+        taken
     }
 
     /// Returns the metrics pushed by recently active clients.
@@ -225,18 +228,31 @@ fn validate_push(
     request: &PushTelemetryRequest,
     now_ms: i64,
     limit: usize,
-) -> Result<Compression, ErrorCode> {
+) -> Result<Compression, Rejection> {
     if instance.terminating {
-        return Err(ErrorCode::InvalidRequest);
+        let reason =
+            format!("client instance {} has already sent its terminating push", instance.client.instance_id);
+        return Err(Rejection::new(ErrorCode::InvalidRequest, reason));
     }
     if !instance.may_push(now_ms) && !request.terminating {
-        return Err(ErrorCode::ThrottlingQuotaExceeded);
+        return Err(instance.too_early(now_ms));
     }
     if request.subscription_id != instance.subscription_id {
-        return Err(ErrorCode::UnknownSubscriptionId);
+        let reason = format!(
+            "the request has the subscription id {}, and the client's current one is {}",
+            request.subscription_id, instance.subscription_id
+        );
+        return Err(Rejection::new(ErrorCode::UnknownSubscriptionId, reason));
     }
     let mut codecs = Compression::ALL.into_iter();
-    let codec = codecs.find(|codec| *codec as i8 == request.compression_type);
-    let codec = codec.ok_or(ErrorCode::UnsupportedCompressionType)?;
-    if request.metrics.len() > limit { Err(ErrorCode::TelemetryTooLarge) } else { Ok(codec) }
+    let Some(codec) = codecs.find(|codec| *codec as i8 == request.compression_type) else {
+        let reason = format!("no compression type has the id {}", request.compression_type);
+        return Err(Rejection::new(ErrorCode::UnsupportedCompressionType, reason));
+    };
+    if request.metrics.len() > limit {
+        let reason =
+            format!("the metrics have {} bytes, and telemetry.max.bytes is {limit}", request.metrics.len());
+        return Err(Rejection::new(ErrorCode::TelemetryTooLarge, reason));
+    }
+    Ok(codec)
 }

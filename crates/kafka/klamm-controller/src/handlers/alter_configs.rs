@@ -2,13 +2,13 @@
 //! IncrementalAlterConfigs.
 
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::{Ctx, Incoming};
+use klamm_common::{Ctx, Incoming, Rejection};
 use klamm_metadata::Authorizer;
-use klamm_wire::ApiError;
 use klamm_wire::messages::alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{AlterConfigsRequest, AlterConfigsResponse, ResponseKind};
 
 use super::configs::{RequestedResource, ResourceResult, alter_resources};
+use super::state_reasons;
 use crate::config_control;
 use crate::controller::Controller;
 
@@ -34,6 +34,7 @@ pub(super) fn handle(
             config_control::legacy_alter(&controller.state, &target, &configs)
         },
     );
+    state_reasons(ctx, incoming, results.iter().filter_map(|result| result.error.as_ref()));
     if request.validate_only {
         records.clear();
     }
@@ -51,7 +52,7 @@ pub(super) fn handle(
 fn response(result: ResourceResult) -> AlterConfigsResourceResponse {
     AlterConfigsResourceResponse::default()
         .with_error_code(result.error.as_ref().map_or(0, |error| error.code.code()))
-        .with_error_message(result.error.as_ref().and_then(ApiError::text))
+        .with_error_message(result.error.as_ref().and_then(Rejection::message))
         .with_resource_type(result.kind)
         .with_resource_name(result.name)
 }

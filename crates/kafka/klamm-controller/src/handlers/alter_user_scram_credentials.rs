@@ -3,7 +3,7 @@
 
 use klamm_common::scram::ScramMechanism;
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Incoming, Rejection};
 use klamm_metadata::record::RemoveUserScramCredentialRecord;
 use klamm_metadata::{MetadataRecord, ScramImage, credential_record};
 use klamm_sorted::SortedMap;
@@ -14,8 +14,9 @@ use klamm_wire::messages::alter_user_scram_credentials_response::AlterUserScramC
 use klamm_wire::messages::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, ResponseKind,
 };
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
+use super::state_reasons;
 use crate::controller::Controller;
 
 /// The allowed range of the SCRAM iteration count.
@@ -25,35 +26,37 @@ const ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16384;
 pub(super) fn handle(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
-    to: ReplyTo,
+    incoming: &Incoming,
     request: &AlterUserScramCredentialsRequest,
 ) {
     let image = &controller.state.image.scram;
     let deletions = request.deletions.iter().map(|change| (&change.name, delete(image, change)));
     let upsertions = request.upsertions.iter().map(|change| (&change.name, upsert(change)));
-    let mut results: SortedMap<&StrBytes, Result<MetadataRecord, ApiError>> = SortedMap::new();
+    let mut results: SortedMap<&StrBytes, Result<MetadataRecord, Rejection>> = SortedMap::new();
     for (user, result) in deletions.chain(upsertions) {
         let result = match results.get(user) {
             None => result,
-            Some(Ok(_)) => Err(ApiError::new(ErrorCode::DuplicateResource, ALTERED_TWICE_MESSAGE)),
+            Some(Ok(_)) => Err(Rejection::from_message(ErrorCode::DuplicateResource, ALTERED_TWICE_MESSAGE)),
             // The first error for a user is kept, however often the user appears.
             Some(Err(_)) => continue,
         };
-        results.insert(user, result);
+        let context = format_args!("the credentials of user {user} cannot be altered");
+        results.insert(user, result.map_err(|error| error.in_context(context)));
     }
-    let to_user_result = |(user, result): (&&StrBytes, &Result<_, ApiError>)| {
+    state_reasons(ctx, incoming, results.values().filter_map(|result| result.as_ref().err()));
+    let to_user_result = |(user, result): (&&StrBytes, &Result<_, Rejection>)| {
         let error = result.as_ref().err();
         AlterUserScramCredentialsResult::default()
             .with_user((*user).clone())
             .with_error_code(error.map_or(0, |error| error.code.code()))
-            .with_error_message(error.and_then(ApiError::text))
+            .with_error_message(error.and_then(Rejection::message))
     };
     let user_results = results.iter().map(to_user_result).collect();
     let records: Vec<_> = results.into_iter().filter_map(|(_, result)| result.ok()).collect();
     let response = AlterUserScramCredentialsResponse::default().with_results(user_results);
     controller.commit(
         ctx,
-        to,
+        incoming.reply_to,
         &records,
         MetadataCause::Other,
         ResponseKind::AlterUserScramCredentials(response),
@@ -62,32 +65,37 @@ pub(super) fn handle(
 
 const ALTERED_TWICE_MESSAGE: &str = "A user credential cannot be altered twice in the same request";
 
-fn delete(image: &ScramImage, change: &ScramCredentialDeletion) -> Result<MetadataRecord, ApiError> {
+fn delete(image: &ScramImage, change: &ScramCredentialDeletion) -> Result<MetadataRecord, Rejection> {
     let mechanism = check_user(&change.name, change.mechanism)?;
     if image.get(&change.name, mechanism).is_none() {
         let message = "Attempt to delete a user credential that does not exist";
-        return Err(ApiError::new(ErrorCode::ResourceNotFound, message));
+        return Err(Rejection::from_message(ErrorCode::ResourceNotFound, message));
     }
     let record = RemoveUserScramCredentialRecord { name: change.name.clone(), mechanism: mechanism.id() };
     Ok(record.into())
 }
 
-fn upsert(change: &ScramCredentialUpsertion) -> Result<MetadataRecord, ApiError> {
+fn upsert(change: &ScramCredentialUpsertion) -> Result<MetadataRecord, Rejection> {
     let mechanism = check_user(&change.name, change.mechanism)?;
-    if change.iterations < *ITERATIONS.start() {
-        return Err(ApiError::new(ErrorCode::UnacceptableCredential, "Too few iterations"));
-    }
-    if change.iterations > *ITERATIONS.end() {
-        return Err(ApiError::new(ErrorCode::UnacceptableCredential, "Too many iterations"));
+    if !ITERATIONS.contains(&change.iterations) {
+        let (iterations, min, max) = (change.iterations, *ITERATIONS.start(), *ITERATIONS.end());
+        let reason = format!("the credential has {iterations} iterations, and must have {min} to {max}");
+        let message = if iterations < min { "Too few iterations" } else { "Too many iterations" };
+        return Err(Rejection::new(ErrorCode::UnacceptableCredential, reason).with_message(message));
     }
     let credential = mechanism.credential(&change.salted_password, change.salt.clone(), change.iterations);
     Ok(credential_record(change.name.clone(), mechanism, &credential).into())
 }
 
-fn check_user(name: &StrBytes, mechanism: i8) -> Result<ScramMechanism, ApiError> {
+fn check_user(name: &StrBytes, mechanism: i8) -> Result<ScramMechanism, Rejection> {
     if name.is_empty() {
-        return Err(ApiError::new(ErrorCode::UnacceptableCredential, "Username must not be empty"));
+        return Err(Rejection::from_message(ErrorCode::UnacceptableCredential, "Username must not be empty"));
     }
-    ScramMechanism::of_id(mechanism)
-        .ok_or_else(|| ApiError::new(ErrorCode::UnsupportedSaslMechanism, "Unknown SCRAM mechanism"))
+    ScramMechanism::of_id(mechanism).ok_or_else(|| {
+        Rejection::new(
+            ErrorCode::UnsupportedSaslMechanism,
+            format!("no SCRAM mechanism has the id {mechanism}"),
+        )
+        .with_message("Unknown SCRAM mechanism")
+    })
 }

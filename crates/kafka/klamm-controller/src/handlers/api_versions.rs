@@ -3,9 +3,9 @@
 //! `ControllerApis.handleApiVersionsRequest`.
 
 use klamm_common::{Ctx, ReplyTo};
-use klamm_metadata::handlers::api_versions::{api_versions_response, is_valid};
+use klamm_metadata::handlers::api_versions::{api_versions_response, validate};
+use klamm_wire::Api;
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse, ResponseKind};
-use klamm_wire::{Api, ErrorCode};
 
 use crate::controller::Controller;
 
@@ -17,10 +17,9 @@ pub(super) fn handle(
     request: &ApiVersionsRequest,
 ) {
     let (image, release) = (&controller.state.image, controller.settings.kafka_version);
-    let response = if is_valid(version, request) {
-        api_versions_response(image, release, version, Api::is_advertised_by_controller)
-    } else {
-        ApiVersionsResponse::default().with_error_code(ErrorCode::InvalidRequest.code())
+    let response = match validate(version, request) {
+        Ok(()) => api_versions_response(image, release, version, Api::is_advertised_by_controller),
+        Err(rejection) => ApiVersionsResponse::default().with_error_code(ctx.reject(to, &rejection).code()),
     };
     ctx.reply(to, ResponseKind::ApiVersions(response));
 }

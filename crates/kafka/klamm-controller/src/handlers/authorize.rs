@@ -1,19 +1,19 @@
 //! Cluster-level authorization of controller requests (`ControllerApis`). Topic and config
 //! permissions are checked by the individual handlers.
 
-use klamm_metadata::authorizer::cluster_authorization_error;
+use klamm_common::Rejection;
 use klamm_metadata::handlers::acls::has_unknown_elements;
 use klamm_metadata::{AclOperation, Authorizer};
-use klamm_wire::{ApiError, Request};
+use klamm_wire::Request;
 
-/// Returns the authorization error for the request, or `None` if it is authorized.
-pub(super) fn authorize_request(authorizer: &Authorizer, request: &Request) -> Option<ApiError> {
-    if !authorizer.is_enforced() {
-        return None;
+/// Checks that the principal has the permission on the cluster that the request needs.
+pub(super) fn authorize_request(authorizer: &Authorizer, request: &Request) -> Result<(), Rejection> {
+    if authorizer.is_enforced()
+        && let Some(operation) = required_operation(request)
+    {
+        authorizer.check_cluster_request(operation, request)?;
     }
-    let required_operation =
-        required_operation(request).filter(|operation| !authorizer.allows_cluster(*operation))?;
-    Some(cluster_authorization_error(request, required_operation))
+    Ok(())
 }
 
 fn required_operation(request: &Request) -> Option<AclOperation> {

@@ -2,10 +2,10 @@
 //! forwarding broker (`ConfigAdminManager.preprocess`), because klamm's brokers forward these
 //! requests unchanged.
 
-use klamm_common::{NodeId, Origin};
+use klamm_common::{NodeId, Origin, Rejection};
 use klamm_metadata::{AclOperation, Authorizer, ConfigResource, ConfigResourceKind, MetadataRecord};
 use klamm_sorted::SortedSet;
-use klamm_wire::{ApiError, ErrorCode, KafkaVersion, StrBytes};
+use klamm_wire::{ErrorCode, KafkaVersion, StrBytes};
 
 use crate::controller::check_size;
 
@@ -21,7 +21,7 @@ pub(super) struct RequestedResource {
 pub(super) struct ResourceResult {
     pub(super) kind: i8,
     pub(super) name: StrBytes,
-    pub(super) error: Option<ApiError>,
+    pub(super) error: Option<Rejection>,
 }
 
 /// Validates, authorizes and alters each resource independently: an error for one does not affect
@@ -32,7 +32,7 @@ pub(super) fn alter_resources<T>(
     origin: &Origin,
     resources: &[T],
     requested: impl Fn(&T) -> RequestedResource,
-    alter: impl Fn(&T, ConfigResource) -> Result<Vec<MetadataRecord>, ApiError>,
+    alter: impl Fn(&T, ConfigResource) -> Result<Vec<MetadataRecord>, Rejection>,
 ) -> (Vec<MetadataRecord>, Vec<ResourceResult>) {
     let mut seen = SortedSet::new();
     let identity = |resource: &T| {
@@ -50,9 +50,7 @@ pub(super) fn alter_resources<T>(
             Err(invalid("Each resource must appear at most once."))
         } else {
             target(release, origin, &requested).and_then(|target| {
-                authorizer
-                    .check_config(AclOperation::AlterConfigs, target.kind, &target.name)
-                    .map_err(ApiError::with_default_message)?;
+                authorizer.check_config(AclOperation::AlterConfigs, target.kind, &target.name)?;
                 records.extend(alter(resource, target)?);
                 check_size(&records)
             })
@@ -60,23 +58,40 @@ pub(super) fn alter_resources<T>(
         if outcome.is_err() {
             records.truncate(before);
         }
-        results.push(ResourceResult { kind: requested.kind, name: requested.name, error: outcome.err() });
+        let error = outcome.err().map(|error| error.in_context(cannot_alter(&requested)));
+        results.push(ResourceResult { kind: requested.kind, name: requested.name, error });
     }
     (records, results)
 }
 
-fn invalid(message: impl Into<String>) -> ApiError {
-    ApiError::new(ErrorCode::InvalidRequest, message)
+/// Returns the start of the reason for a resource's error.
+fn cannot_alter(requested: &RequestedResource) -> String {
+    let name = &requested.name;
+    let resource = match ConfigResourceKind::from_code(requested.kind) {
+        Some(ConfigResourceKind::Topic) => format!("topic {name}"),
+        Some(ConfigResourceKind::Broker) if name.is_empty() => "all brokers".to_owned(),
+        Some(ConfigResourceKind::Broker | ConfigResourceKind::BrokerLogger) => format!("broker {name}"),
+        Some(ConfigResourceKind::ClientMetrics) => format!("client metrics subscription {name}"),
+        Some(ConfigResourceKind::Group) => format!("group {name}"),
+        None => format!("resource {name}"),
+    };
+    format!("the configuration of {resource} cannot be altered")
+}
+
+fn invalid(message: impl Into<StrBytes>) -> Rejection {
+    Rejection::from_message(ErrorCode::InvalidRequest, message)
 }
 
 fn target(
     release: KafkaVersion,
     origin: &Origin,
     requested: &RequestedResource,
-) -> Result<ConfigResource, ApiError> {
+) -> Result<ConfigResource, Rejection> {
     let mut keys = SortedSet::new();
-    if !requested.keys.iter().all(|(key, _)| keys.insert(key)) {
-        return Err(invalid("Error due to duplicate config keys"));
+    if let Some((key, _)) = requested.keys.iter().find(|(key, _)| !keys.insert(key)) {
+        let reason = format!("the request has the key {key} more than once");
+        let message = "Error due to duplicate config keys";
+        return Err(Rejection::new(ErrorCode::InvalidRequest, reason).with_message(message));
     }
     let nulls: Vec<&str> =
         requested.keys.iter().filter(|(_, has_value)| !has_value).map(|(key, _)| &**key).collect();
@@ -95,7 +110,7 @@ fn target(
 
 /// Checks that a forwarded request names the forwarding broker, because a broker alters only its
 /// own configuration. A request sent directly to a controller may name any broker.
-fn check_broker(origin: &Origin, name: &str) -> Result<(), ApiError> {
+fn check_broker(origin: &Origin, name: &str) -> Result<(), Rejection> {
     let id: i32 = name.parse().map_err(|_| match origin {
         Origin::Node(_) | Origin::Forwarded { .. } => {
             invalid(format!("Node id must be an integer, but it is: {name}"))

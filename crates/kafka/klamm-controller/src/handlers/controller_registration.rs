@@ -2,7 +2,6 @@
 
 use klamm_common::trace::cause::MetadataCause;
 use klamm_common::{Ctx, ReplyTo};
-use klamm_wire::ApiError;
 use klamm_wire::messages::{ControllerRegistrationRequest, ControllerRegistrationResponse, ResponseKind};
 
 use crate::controller::Controller;
@@ -16,10 +15,9 @@ pub(super) fn handle(
 ) {
     let mut response = ControllerRegistrationResponse::default().with_error_message(None);
     let record = controller_control::register(controller, request);
-    if let Err(ApiError { code, .. }) = &record {
-        response = response
-            .with_error_code(code.code())
-            .with_error_message(ApiError::with_default_message(*code).text());
+    if let Err(error) = &record {
+        let message = error.clone().with_default_message().message();
+        response = response.with_error_code(error.code.code()).with_error_message(message);
     }
     let records = record.ok().into_iter().collect::<Vec<_>>();
     let response = ResponseKind::ControllerRegistration(response);

@@ -7,6 +7,7 @@ use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use klamm_wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse, ResponseKind};
 
+use super::state_reasons;
 use crate::controller::{Controller, check_size};
 use crate::replication_control;
 
@@ -20,7 +21,7 @@ pub(super) fn handle(
     incoming: &Incoming,
     request: &CreatePartitionsRequest,
 ) {
-    let mut records = Vec::new();
+    let (mut records, mut rejections) = (Vec::new(), Vec::new());
     let strict = incoming.api_version >= STRICT_QUOTA_SINCE;
     let quotas = &controller.state.image.client_quotas;
     let mut quota = controller.mutation_quotas.for_request(quotas, incoming, strict, ctx.wall.millis());
@@ -31,15 +32,20 @@ pub(super) fn handle(
         request,
         &mut quota,
         &mut records,
+        &mut rejections,
     );
     let planned = planned.and_then(|response| check_size(&records).map(|()| response));
+    if let Err(error) = &planned {
+        rejections = vec![error.clone()];
+    }
+    state_reasons(ctx, incoming, &rejections);
     let mut response = planned.unwrap_or_else(|error| {
         records.clear();
         let reject = |topic: &CreatePartitionsTopic| {
             CreatePartitionsTopicResult::default()
                 .with_name(topic.name.clone())
                 .with_error_code(error.code.code())
-                .with_error_message(error.text())
+                .with_error_message(error.message())
         };
         let results = request.topics.iter().map(reject).collect();
         CreatePartitionsResponse::default().with_results(results)

@@ -6,6 +6,7 @@ use klamm_metadata::Authorizer;
 use klamm_wire::messages::create_topics_response::CreatableTopicResult;
 use klamm_wire::messages::{CreateTopicsRequest, CreateTopicsResponse, ResponseKind};
 
+use super::state_reasons;
 use crate::controller::{Controller, check_size};
 use crate::replication_control::{self, create_topic_error};
 
@@ -19,7 +20,7 @@ pub(super) fn handle(
     incoming: &Incoming,
     request: &CreateTopicsRequest,
 ) {
-    let mut records = Vec::new();
+    let (mut records, mut rejections) = (Vec::new(), Vec::new());
     let strict = incoming.api_version >= STRICT_QUOTA_SINCE;
     let quotas = &controller.state.image.client_quotas;
     let mut quota = controller.mutation_quotas.for_request(quotas, incoming, strict, ctx.wall.millis());
@@ -30,8 +31,13 @@ pub(super) fn handle(
         request,
         &mut quota,
         &mut records,
+        &mut rejections,
     )
     .and_then(|response| check_size(&records).map(|()| response));
+    if let Err(error) = &created {
+        rejections = vec![error.clone()];
+    }
+    state_reasons(ctx, incoming, &rejections);
     let mut response = created.unwrap_or_else(|error| {
         records.clear();
         let failed: Vec<CreatableTopicResult> =

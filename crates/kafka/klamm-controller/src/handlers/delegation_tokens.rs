@@ -2,8 +2,10 @@
 //! Corresponds to `ControllerApis`.
 
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::{Ctx, Incoming, Principal};
-use klamm_metadata::handlers::delegation_tokens::{authorize_token_request, create_token_response, owner};
+use klamm_common::{Ctx, Incoming, Principal, Rejection};
+use klamm_metadata::handlers::delegation_tokens::{
+    authorize_token_request, check_renewers, create_token_response, owner,
+};
 use klamm_metadata::tokens::{DelegationToken, TokenKey};
 use klamm_metadata::{Authorizer, MetadataRecord};
 use klamm_wire::messages::{
@@ -12,6 +14,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::{ErrorCode, StrBytes};
 
+use super::{request_context, state_reasons};
 use crate::controller::Controller;
 use crate::token_control::{self, TokenSpec};
 
@@ -21,8 +24,7 @@ pub(super) fn reject_if_unauthorized(
     authorizer: &Authorizer,
     incoming: &Incoming,
 ) -> bool {
-    let principal = incoming.origin.principal();
-    let response = authorize_token_request(incoming.api_version, &incoming.request, &principal, authorizer);
+    let response = authorize_token_request(ctx, &request_context(incoming), &incoming.request, authorizer);
     response.map(|response| ctx.reply(incoming.reply_to, response)).is_some()
 }
 
@@ -41,10 +43,13 @@ pub(super) fn create(
     let renewers = request.renewers.iter().map(|r| renewer(&r.principal_type, &r.principal_name)).collect();
     let spec = TokenSpec { owner, requester, renewers, lifetime_ms: request.max_lifetime_ms };
     let state = &controller.state;
-    let created = token_control::key(state)
-        .and_then(|key| Ok((key, token_control::create(state, ctx.rng, ctx.wall.millis(), spec)?)));
+    let created = token_control::key(state).and_then(|key| {
+        check_renewers(request)?;
+        Ok((key, token_control::create(state, ctx.rng, ctx.wall.millis(), spec)?))
+    });
+    state_reasons(ctx, incoming, created.as_ref().err());
     let (records, response) = match created {
-        Err(error) => (Vec::new(), response.with_error_code(error.code())),
+        Err(error) => (Vec::new(), response.with_error_code(error.code.code())),
         Ok((key, token)) => {
             let response = response
                 .with_issue_timestamp_ms(token.issued_ms)
@@ -73,6 +78,7 @@ pub(super) fn renew(
         let expires_ms = token_control::renew(state, token, &principal, now_ms, request.renew_period_ms)?;
         Ok((expiry_update(token, expires_ms), expires_ms))
     });
+    state_reasons(ctx, incoming, renewed.as_ref().err());
     let (records, error, expires_ms) = split_result(renewed);
     let response =
         RenewDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
@@ -96,6 +102,7 @@ pub(super) fn expire(
             None => (token_control::removal_record(token.id.clone()), now_ms),
         })
     });
+    state_reasons(ctx, incoming, expired.as_ref().err());
     let (records, error, expires_ms) = split_result(expired);
     let response =
         ExpireDelegationTokenResponse::default().with_error_code(error).with_expiry_timestamp_ms(expires_ms);
@@ -103,17 +110,19 @@ pub(super) fn expire(
     controller.commit(ctx, incoming.reply_to, &records, MetadataCause::Other, response);
 }
 
-fn find<'a>(controller: &'a Controller, hmac: &[u8]) -> Result<&'a DelegationToken, ErrorCode> {
+fn find<'a>(controller: &'a Controller, hmac: &[u8]) -> Result<&'a DelegationToken, Rejection> {
     let key: TokenKey = token_control::key(&controller.state)?;
-    key.find(&controller.state.image.tokens, hmac).ok_or(ErrorCode::DelegationTokenNotFound)
+    key.find(&controller.state.image.tokens, hmac).ok_or_else(|| {
+        Rejection::new(ErrorCode::DelegationTokenNotFound, "no delegation token has the HMAC of the request")
+    })
 }
 
 /// Splits the result of an expiry change into the records to commit, the error code and the expiry
 /// time.
-fn split_result(expiry_update: Result<(MetadataRecord, i64), ErrorCode>) -> (Vec<MetadataRecord>, i16, i64) {
+fn split_result(expiry_update: Result<(MetadataRecord, i64), Rejection>) -> (Vec<MetadataRecord>, i16, i64) {
     match expiry_update {
         Ok((record, expires_ms)) => (vec![record], ErrorCode::None.code(), expires_ms),
-        Err(error) => (Vec::new(), error.code(), 0),
+        Err(error) => (Vec::new(), error.code.code(), 0),
     }
 }
 

@@ -7,6 +7,7 @@ use klamm_wire::Uuid;
 use klamm_wire::messages::delete_topics_response::DeletableTopicResult;
 use klamm_wire::messages::{DeleteTopicsRequest, DeleteTopicsResponse, ResponseKind};
 
+use super::state_reasons;
 use crate::controller::{Controller, check_size};
 use crate::replication_control;
 
@@ -20,7 +21,7 @@ pub(super) fn handle(
     incoming: &Incoming,
     request: &DeleteTopicsRequest,
 ) {
-    let mut records = Vec::new();
+    let (mut records, mut rejections) = (Vec::new(), Vec::new());
     let strict = incoming.api_version >= STRICT_QUOTA_SINCE;
     let quotas = &controller.state.image.client_quotas;
     let mut quota = controller.mutation_quotas.for_request(quotas, incoming, strict, ctx.wall.millis());
@@ -31,8 +32,13 @@ pub(super) fn handle(
         request,
         &mut quota,
         &mut records,
+        &mut rejections,
     )
     .and_then(|response| check_size(&records).map(|()| response));
+    if let Err(error) = &deleted {
+        rejections = vec![error.clone()];
+    }
+    state_reasons(ctx, incoming, &rejections);
     let mut response = deleted.unwrap_or_else(|error| {
         records.clear();
         let error_result = |name, id| {

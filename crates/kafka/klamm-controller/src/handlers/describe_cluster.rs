@@ -1,13 +1,13 @@
 //! DescribeCluster (key 60): the controllers' endpoints and the active controller (KIP-919).
 //! Corresponds to `ControllerApis.handleDescribeCluster`.
 
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_metadata::acl::CLUSTER_NAME;
-use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response};
+use klamm_metadata::handlers::describe_cluster::{EndpointType, base_response, rejected_response};
 use klamm_metadata::{Authorizer, ResourceType};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use klamm_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterResponse, ResponseKind};
-use klamm_wire::{ErrorCode, StrBytes};
 
 use crate::controller::Controller;
 
@@ -19,8 +19,8 @@ pub(super) fn handle(
     authorizer: &Authorizer,
     request: &DescribeClusterRequest,
 ) {
-    let mut response =
-        describe(controller, version, request).unwrap_or_else(|error_response| *error_response);
+    let mut response = describe(controller, version, request)
+        .unwrap_or_else(|rejection| rejected_response(ctx, to, &rejection));
     if authorizer.is_enforced() && response.error_code == 0 && request.include_cluster_authorized_operations {
         response.cluster_authorized_operations =
             authorizer.authorized_operations(ResourceType::Cluster, CLUSTER_NAME);
@@ -32,13 +32,10 @@ fn describe(
     controller: &Controller,
     version: i16,
     request: &DescribeClusterRequest,
-) -> Result<DescribeClusterResponse, Box<DescribeClusterResponse>> {
+) -> Result<DescribeClusterResponse, Rejection> {
     if !controller.state.image.features.supports_controller_registration() {
         let message = "Direct-to-controller communication is not supported with the current MetadataVersion.";
-        let error_response = DescribeClusterResponse::default()
-            .with_error_code(ErrorCode::UnsupportedVersion.code())
-            .with_error_message(Some(StrBytes::from_static_str(message)));
-        return Err(Box::new(error_response));
+        return Err(Rejection::from_message(ErrorCode::UnsupportedVersion, message));
     }
     let response = base_response(EndpointType::Controller, version, request)?;
     let (addresses, registered) = (&controller.settings.addresses, &controller.state.image.controllers);

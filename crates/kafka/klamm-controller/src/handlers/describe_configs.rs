@@ -3,9 +3,7 @@
 
 use klamm_common::{Ctx, ReplyTo};
 use klamm_metadata::Authorizer;
-use klamm_metadata::handlers::describe_configs::{
-    DescribeConfigsContext, describe_configs_response, take_unauthorized,
-};
+use klamm_metadata::handlers::describe_configs::{DescribeConfigsContext, describe_configs_response};
 use klamm_wire::messages::{DescribeConfigsRequest, ResponseKind};
 
 use crate::controller::Controller;
@@ -19,14 +17,6 @@ pub(super) fn handle(
 ) {
     let state = &controller.state;
     let source = DescribeConfigsContext { node: state.node, image: &state.image, config: &state.config };
-    let response = if authorizer.is_enforced() {
-        let mut request = request.clone();
-        let unauthorized = take_unauthorized(authorizer, &mut request);
-        let mut response = describe_configs_response(&source, &request);
-        response.results.extend(unauthorized);
-        response
-    } else {
-        describe_configs_response(&source, request)
-    };
+    let response = describe_configs_response(ctx, to, &source, authorizer, request);
     ctx.reply(to, ResponseKind::DescribeConfigs(response));
 }

@@ -1,19 +1,18 @@
 //! DescribeQuorum (key 55): the voters, the observers and their replication progress (KIP-595,
 //! KIP-836, KIP-853).
 
-use klamm_common::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, Incoming, NodeId, Rejection};
 use klamm_metadata::METADATA_TOPIC;
 use klamm_wire::messages::describe_quorum_response::{Listener, Node, PartitionData, TopicData};
 use klamm_wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorumResponse, ResponseKind};
-use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
+use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use crate::controller::Controller;
 
 pub(super) fn handle(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
-    to: ReplyTo,
-    version: i16,
+    incoming: &Incoming,
     request: &DescribeQuorumRequest,
 ) {
     let is_metadata_partition = match request.topics.as_slice() {
@@ -23,14 +22,18 @@ pub(super) fn handle(
         _ => false,
     };
     let response = if is_metadata_partition {
-        describe(controller, ctx, version)
+        describe(controller, ctx, incoming)
     } else {
-        unknown_partition_response(request)
+        let reason = format!("the request must name exactly the partition {METADATA_TOPIC}-0");
+        let rejection = Rejection::new(ErrorCode::UnknownTopicOrPartition, reason).with_default_message();
+        ctx.reject(incoming.client_request(), &rejection);
+        error_response(request, &rejection)
     };
-    ctx.reply(to, ResponseKind::DescribeQuorum(response));
+    ctx.reply(incoming.reply_to, ResponseKind::DescribeQuorum(response));
 }
 
-fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> DescribeQuorumResponse {
+fn describe(controller: &mut Controller, ctx: &mut Ctx<'_>, incoming: &Incoming) -> DescribeQuorumResponse {
+    let version = incoming.api_version;
     let raft = &mut controller.raft;
     let mut partition = PartitionData::default();
     let mut nodes = Vec::new();
@@ -53,10 +56,10 @@ fn describe(controller: &mut Controller, ctx: &Ctx<'_>, version: i16) -> Describ
             }
         }
         None => {
-            let error = ErrorCode::NotLeaderOrFollower;
+            let rejection = raft.not_leader_error().with_default_message();
             partition = partition
-                .with_error_code(error.code())
-                .with_error_message(ApiError::with_default_message(error).text());
+                .with_error_code(ctx.reject(incoming.client_request(), &rejection).code())
+                .with_error_message(rejection.message());
         }
     }
     let topic = TopicData::default().with_topic_name(topic_name()).with_partitions(vec![partition]);
@@ -79,15 +82,14 @@ fn topic_name() -> klamm_wire::messages::TopicName {
     klamm_wire::messages::TopicName(StrBytes::from_static_str(METADATA_TOPIC))
 }
 
-/// Builds a response with `UNKNOWN_TOPIC_OR_PARTITION` for every requested partition.
-fn unknown_partition_response(request: &DescribeQuorumRequest) -> DescribeQuorumResponse {
-    let error = ErrorCode::UnknownTopicOrPartition;
+/// Builds a response with the same error for every requested partition.
+fn error_response(request: &DescribeQuorumRequest, error: &Rejection) -> DescribeQuorumResponse {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|partition| {
             PartitionData::default()
                 .with_partition_index(partition.partition_index)
-                .with_error_code(error.code())
-                .with_error_message(ApiError::with_default_message(error).text())
+                .with_error_code(error.code.code())
+                .with_error_message(error.message())
         });
         TopicData::default().with_topic_name(topic.topic_name.clone()).with_partitions(partitions.collect())
     });

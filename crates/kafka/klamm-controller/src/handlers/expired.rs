@@ -4,10 +4,12 @@
 use std::time::Duration;
 
 use klamm_common::config::broker;
-use klamm_common::{Ctx, Incoming, Timestamp, TraceKind};
-use klamm_wire::error_response::error_response;
+use klamm_common::trace::phrases::seconds;
+use klamm_common::{Blocker, Ctx, Incoming, Rejection, Timestamp, TraceKind};
+use klamm_wire::api::api_of;
 use klamm_wire::{ErrorCode, Request};
 
+use super::reject;
 use crate::controller::{Controller, millis};
 
 impl Controller {
@@ -60,9 +62,11 @@ pub(super) fn reject_if_expired(controller: &Controller, ctx: &mut Ctx<'_>, inco
     }
     let waited_ms = i64::try_from(incoming.waited(ctx.now).as_millis()).unwrap_or(i64::MAX);
     ctx.trace(TraceKind::RequestExpired { api, waited_ms });
-    match error_response(&incoming.request, incoming.api_version, ErrorCode::RequestTimedOut) {
-        Some(response) => ctx.reply(incoming.reply_to, response),
-        None => ctx.close(incoming.reply_to),
-    }
+    let reason = format!(
+        "the request's timeout expired after it had waited for {} in the controller's queue",
+        seconds(incoming.waited(ctx.now))
+    );
+    let blocker = Blocker::Controller(api_of(&incoming.request).key);
+    reject(ctx, incoming, &Rejection::new(ErrorCode::RequestTimedOut, reason).blocked_by(blocker));
     true
 }

@@ -1,7 +1,7 @@
 //! Fetch (key 1) of the metadata log, by brokers and other controllers. A fetch that finds no new
 //! data is delayed until there is some or its max wait time expires.
 
-use klamm_common::{Ctx, NodeId, ReplyTo};
+use klamm_common::{Ctx, NodeId, Rejection, ReplyTo};
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_wire::messages::FetchRequest;
 use klamm_wire::{ErrorCode, FetchResponse};
@@ -16,13 +16,14 @@ pub(super) fn handle(
     version: i16,
     request: &FetchRequest,
 ) {
-    if request.cluster_id.as_ref().is_some_and(|id| *id != controller.state.cluster_id) {
-        ctx.reply(to, error_response(ErrorCode::InconsistentClusterId));
-        return;
+    let cluster_id = &controller.state.cluster_id;
+    if let Some(requested) = request.cluster_id.as_ref().filter(|id| *id != cluster_id) {
+        let reason = format!("the request is for cluster {requested}, and this is cluster {cluster_id}");
+        return reply_with_error(ctx, to, &Rejection::new(ErrorCode::InconsistentClusterId, reason));
     }
     let Some(wanted) = fetch_params(version, request) else {
-        ctx.reply(to, error_response(ErrorCode::InvalidRequest));
-        return;
+        let reason = format!("a controller serves only {METADATA_TOPIC}-0, from an offset of at least 0");
+        return reply_with_error(ctx, to, &Rejection::new(ErrorCode::InvalidRequest, reason));
     };
     controller.raft.fetch_or_wait(ctx, to, wanted, request.max_wait_ms);
 }
@@ -49,6 +50,7 @@ fn fetch_params(version: i16, request: &FetchRequest) -> Option<FetchParams> {
     })
 }
 
-fn error_response(error_code: ErrorCode) -> FetchResponse {
-    FetchResponse { error_code, ..FetchResponse::default() }
+fn reply_with_error(ctx: &mut Ctx<'_>, to: ReplyTo, rejection: &Rejection) {
+    let error_code = ctx.reject(to, rejection);
+    ctx.reply(to, FetchResponse { error_code, ..FetchResponse::default() });
 }

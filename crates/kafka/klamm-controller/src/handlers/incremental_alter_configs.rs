@@ -2,14 +2,15 @@
 //! (KIP-339).
 
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::{Ctx, Incoming};
+use klamm_common::{Ctx, Incoming, Rejection};
 use klamm_metadata::{Authorizer, ConfigResource, MetadataRecord};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use klamm_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse;
 use klamm_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResponseKind};
-use klamm_wire::{ApiError, ErrorCode};
 
 use super::configs::{RequestedResource, ResourceResult, alter_resources};
+use super::state_reasons;
 use crate::config_control::{self, ConfigOp, ConfigOps};
 use crate::controller::Controller;
 
@@ -29,6 +30,7 @@ pub(super) fn handle(
         requested_resource,
         |resource, target| alter(controller, resource, &target),
     );
+    state_reasons(ctx, incoming, results.iter().filter_map(|result| result.error.as_ref()));
     if request.validate_only {
         records.clear();
     }
@@ -58,11 +60,11 @@ fn alter(
     controller: &Controller,
     resource: &AlterConfigsResource,
     target: &ConfigResource,
-) -> Result<Vec<MetadataRecord>, ApiError> {
+) -> Result<Vec<MetadataRecord>, Rejection> {
     let mut ops = ConfigOps::new();
     for config in &resource.configs {
         let op = ConfigOp::from_code(config.config_operation).ok_or_else(|| {
-            ApiError::new(
+            Rejection::from_message(
                 ErrorCode::InvalidRequest,
                 format!("Unknown operations type {}", config.config_operation),
             )
@@ -75,7 +77,7 @@ fn alter(
 fn response(result: ResourceResult) -> AlterConfigsResourceResponse {
     AlterConfigsResourceResponse::default()
         .with_error_code(result.error.as_ref().map_or(0, |error| error.code.code()))
-        .with_error_message(result.error.as_ref().and_then(ApiError::text))
+        .with_error_message(result.error.as_ref().and_then(Rejection::message))
         .with_resource_type(result.kind)
         .with_resource_name(result.name)
 }

@@ -2,21 +2,22 @@
 //! atomically.
 
 use klamm_common::trace::cause::MetadataCause;
-use klamm_common::{Ctx, ReplyTo};
+use klamm_common::{Ctx, Incoming};
 use klamm_metadata::MetadataRecord;
 use klamm_metadata::features::KRAFT_VERSION;
 use klamm_wire::messages::update_features_response::UpdatableFeatureResult;
 use klamm_wire::messages::{ResponseKind, UpdateFeaturesRequest, UpdateFeaturesResponse};
 use klamm_wire::{ErrorCode, StrBytes};
 
+use super::state_reasons;
 use crate::controller::Controller;
 use crate::feature_control;
 
 pub(super) fn handle(
     controller: &mut Controller,
     ctx: &mut Ctx<'_>,
-    to: ReplyTo,
-    version: i16,
+    incoming: &Incoming,
+
     request: &UpdateFeaturesRequest,
 ) {
     let mut records: Vec<MetadataRecord> = Vec::new();
@@ -30,14 +31,15 @@ pub(super) fn handle(
     let kraft_version = kraft_version.map(|update| update.max_version_level);
     let first_error = first_error
         .or_else(|| kraft_version.and_then(|level| controller.raft.check_kraft_version(level).err()));
+    state_reasons(ctx, incoming, &first_error);
     if let Some(error) = &first_error {
         records.clear();
         let message = format!(
             "The update failed for all features since the following feature had an error: {}",
-            error.message.as_deref().unwrap_or_default()
+            error.message().unwrap_or_default()
         );
         response = response.with_error_code(error.code.code()).with_error_message(Some(message.into()));
-    } else if version <= 1 {
+    } else if incoming.api_version <= 1 {
         // From version 2 on, the response has only the top-level error code.
         let results = request.feature_updates.iter().map(|update| {
             UpdatableFeatureResult::default()
@@ -52,5 +54,11 @@ pub(super) fn handle(
     } else if let Some(level) = kraft_version.filter(|_| first_error.is_none()) {
         controller.upgrade_kraft_version(ctx, level);
     }
-    controller.commit(ctx, to, &records, MetadataCause::Other, ResponseKind::UpdateFeatures(response));
+    controller.commit(
+        ctx,
+        incoming.reply_to,
+        &records,
+        MetadataCause::Other,
+        ResponseKind::UpdateFeatures(response),
+    );
 }

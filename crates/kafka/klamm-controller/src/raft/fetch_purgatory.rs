@@ -50,7 +50,7 @@ impl Raft {
         max_wait_ms: i32,
     ) {
         let before = self.high_watermark;
-        let (response, can_complete) = self.try_complete_fetch(ctx, params, true);
+        let (response, can_complete) = self.try_complete_fetch(ctx, to, params, true);
         if can_complete || max_wait_ms <= 0 {
             ctx.reply(to, response);
         } else {
@@ -69,7 +69,7 @@ impl Raft {
     pub(super) fn complete_fetches(&mut self, ctx: &mut Ctx<'_>) {
         let parked = std::mem::take(&mut self.fetch_purgatory.parked);
         for (id, (to, params)) in parked {
-            let (response, can_complete) = self.try_complete_fetch(ctx, params, true);
+            let (response, can_complete) = self.try_complete_fetch(ctx, to, params, true);
             if can_complete {
                 self.fetch_purgatory.deadlines.cancel(&id);
                 ctx.reply(to, response);
@@ -84,7 +84,7 @@ impl Raft {
         while let Some((id, cause)) = self.fetch_purgatory.deadlines.pop_due(ctx.now) {
             ctx.set_cause(cause);
             if let Some((to, params)) = self.fetch_purgatory.parked.remove(&id) {
-                let (response, _) = self.try_complete_fetch(ctx, params, false);
+                let (response, _) = self.try_complete_fetch(ctx, to, params, false);
                 ctx.reply(to, response);
             }
         }

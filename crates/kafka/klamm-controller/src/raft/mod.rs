@@ -23,6 +23,7 @@ mod voter_changes;
 mod voter_updates;
 mod voters;
 
+pub(crate) use self::voter_changes::Requester;
 pub(crate) use batch::{MAX_RECORDS_PER_BATCH, join};
 pub(crate) use quorum_state::{ElectionState, QUORUM_STATE};
 pub(crate) use replication::FetchParams;

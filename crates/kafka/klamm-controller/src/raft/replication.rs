@@ -1,7 +1,7 @@
 //! Metadata log replication: handling fetches as the leader, and fetching as a follower.
 
 use klamm_common::trace::cause::TruncationCause;
-use klamm_common::{Ctx, NodeId, TopicPartition, TraceKind};
+use klamm_common::{Ctx, NodeId, Rejection, ReplyTo, TopicPartition, TraceKind};
 use klamm_log::LogError;
 use klamm_metadata::{METADATA_TOPIC, METADATA_TOPIC_ID};
 use klamm_wire::messages::fetch_request::{
@@ -64,16 +64,28 @@ impl Raft {
 
     /// Returns the error for a leader-only request with the given leader epoch, or `None` if this
     /// controller can handle it (`validateLeaderOnlyRequest`).
-    pub(super) const fn leader_only_error(&self, epoch: i32) -> Option<ErrorCode> {
-        if epoch < self.epoch {
-            Some(ErrorCode::FencedLeaderEpoch)
-        } else if epoch > self.epoch {
-            Some(ErrorCode::UnknownLeaderEpoch)
-        } else if !self.is_leader() {
-            Some(ErrorCode::NotLeaderOrFollower)
-        } else {
-            None
+    pub(super) fn leader_only_error(&self, epoch: i32) -> Option<Rejection> {
+        if epoch == self.epoch {
+            return (!self.is_leader()).then(|| self.not_leader_error());
         }
+        let code =
+            if epoch < self.epoch { ErrorCode::FencedLeaderEpoch } else { ErrorCode::UnknownLeaderEpoch };
+        let reason =
+            format!("the request has the leader epoch {epoch}, and the quorum's epoch is {}", self.epoch);
+        Some(Rejection::new(code, reason))
+    }
+
+    /// Returns the error of a controller that is not the quorum's leader.
+    #[cold]
+    pub(crate) fn not_leader_error(&self) -> Rejection {
+        let (me, epoch) = (self.me, self.epoch);
+        let reason = match self.leader().filter(|leader| *leader != me) {
+            Some(leader) => {
+                format!("controller {leader} leads the quorum in epoch {epoch}, not controller {me}")
+            }
+            None => format!("controller {me} knows no leader of the quorum in epoch {epoch}"),
+        };
+        Rejection::new(ErrorCode::NotLeaderOrFollower, reason)
     }
 
     /// Builds the response to a fetch, and returns whether it can be sent immediately
@@ -81,7 +93,8 @@ impl Raft {
     /// state.
     pub(super) fn try_complete_fetch(
         &mut self,
-        ctx: &Ctx<'_>,
+        ctx: &mut Ctx<'_>,
+        to: ReplyTo,
         params: FetchParams,
         update_state: bool,
     ) -> (FetchResponse, bool) {
@@ -89,7 +102,7 @@ impl Raft {
         let request_epoch =
             if params.current_leader_epoch == -1 { self.epoch } else { params.current_leader_epoch };
         if let Some(error) = self.leader_only_error(request_epoch) {
-            return (self.fetch_response(FetchPartition::error(0, error)), true);
+            return (self.fetch_response(FetchPartition::error(0, ctx.reject(to, &error))), true);
         }
         let mut partition = FetchPartition::error(0, ErrorCode::None);
         let mut can_complete;
@@ -117,7 +130,8 @@ impl Raft {
                     }
                     Err(error) => {
                         can_complete = true;
-                        partition.error_code = error.code();
+                        let reason = format!("the metadata log cannot be read: {error}");
+                        partition.error_code = ctx.reject(to, &Rejection::new(error.code(), reason));
                     }
                 }
             }

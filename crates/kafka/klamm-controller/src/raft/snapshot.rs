@@ -309,7 +309,7 @@ impl Raft {
         let position = usize::try_from(requested.position).unwrap_or(usize::MAX);
         let contents = self.read_snapshot(id)?;
         let error = match (self.leader_only_error(requested.current_leader_epoch), &contents) {
-            (Some(error), _) => error,
+            (Some(error), _) => error.code,
             (None, None) => ErrorCode::SnapshotNotFound,
             (None, Some(bytes)) if position >= bytes.len() => ErrorCode::PositionOutOfRange,
             (None, Some(bytes)) => {

@@ -3,7 +3,7 @@
 
 use std::fmt::Write as _;
 
-use klamm_common::{Ctx, NodeId, ReplyTo, SendError, Timestamp};
+use klamm_common::{Ctx, Incoming, NodeId, Rejection, ReplyTo, SendError, Timestamp};
 use klamm_log::LogError;
 use klamm_metadata::features::{KRAFT_VERSION, KRAFT_VERSIONS};
 use klamm_metadata::{QuorumImage, Voter};
@@ -15,7 +15,7 @@ use klamm_wire::messages::{
 };
 use klamm_wire::record::builder::BatchBuilder;
 use klamm_wire::record::control::{ControlType, control_batch};
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
 use super::Raft;
 use super::quorum_state::State;
@@ -24,12 +24,45 @@ use super::request_manager::RequestKind;
 /// The ApiVersions version that reports features with a minimum level of 0.
 const API_VERSIONS_VERSION: i16 = 4;
 
+/// The sender of a request for a voter change.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Requester {
+    reply_to: ReplyTo,
+    /// See [`Incoming::client_request`].
+    client_request: ReplyTo,
+}
+
+impl Requester {
+    pub(crate) fn of(incoming: &Incoming) -> Self {
+        Self { reply_to: incoming.reply_to, client_request: incoming.client_request() }
+    }
+
+    fn respond_to_addition(self, ctx: &mut Ctx<'_>, result: Result<(), Rejection>) {
+        let (code, message) = self.error_fields(ctx, result);
+        let response = AddRaftVoterResponse::default().with_error_code(code).with_error_message(message);
+        ctx.reply(self.reply_to, ResponseKind::AddRaftVoter(response));
+    }
+
+    fn respond_to_removal(self, ctx: &mut Ctx<'_>, result: Result<(), Rejection>) {
+        let (code, message) = self.error_fields(ctx, result);
+        let response = RemoveRaftVoterResponse::default().with_error_code(code).with_error_message(message);
+        ctx.reply(self.reply_to, ResponseKind::RemoveRaftVoter(response));
+    }
+
+    fn error_fields(self, ctx: &mut Ctx<'_>, result: Result<(), Rejection>) -> (i16, Option<StrBytes>) {
+        match result {
+            Ok(()) => (0, None),
+            Err(error) => (ctx.reject(self.client_request, &error).code(), error.message()),
+        }
+    }
+}
+
 /// A voter change in progress.
 #[derive(Debug, Clone)]
 pub(super) struct VoterChange {
     kind: VoterChangeKind,
     /// The sender of the request, until the response is sent.
-    to: Option<ReplyTo>,
+    to: Option<Requester>,
     /// The offset of the record with the new voter set, once it is written.
     offset: Option<i64>,
     deadline: Timestamp,
@@ -48,34 +81,18 @@ impl VoterChange {
     }
 
     /// Sends the response, unless it was already sent.
-    fn respond(&mut self, ctx: &mut Ctx<'_>, result: Result<(), ApiError>) {
+    fn respond(&mut self, ctx: &mut Ctx<'_>, result: Result<(), Rejection>) {
         let Some(to) = self.to.take() else { return };
         match self.kind {
-            VoterChangeKind::Add { .. } => ctx.reply(to, add_voter_response(result)),
-            VoterChangeKind::Remove => ctx.reply(to, remove_voter_response(result)),
+            VoterChangeKind::Add { .. } => to.respond_to_addition(ctx, result),
+            VoterChangeKind::Remove => to.respond_to_removal(ctx, result),
         }
     }
 }
 
-fn add_voter_response(result: Result<(), ApiError>) -> ResponseKind {
-    let (code, message) = error_fields(result);
-    let response = AddRaftVoterResponse::default().with_error_code(code).with_error_message(message);
-    ResponseKind::AddRaftVoter(response)
-}
-
-fn remove_voter_response(result: Result<(), ApiError>) -> ResponseKind {
-    let (code, message) = error_fields(result);
-    let response = RemoveRaftVoterResponse::default().with_error_code(code).with_error_message(message);
-    ResponseKind::RemoveRaftVoter(response)
-}
-
-fn error_fields(result: Result<(), ApiError>) -> (i16, Option<StrBytes>) {
-    result.err().map_or((0, None), |error| (error.code.code(), error.text()))
-}
-
 /// Returns an error with the default message of its code (`RaftUtil.addVoterResponse`).
-fn default_error(code: ErrorCode) -> ApiError {
-    ApiError::with_default_message(code)
+fn default_error(code: ErrorCode, reason: impl Into<StrBytes>) -> Rejection {
+    Rejection::new(code, reason).with_default_message()
 }
 
 /// Formats a voter as in Kafka's error messages.
@@ -98,7 +115,7 @@ fn names(voters: &[Voter]) -> String {
 
 impl Raft {
     /// Adds a voter (`handleAddVoterRequest`). Responds once the change is committed or has failed.
-    pub(crate) fn on_add_voter(&mut self, ctx: &mut Ctx<'_>, to: ReplyTo, request: &AddRaftVoterRequest) {
+    pub(crate) fn on_add_voter(&mut self, ctx: &mut Ctx<'_>, to: Requester, request: &AddRaftVoterRequest) {
         let voter = Voter { id: NodeId(request.voter_id), directory_id: request.voter_directory_id };
         let checked = self
             .check_request(request.cluster_id.as_ref())
@@ -107,7 +124,7 @@ impl Raft {
             .and_then(|()| self.check_change("adding"))
             .and_then(|quorum| match quorum.voters.iter().any(|known| known.id == voter.id) {
                 false => Ok(()),
-                true => Err(ApiError::new(
+                true => Err(Rejection::from_message(
                     ErrorCode::DuplicateVoter,
                     format!(
                         "The voter id for {} is already part of the set of voters {}.",
@@ -118,13 +135,13 @@ impl Raft {
             })
             .and_then(|()| match self.request_manager.is_ready(voter.id, ctx.now) {
                 true => Ok(()),
-                false => Err(ApiError::new(
+                false => Err(Rejection::from_message(
                     ErrorCode::RequestTimedOut,
                     format!("New voter {} is not ready to receive requests", name(voter)),
                 )),
             });
         if let Err(error) = checked {
-            return ctx.reply(to, add_voter_response(Err(error)));
+            return to.respond_to_addition(ctx, Err(error));
         }
         let request_versions = ApiVersionsRequest::default()
             .with_client_software_name(StrBytes::from_static_str("klamm"))
@@ -164,22 +181,27 @@ impl Raft {
         });
         let mut quorum = self.quorum_image();
         let error = match supported {
-            Err(SendError::TimedOut) => Some(default_error(ErrorCode::RequestTimedOut)),
-            Ok((0, (min, max))) if !(min..=max).contains(&quorum.kraft_version) => Some(ApiError::new(
-                ErrorCode::InvalidRequest,
-                format!(
-                    "Aborted add voter operation for {} since the {KRAFT_VERSION} range (min: {min}, max: {max} doesn't \
+            Err(SendError::TimedOut) => {
+                let reason = format!("the new voter {} did not respond to an ApiVersions request", voter.id);
+                Some(default_error(ErrorCode::RequestTimedOut, reason))
+            }
+            Ok((0, (min, max))) if !(min..=max).contains(&quorum.kraft_version) => {
+                Some(Rejection::from_message(
+                    ErrorCode::InvalidRequest,
+                    format!(
+                        "Aborted add voter operation for {} since the {KRAFT_VERSION} range (min: {min}, max: {max} doesn't \
                      support the finalized version {}",
-                    name(voter),
-                    quorum.kraft_version
-                ),
-            )),
-            Ok((0, _)) if !self.is_caught_up(ctx, voter) => Some(ApiError::new(
+                        name(voter),
+                        quorum.kraft_version
+                    ),
+                ))
+            }
+            Ok((0, _)) if !self.is_caught_up(ctx, voter) => Some(Rejection::from_message(
                 ErrorCode::RequestTimedOut,
                 format!("Aborted add voter operation for {} since it is lagging behind", name(voter)),
             )),
             Ok((0, _)) => None,
-            Ok(_) | Err(_) => Some(ApiError::new(
+            Ok(_) | Err(_) => Some(Rejection::from_message(
                 ErrorCode::RequestTimedOut,
                 "Aborted add voter operation for since API_VERSIONS returned an error BROKER_NOT_AVAILABLE",
             )),
@@ -202,7 +224,7 @@ impl Raft {
     pub(crate) fn on_remove_voter(
         &mut self,
         ctx: &mut Ctx<'_>,
-        to: ReplyTo,
+        to: Requester,
         request: &RemoveRaftVoterRequest,
     ) -> Result<(), LogError> {
         let voter = Voter { id: NodeId(request.voter_id), directory_id: request.voter_directory_id };
@@ -221,7 +243,7 @@ impl Raft {
                     name(voter),
                     names(&quorum.voters)
                 );
-                Err(ApiError::new(ErrorCode::VoterNotFound, message))
+                Err(Rejection::from_message(ErrorCode::VoterNotFound, message))
             });
         match checked {
             Ok(quorum) => {
@@ -231,29 +253,32 @@ impl Raft {
                 self.write_voters(ctx, change, &quorum)
             }
             Err(error) => {
-                ctx.reply(to, remove_voter_response(Err(error)));
+                to.respond_to_removal(ctx, Err(error));
                 Ok(())
             }
         }
     }
 
     /// Checks that this controller can handle a voter change request.
-    fn check_request(&self, cluster_id: Option<&StrBytes>) -> Result<(), ApiError> {
+    fn check_request(&self, cluster_id: Option<&StrBytes>) -> Result<(), Rejection> {
         if let Some(requested) = cluster_id.filter(|id| **id != self.cluster_id) {
             let message =
                 format!("The given id \"{requested}\" doesn't match the cluster id \"{}\"", self.cluster_id);
-            return Err(ApiError::new(ErrorCode::InconsistentClusterId, message));
+            return Err(Rejection::from_message(ErrorCode::InconsistentClusterId, message));
         }
         match self.leader_only_error(self.epoch) {
-            Some(error) => Err(error.into()),
-            None if self.shutdown_deadline.is_some() => Err(ErrorCode::BrokerNotAvailable.into()),
+            Some(error) => Err(error),
+            None if self.shutdown_deadline.is_some() => Err(Rejection::new(
+                ErrorCode::BrokerNotAvailable,
+                format!("controller {} is shutting down", self.me),
+            )),
             None => Ok(()),
         }
     }
 
     /// Checks that the request includes the listener that Kafka's controllers would use, even
     /// though klamm's controllers address each other by id.
-    fn check_listeners(&self, listeners: &[Listener]) -> Result<(), ApiError> {
+    fn check_listeners(&self, listeners: &[Listener]) -> Result<(), Rejection> {
         let name = self.listener_name();
         if listeners.iter().any(|listener| listener.name.eq_ignore_ascii_case(name)) {
             return Ok(());
@@ -268,12 +293,12 @@ impl Raft {
              ListenerName({name})",
             endpoints.join(", ")
         );
-        Err(ApiError::new(ErrorCode::InvalidRequest, message))
+        Err(Rejection::from_message(ErrorCode::InvalidRequest, message))
     }
 
     /// Checks that the voters can be changed now, and returns the current voter set.
-    fn check_change(&self, operation: &str) -> Result<QuorumImage, ApiError> {
-        let timed_out = |message: String| Err(ApiError::new(ErrorCode::RequestTimedOut, message));
+    fn check_change(&self, operation: &str) -> Result<QuorumImage, Rejection> {
+        let timed_out = |message: String| Err(Rejection::from_message(ErrorCode::RequestTimedOut, message));
         if self.voter_change.is_some() {
             return timed_out(
                 "Request timed out waiting for leader to handle previous voter change request".to_owned(),
@@ -286,7 +311,7 @@ impl Raft {
             );
         };
         match self.voter_sets.logged() {
-            None => Err(ApiError::new(
+            None => Err(Rejection::from_message(
                 ErrorCode::UnsupportedVersion,
                 format!("Cluster doesn't support {operation} voter because the {KRAFT_VERSION} feature is 0"),
             )),
@@ -338,7 +363,11 @@ impl Raft {
             change.respond(ctx, Ok(()));
         }
         if let Some(mut change) = self.voter_change.take_if(|change| change.deadline <= ctx.now) {
-            change.respond(ctx, Err(default_error(ErrorCode::RequestTimedOut)));
+            let reason = format!(
+                "the change was not committed within {} ms (controller.quorum.request.timeout.ms)",
+                self.config.request_timeout_ms
+            );
+            change.respond(ctx, Err(default_error(ErrorCode::RequestTimedOut, reason)));
         }
         if let State::Leader(_) = &self.state
             && !self.is_voter()
@@ -352,7 +381,9 @@ impl Raft {
     /// Fails the change in progress, because this controller is no longer the leader.
     pub(super) fn abandon_voter_change(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(mut change) = self.voter_change.take() {
-            change.respond(ctx, Err(default_error(ErrorCode::NotLeaderOrFollower)));
+            let reason =
+                format!("controller {} lost its leadership before the change was committed", self.me);
+            change.respond(ctx, Err(default_error(ErrorCode::NotLeaderOrFollower, reason)));
         }
     }
 
@@ -362,12 +393,12 @@ impl Raft {
     /// # Errors
     ///
     /// Returns `INVALID_UPDATE_VERSION` until every voter has fetched from this leader.
-    pub(crate) fn check_kraft_version(&self, level: i16) -> Result<(), ApiError> {
+    pub(crate) fn check_kraft_version(&self, level: i16) -> Result<(), Rejection> {
         debug_assert!((KRAFT_VERSIONS.0..=KRAFT_VERSIONS.1).contains(&level), "the level must be supported");
         if level == self.quorum_image().kraft_version || self.known_voters().is_some() {
             return Ok(());
         }
-        Err(ApiError::new(
+        Err(Rejection::from_message(
             ErrorCode::InvalidUpdateVersion,
             format!("Invalid upgrade of {KRAFT_VERSION} to {level} because not all of the voters support it"),
         ))
@@ -396,10 +427,10 @@ impl Raft {
     }
 }
 
-fn check_voter(voter: Voter, operation: &str) -> Result<(), ApiError> {
+fn check_voter(voter: Voter, operation: &str) -> Result<(), Rejection> {
     if voter.id.0 >= 0 && !voter.directory_id.is_nil() {
         return Ok(());
     }
     let message = format!("{operation} voter request didn't include a valid voter");
-    Err(ApiError::new(ErrorCode::InvalidRequest, message))
+    Err(Rejection::from_message(ErrorCode::InvalidRequest, message))
 }

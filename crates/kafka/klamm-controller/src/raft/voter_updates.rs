@@ -41,7 +41,7 @@ impl Raft {
             return Err(ErrorCode::InconsistentClusterId);
         }
         if let Some(error) = self.leader_only_error(request.current_leader_epoch) {
-            return Err(error);
+            return Err(error.code);
         }
         if self.shutdown_deadline.is_some() {
             return Err(ErrorCode::BrokerNotAvailable);

@@ -1,13 +1,13 @@
 //! ISR changes requested by partition leaders (`ReplicationControlManager.alterPartition`).
 
-use klamm_common::{LegacyBehavior, NodeId};
+use klamm_common::{LegacyBehavior, NodeId, Rejection};
 use klamm_metadata::{
     LeaderRecoveryState, MetadataRecord, NO_LEADER_CHANGE, PartitionRegistration, TopicImage,
 };
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_partition_request::PartitionData as RequestPartition;
 use klamm_wire::messages::alter_partition_response::{PartitionData, TopicData};
 use klamm_wire::messages::{AlterPartitionRequest, AlterPartitionResponse, BrokerId};
-use klamm_wire::{ApiError, ErrorCode};
 
 use super::{default_dir, leaders};
 use crate::partition_change::{Election, PartitionChangeBuilder};
@@ -23,7 +23,7 @@ pub(crate) fn alter_partition(
     version: i16,
     request: &AlterPartitionRequest,
     records: &mut Vec<MetadataRecord>,
-) -> Result<AlterPartitionResponse, ApiError> {
+) -> Result<AlterPartitionResponse, Rejection> {
     let sender = NodeId(request.broker_id.0);
     state.check_broker_epoch(sender, request.broker_epoch)?;
     let topics = request.topics.iter().map(|topic| {

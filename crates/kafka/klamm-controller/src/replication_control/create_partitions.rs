@@ -1,20 +1,20 @@
 //! Adds partitions to existing topics (`ReplicationControlManager.createPartitions`).
 
-use klamm_common::{NodeId, Rng};
+use klamm_common::{NodeId, Rejection, Rng};
 use klamm_metadata::{AclOperation, Authorizer, MetadataRecord, ResourceType, TopicImage};
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::create_partitions_request::CreatePartitionsTopic;
 use klamm_wire::messages::create_partitions_response::CreatePartitionsTopicResult;
 use klamm_wire::messages::{CreatePartitionsRequest, CreatePartitionsResponse};
-use klamm_wire::{ApiError, ErrorCode, StrBytes};
+use klamm_wire::{ErrorCode, StrBytes};
 
 use super::{MAX_PARTITIONS_PER_BATCH, new_partition, usable_brokers, validate_assignment};
 use crate::mutation_quota::MutationQuota;
 use crate::placement;
 use crate::state::ClusterState;
 
-/// Adds the records for the new partitions, and returns the response. An error fails the whole
-/// request.
+/// Adds the records for the new partitions and the rejections of topics, and returns the response.
+/// An error fails the whole request.
 pub(crate) fn create_partitions(
     state: &ClusterState,
     rng: &mut Rng,
@@ -22,7 +22,8 @@ pub(crate) fn create_partitions(
     request: &CreatePartitionsRequest,
     quota: &mut MutationQuota<'_>,
     records: &mut Vec<MetadataRecord>,
-) -> Result<CreatePartitionsResponse, ApiError> {
+    rejections: &mut Vec<Rejection>,
+) -> Result<CreatePartitionsResponse, Rejection> {
     let mut seen = SortedSet::new();
     let duplicates: SortedSet<&StrBytes> =
         request.topics.iter().map(|topic| &topic.name.0).filter(|name| !seen.insert(*name)).collect();
@@ -32,37 +33,50 @@ pub(crate) fn create_partitions(
         .filter(|topic| !duplicates.contains(&topic.name.0))
         .partition(|topic| authorizer.allows(AclOperation::Alter, ResourceType::Topic, &topic.name));
     check_total_partitions(state, &authorized)?;
-    let duplicate = ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name.");
-    let mut results: Vec<CreatePartitionsTopicResult> =
-        duplicates.iter().map(|name| result(name, Some(&duplicate))).collect();
-    let unauthorized = ErrorCode::TopicAuthorizationFailed.into();
-    results.extend(denied.into_iter().map(|topic| result(&topic.name.0, Some(&unauthorized))));
+    let mut results = Vec::new();
+    let mut add_result = |name: &StrBytes, error: Option<Rejection>| {
+        let error =
+            error.map(|error| error.in_context(format_args!("no partitions can be added to topic {name}")));
+        results.push(result(name, error.as_ref()));
+        rejections.extend(error);
+    };
+    for name in &duplicates {
+        add_result(name, Some(Rejection::from_message(ErrorCode::InvalidRequest, "Duplicate topic name.")));
+    }
+    for topic in denied {
+        add_result(
+            &topic.name,
+            Some(authorizer.rejection(AclOperation::Alter, ResourceType::Topic, &topic.name)),
+        );
+    }
     for topic in authorized {
-        let outcome = add_partitions(state, rng, topic, quota, records);
-        results.push(result(&topic.name.0, outcome.err().as_ref()));
+        add_result(&topic.name, add_partitions(state, rng, topic, quota, records).err());
     }
     Ok(CreatePartitionsResponse::default().with_results(results))
 }
 
 /// Checks the limit on added partitions across all topics of a request
 /// (`validateTotalNumberOfPartitions`).
-fn check_total_partitions(state: &ClusterState, topics: &[&CreatePartitionsTopic]) -> Result<(), ApiError> {
+fn check_total_partitions(state: &ClusterState, topics: &[&CreatePartitionsTopic]) -> Result<(), Rejection> {
     let additional = topics.iter().filter_map(|topic| {
         let existing = state.image.topics.by_name(&topic.name.0)?.partitions.len();
         Some((i64::from(topic.count) - existing as i64).max(0))
     });
-    if additional.sum::<i64>() > MAX_PARTITIONS_PER_BATCH {
+    let total: i64 = additional.sum();
+    if total > MAX_PARTITIONS_PER_BATCH {
+        let reason =
+            format!("the request adds {total} partitions, and the limit is {MAX_PARTITIONS_PER_BATCH}");
         let message = "Excessively large number of additional partitions per request.";
-        return Err(ApiError::new(ErrorCode::PolicyViolation, message));
+        return Err(Rejection::new(ErrorCode::PolicyViolation, reason).with_message(message));
     }
     Ok(())
 }
 
-fn result(name: &StrBytes, error: Option<&ApiError>) -> CreatePartitionsTopicResult {
+fn result(name: &StrBytes, error: Option<&Rejection>) -> CreatePartitionsTopicResult {
     CreatePartitionsTopicResult::default()
         .with_name(name.clone().into())
         .with_error_code(error.map_or(0, |error| error.code.code()))
-        .with_error_message(error.and_then(ApiError::text))
+        .with_error_message(error.and_then(Rejection::message))
 }
 
 fn add_partitions(
@@ -71,8 +85,12 @@ fn add_partitions(
     request: &CreatePartitionsTopic,
     quota: &mut MutationQuota<'_>,
     records: &mut Vec<MetadataRecord>,
-) -> Result<(), ApiError> {
-    let topic = state.image.topics.by_name(&request.name.0).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+) -> Result<(), Rejection> {
+    let topic = state
+        .image
+        .topics
+        .by_name(&request.name.0)
+        .ok_or_else(|| Rejection::new(ErrorCode::UnknownTopicOrPartition, "the topic does not exist"))?;
     let additional = additional_partitions(topic, request)?;
     quota.record(additional)?;
     let existing = topic.partitions.len();
@@ -85,7 +103,7 @@ fn add_partitions(
                 let replicas: Vec<NodeId> = assignment.broker_ids.iter().map(|id| NodeId(id.0)).collect();
                 validate_assignment(state, &replicas, Some(replication_factor))?;
                 if !replicas.iter().any(|id| cluster.is_active(*id)) {
-                    return Err(ApiError::new(
+                    return Err(Rejection::from_message(
                         ErrorCode::InvalidReplicaAssignment,
                         format!(
                             "All brokers specified in the manual partition assignment for partition {} are fenced \
@@ -99,13 +117,13 @@ fn add_partitions(
             all
         }
         None => placement::place(additional, replication_factor as i16, usable_brokers(state), rng)
-            .map_err(|reason| ApiError::new(ErrorCode::InvalidReplicationFactor, reason))?,
+            .map_err(|reason| Rejection::from_message(ErrorCode::InvalidReplicationFactor, reason))?,
     };
     let mut partitions = Vec::with_capacity(assignments.len());
     for (at, replicas) in assignments.iter().enumerate() {
         let partition = new_partition(cluster, topic.id, (existing + at) as i32, replicas);
         let no_active = || {
-            ApiError::new(
+            Rejection::from_message(
                 ErrorCode::InvalidReplicationFactor,
                 format!(
                     "Unable to replicate the partition {replication_factor} time(s): All brokers are currently \
@@ -119,10 +137,10 @@ fn add_partitions(
     Ok(())
 }
 
-fn additional_partitions(topic: &TopicImage, request: &CreatePartitionsTopic) -> Result<usize, ApiError> {
+fn additional_partitions(topic: &TopicImage, request: &CreatePartitionsTopic) -> Result<usize, Rejection> {
     let existing = topic.partitions.len();
     let count = usize::try_from(request.count).unwrap_or(0);
-    let invalid = |message| Err(ApiError::new(ErrorCode::InvalidPartitions, message));
+    let invalid = |message| Err(Rejection::from_message(ErrorCode::InvalidPartitions, message));
     if count == existing {
         return invalid(format!("Topic already has {existing} partition(s)."));
     }
@@ -134,7 +152,7 @@ fn additional_partitions(topic: &TopicImage, request: &CreatePartitionsTopic) ->
     }
     let additional = count - existing;
     match &request.assignments {
-        Some(assignments) if assignments.len() != additional => Err(ApiError::new(
+        Some(assignments) if assignments.len() != additional => Err(Rejection::from_message(
             ErrorCode::InvalidReplicaAssignment,
             format!(
                 "Attempted to add {additional} additional partition(s), but only {} assignment(s) were specified.",

@@ -1,7 +1,7 @@
 //! Topic creation (`ReplicationControlManager.createTopics`, `ControllerApis.createTopics`).
 
 use klamm_common::config::{ConfigEntry, ConfigSource, broker, topic_key};
-use klamm_common::{NodeId, Rng};
+use klamm_common::{NodeId, Rejection, Rng};
 use klamm_metadata::record::TopicRecord;
 use klamm_metadata::{
     AclOperation, Authorizer, ConfigResource, METADATA_TOPIC, MetadataRecord, ResourceType,
@@ -10,7 +10,7 @@ use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::messages::create_topics_request::CreatableTopic;
 use klamm_wire::messages::create_topics_response::{CreatableTopicConfigs, CreatableTopicResult};
 use klamm_wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
-use klamm_wire::{ApiError, ErrorCode, StrBytes, Uuid};
+use klamm_wire::{ErrorCode, StrBytes, Uuid};
 
 use super::{MAX_PARTITIONS_PER_BATCH, new_partition, usable_brokers, validate_assignment};
 use crate::config_control::{self, ConfigOp};
@@ -19,8 +19,8 @@ use crate::placement;
 use crate::state::ClusterState;
 use klamm_metadata::topic_name;
 
-/// Adds the records for the topics that can be created, and returns the response. An error fails
-/// the whole request.
+/// Adds the records for the topics that can be created and the rejections of the others, and returns
+/// the response. An error fails the whole request.
 pub(crate) fn create_topics(
     state: &ClusterState,
     rng: &mut Rng,
@@ -28,44 +28,63 @@ pub(crate) fn create_topics(
     request: &CreateTopicsRequest,
     quota: &mut MutationQuota<'_>,
     records: &mut Vec<MetadataRecord>,
-) -> Result<CreateTopicsResponse, ApiError> {
+    rejections: &mut Vec<Rejection>,
+) -> Result<CreateTopicsResponse, Rejection> {
     let duplicates = duplicate_names(request);
     let all = authorizer.allows_cluster(AclOperation::Create);
-    let is_allowed =
-        |operation, topic: &CreatableTopic| authorizer.allows(operation, ResourceType::Topic, &topic.name);
+
     let (authorized, denied): (Vec<&CreatableTopic>, Vec<&CreatableTopic>) = request
         .topics
         .iter()
         .filter(|topic| !duplicates.contains(&topic.name.0) && &*topic.name.0 != METADATA_TOPIC)
-        .partition(|topic| all || is_allowed(AclOperation::Create, topic));
+        .partition(|topic| all || authorizer.allows(AclOperation::Create, ResourceType::Topic, &topic.name));
     check_total_partitions(state, &authorized)?;
-    let create = |topic| {
-        let mut result = create_topic_result(state, rng, topic, quota, records);
-        if result.error_code == 0 && !is_allowed(AclOperation::DescribeConfigs, topic) {
-            hide_configs(&mut result);
-        }
-        result
-    };
-    let mut results: Vec<CreatableTopicResult> = authorized.into_iter().map(create).collect();
-    results.extend(duplicates.iter().map(|name| {
-        create_topic_error(name, &ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic name."))
-    }));
-    if request.topics.iter().any(|topic| &*topic.name.0 == METADATA_TOPIC)
+    let mut outcomes = Vec::new();
+    for topic in authorized {
+        outcomes.push((&topic.name.0, create_topic(state, rng, topic, quota, records)));
+    }
+    let invalid = |message: String| Err(Rejection::from_message(ErrorCode::InvalidRequest, message));
+    for name in &duplicates {
+        outcomes.push((name, invalid("Duplicate topic name.".to_owned())));
+    }
+    if let Some(topic) = request.topics.iter().find(|topic| &*topic.name.0 == METADATA_TOPIC)
         && !duplicates.contains(METADATA_TOPIC.as_bytes())
     {
-        let message = format!("Creation of internal topic {METADATA_TOPIC} is prohibited.");
-        let name = StrBytes::from_static_str(METADATA_TOPIC);
-        results.push(create_topic_error(&name, &ApiError::new(ErrorCode::InvalidRequest, message)));
+        outcomes.push((
+            &topic.name.0,
+            invalid(format!("Creation of internal topic {METADATA_TOPIC} is prohibited.")),
+        ));
     }
-    let unauthorized = ApiError::new(ErrorCode::TopicAuthorizationFailed, "Authorization failed.");
-    results.extend(denied.into_iter().map(|topic| create_topic_error(&topic.name.0, &unauthorized)));
+    for topic in denied {
+        let rejection = authorizer.rejection(AclOperation::Create, ResourceType::Topic, &topic.name);
+        outcomes.push((&topic.name.0, Err(rejection.with_message("Authorization failed."))));
+    }
+    let mut results = Vec::with_capacity(outcomes.len());
+    for (name, outcome) in outcomes {
+        match outcome {
+            Ok(mut result) => {
+                if let Err(rejection) =
+                    authorizer.check(AclOperation::DescribeConfigs, ResourceType::Topic, name)
+                {
+                    hide_configs(&mut result, rejection.code);
+                    let context = format_args!("topic {name} was created, but its configuration is hidden");
+                    rejections.push(rejection.in_context(context));
+                }
+                results.push(result);
+            }
+            Err(rejection) => {
+                results.push(create_topic_error(name, &rejection));
+                rejections.push(rejection.in_context(format_args!("topic {name} cannot be created")));
+            }
+        }
+    }
     Ok(CreateTopicsResponse::default().with_topics(results))
 }
 
 /// Removes a new topic's details from the result, for a principal without `DescribeConfigs`
 /// permission.
-fn hide_configs(result: &mut CreatableTopicResult) {
-    result.topic_config_error_code = ErrorCode::TopicAuthorizationFailed.code();
+fn hide_configs(result: &mut CreatableTopicResult, error: ErrorCode) {
+    result.topic_config_error_code = error.code();
     result.num_partitions = -1;
     result.replication_factor = -1;
     result.configs = Some(Vec::new());
@@ -76,7 +95,7 @@ fn duplicate_names(request: &CreateTopicsRequest) -> SortedSet<StrBytes> {
     request.topics.iter().map(|topic| &topic.name.0).filter(|name| !seen.insert(*name)).cloned().collect()
 }
 
-fn check_total_partitions(state: &ClusterState, topics: &[&CreatableTopic]) -> Result<(), ApiError> {
+fn check_total_partitions(state: &ClusterState, topics: &[&CreatableTopic]) -> Result<(), Rejection> {
     let default = i64::from(state.config.get(broker::NUM_PARTITIONS));
     let partitions = |topic: &&CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
         (0, -1) => default,
@@ -85,35 +104,24 @@ fn check_total_partitions(state: &ClusterState, topics: &[&CreatableTopic]) -> R
     };
     let total: i64 = topics.iter().map(partitions).sum();
     if total > MAX_PARTITIONS_PER_BATCH {
-        return Err(ApiError::new(
-            ErrorCode::PolicyViolation,
-            "Excessively large number of partitions per request.",
-        ));
+        let reason =
+            format!("the request creates {total} partitions, and the limit is {MAX_PARTITIONS_PER_BATCH}");
+        let message = "Excessively large number of partitions per request.";
+        return Err(Rejection::new(ErrorCode::PolicyViolation, reason).with_message(message));
     }
     Ok(())
 }
 
 /// Builds the result for a topic that was not created.
-pub(crate) fn create_topic_error(name: &StrBytes, error: &ApiError) -> CreatableTopicResult {
+pub(crate) fn create_topic_error(name: &StrBytes, error: &Rejection) -> CreatableTopicResult {
     // -1 and an empty config list are the schema's values for a topic that was not created.
     CreatableTopicResult::default()
         .with_name(name.clone().into())
         .with_error_code(error.code.code())
-        .with_error_message(error.text())
+        .with_error_message(error.message())
         .with_num_partitions(-1)
         .with_replication_factor(-1)
         .with_configs(Some(Vec::new()))
-}
-
-fn create_topic_result(
-    state: &ClusterState,
-    rng: &mut Rng,
-    topic: &CreatableTopic,
-    quota: &mut MutationQuota<'_>,
-    records: &mut Vec<MetadataRecord>,
-) -> CreatableTopicResult {
-    create_topic(state, rng, topic, quota, records)
-        .unwrap_or_else(|error| create_topic_error(&topic.name.0, &error))
 }
 
 fn create_topic(
@@ -122,7 +130,7 @@ fn create_topic(
     topic: &CreatableTopic,
     quota: &mut MutationQuota<'_>,
     records: &mut Vec<MetadataRecord>,
-) -> Result<CreatableTopicResult, ApiError> {
+) -> Result<CreatableTopicResult, Rejection> {
     let name = &topic.name.0;
     check_name(state, name)?;
     let config_records = config_records(state, topic)?;
@@ -145,15 +153,16 @@ fn create_topic(
     Ok(created_topic_result(state, topic, topic_id, &assignments))
 }
 
-fn check_name(state: &ClusterState, name: &StrBytes) -> Result<(), ApiError> {
+fn check_name(state: &ClusterState, name: &StrBytes) -> Result<(), Rejection> {
     // An existing topic collides with itself, but Kafka reports that it already exists.
     if state.image.topics.id(name).is_some() {
         let message = format!("Topic '{name}' already exists.");
-        return Err(ApiError::new(ErrorCode::TopicAlreadyExists, message));
+        return Err(Rejection::from_message(ErrorCode::TopicAlreadyExists, message));
     }
-    topic_name::validate(name).map_err(|message| ApiError::new(ErrorCode::InvalidTopicException, message))?;
+    topic_name::validate(name)
+        .map_err(|message| Rejection::from_message(ErrorCode::InvalidTopicException, message))?;
     match state.colliding_topic(name) {
-        Some(other) => Err(ApiError::new(
+        Some(other) => Err(Rejection::from_message(
             ErrorCode::InvalidTopicException,
             format!("Topic '{name}' collides with existing topic: {other}"),
         )),
@@ -161,11 +170,11 @@ fn check_name(state: &ClusterState, name: &StrBytes) -> Result<(), ApiError> {
     }
 }
 
-fn config_records(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<MetadataRecord>, ApiError> {
+fn config_records(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<MetadataRecord>, Rejection> {
     let nulls: Vec<&str> =
         topic.configs.iter().filter(|config| config.value.is_none()).map(|config| &*config.name).collect();
     if !nulls.is_empty() {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::InvalidConfig,
             format!("Null value not supported for topic configs: {}", nulls.join(",")),
         ));
@@ -182,15 +191,15 @@ fn config_records(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Me
 }
 
 /// Validates and returns the request's manual replica assignment.
-fn assigned(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, ApiError> {
+fn assigned(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Vec<NodeId>>, Rejection> {
     if topic.replication_factor != -1 {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::InvalidRequest,
             "A manual partition assignment was specified, but replication factor was not set to -1.",
         ));
     }
     if topic.num_partitions != -1 {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::InvalidRequest,
             "A manual partition assignment was specified, but numPartitions was not set to -1.",
         ));
@@ -201,7 +210,7 @@ fn assigned(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Vec<Node
         let index = assignment.partition_index;
         let replicas: Vec<NodeId> = assignment.broker_ids.iter().map(|id| NodeId(id.0)).collect();
         if partitions.contains_key(&index) {
-            return Err(ApiError::new(
+            return Err(Rejection::from_message(
                 ErrorCode::InvalidReplicaAssignment,
                 format!("Found multiple manual partition assignments for partition {index}"),
             ));
@@ -214,7 +223,7 @@ fn assigned(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Vec<Node
         partitions.insert(index, replicas);
     }
     if !partitions.keys().copied().eq(0..partitions.len() as i32) {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::InvalidReplicaAssignment,
             "partitions should be a consecutive 0-based integer sequence",
         ));
@@ -222,8 +231,8 @@ fn assigned(state: &ClusterState, topic: &CreatableTopic) -> Result<Vec<Vec<Node
     Ok(partitions.into_values().collect())
 }
 
-fn all_fenced_in_assignment(index: i32) -> ApiError {
-    ApiError::new(
+fn all_fenced_in_assignment(index: i32) -> Rejection {
+    Rejection::from_message(
         ErrorCode::InvalidReplicaAssignment,
         format!(
             "All brokers specified in the manual partition assignment for partition {index} are fenced or in \
@@ -237,18 +246,18 @@ fn place_replicas(
     state: &ClusterState,
     rng: &mut Rng,
     topic: &CreatableTopic,
-) -> Result<Vec<Vec<NodeId>>, ApiError> {
+) -> Result<Vec<Vec<NodeId>>, Rejection> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
-        return Err(ApiError::new(
-            ErrorCode::InvalidReplicationFactor,
-            "Replication factor must be larger than 0, or -1 to use the default value.",
-        ));
+        let reason =
+            format!("its replication factor is {}, and must be positive or -1", topic.replication_factor);
+        let message = "Replication factor must be larger than 0, or -1 to use the default value.";
+        return Err(Rejection::new(ErrorCode::InvalidReplicationFactor, reason).with_message(message));
     }
     if topic.num_partitions < -1 || topic.num_partitions == 0 {
-        return Err(ApiError::new(
-            ErrorCode::InvalidPartitions,
-            "Number of partitions was set to an invalid non-positive value.",
-        ));
+        let reason =
+            format!("its number of partitions is {}, and must be positive or -1", topic.num_partitions);
+        let message = "Number of partitions was set to an invalid non-positive value.";
+        return Err(Rejection::new(ErrorCode::InvalidPartitions, reason).with_message(message));
     }
     let partitions = match topic.num_partitions {
         -1 => state.config.get(broker::NUM_PARTITIONS),
@@ -266,14 +275,14 @@ fn replication_factor(state: &ClusterState, topic: &CreatableTopic) -> i16 {
     }
 }
 
-fn cannot_replicate(replication_factor: i16, reason: &str) -> ApiError {
-    ApiError::new(
+fn cannot_replicate(replication_factor: i16, reason: &str) -> Rejection {
+    Rejection::from_message(
         ErrorCode::InvalidReplicationFactor,
         format!("Unable to replicate the partition {replication_factor} time(s): {reason}"),
     )
 }
 
-fn no_active(topic: &CreatableTopic, index: usize, replicas: &[NodeId]) -> ApiError {
+fn no_active(topic: &CreatableTopic, index: usize, replicas: &[NodeId]) -> Rejection {
     if topic.assignments.is_empty() {
         cannot_replicate(replicas.len() as i16, "All brokers are currently fenced or in controlled shutdown.")
     } else {

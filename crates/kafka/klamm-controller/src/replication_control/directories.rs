@@ -1,11 +1,11 @@
 //! Log directory assignment and failure handling (KIP-112, KIP-858).
 
-use klamm_common::{NodeId, TopicIdPartition};
+use klamm_common::{NodeId, Rejection, TopicIdPartition};
 use klamm_metadata::MetadataRecord;
 use klamm_sorted::SortedSet;
 use klamm_wire::messages::assign_replicas_to_dirs_response::{DirectoryData, PartitionData, TopicData};
 use klamm_wire::messages::{AssignReplicasToDirsRequest, AssignReplicasToDirsResponse};
-use klamm_wire::{ApiError, ErrorCode, Uuid};
+use klamm_wire::{ErrorCode, Uuid};
 
 use super::default_dir;
 use super::leaders::{self, LeaderUpdate, registration_change, update_leaders};
@@ -58,11 +58,11 @@ pub(crate) fn assign_replicas_to_dirs(
     state: &ClusterState,
     request: &AssignReplicasToDirsRequest,
     records: &mut Vec<MetadataRecord>,
-) -> Result<AssignReplicasToDirsResponse, ApiError> {
+) -> Result<AssignReplicasToDirsResponse, Rejection> {
     let id = NodeId(request.broker_id.0);
     state.check_broker_epoch(id, request.broker_epoch)?;
     let Some(broker) = state.image.cluster.broker(id) else {
-        return Err(ApiError::new(
+        return Err(Rejection::from_message(
             ErrorCode::BrokerIdNotRegistered,
             format!("Broker ID {id} is not currently registered"),
         ));

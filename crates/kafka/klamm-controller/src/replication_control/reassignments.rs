@@ -5,9 +5,10 @@
 //! ISR change that brings the last adding replica in sync also drops the removing replicas, in the
 //! same record (`PartitionChangeBuilder`).
 
-use klamm_common::{NodeId, TopicIdPartition};
+use klamm_common::{NodeId, Rejection, TopicIdPartition};
 use klamm_metadata::{MetadataRecord, PartitionRegistration, TopicImage};
 use klamm_sorted::SortedSet;
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::alter_partition_reassignments_request::ReassignablePartition;
 use klamm_wire::messages::alter_partition_reassignments_response::{
     ReassignablePartitionResponse, ReassignableTopicResponse,
@@ -19,18 +20,19 @@ use klamm_wire::messages::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, BrokerId,
     ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse, TopicName,
 };
-use klamm_wire::{ApiError, ErrorCode};
 
 use super::leaders::change_partition;
 use super::validate_assignment;
 use crate::partition_change::Election;
 use crate::state::ClusterState;
 
-/// Adds the records that start, complete or cancel reassignments, and returns the response.
+/// Adds the records that start, complete or cancel reassignments and the rejections of partitions,
+/// and returns the response.
 pub(crate) fn alter_reassignments(
     state: &ClusterState,
     request: &AlterPartitionReassignmentsRequest,
     records: &mut Vec<MetadataRecord>,
+    rejections: &mut Vec<Rejection>,
 ) -> AlterPartitionReassignmentsResponse {
     let allow_rf_change = request.allow_replication_factor_change;
     let topics = request.topics.iter().map(|topic| {
@@ -41,12 +43,16 @@ pub(crate) fn alter_reassignments(
                     records.extend(record);
                     None
                 }
-                Err(error) => Some(error),
+                Err(error) => {
+                    let (name, index) = (&topic.name.0, target.partition_index);
+                    let context = format_args!("the assignment of {name}-{index} cannot be changed");
+                    Some(&*rejections.push_mut(error.in_context(context)))
+                }
             };
             ReassignablePartitionResponse::default()
                 .with_partition_index(target.partition_index)
-                .with_error_code(error.as_ref().map_or(0, |error| error.code.code()))
-                .with_error_message(error.as_ref().and_then(ApiError::text))
+                .with_error_code(error.map_or(0, |error| error.code.code()))
+                .with_error_message(error.and_then(Rejection::message))
         });
         let partitions = partitions.collect();
         ReassignableTopicResponse::default().with_name(topic.name.clone()).with_partitions(partitions)
@@ -63,9 +69,9 @@ fn alter(
     name: &TopicName,
     target: &ReassignablePartition,
     allow_rf_change: bool,
-) -> Result<Option<MetadataRecord>, ApiError> {
+) -> Result<Option<MetadataRecord>, Rejection> {
     let index = target.partition_index;
-    let unknown = |message: String| ApiError::new(ErrorCode::UnknownTopicOrPartition, message);
+    let unknown = |message: String| Rejection::from_message(ErrorCode::UnknownTopicOrPartition, message);
     let topic = state
         .image
         .topics
@@ -91,11 +97,12 @@ fn cancel(
     topic: &TopicImage,
     key: TopicIdPartition,
     partition: &PartitionRegistration,
-) -> Result<Option<MetadataRecord>, ApiError> {
+) -> Result<Option<MetadataRecord>, Rejection> {
     if !partition.is_reassigning() {
-        return Err(ErrorCode::NoReassignmentInProgress.into());
+        let reason = "the request cancels a reassignment, and the partition has none";
+        return Err(Rejection::new(ErrorCode::NoReassignmentInProgress, reason));
     }
-    let invalid = |message: String| ApiError::new(ErrorCode::InvalidReplicaAssignment, message);
+    let invalid = |message: String| Rejection::from_message(ErrorCode::InvalidReplicaAssignment, message);
     let replicas = without(&partition.replicas, &partition.adding_replicas);
     let mut isr = without(&partition.isr, &partition.adding_replicas);
     let unclean_enabled = state.unclean_election_enabled(&topic.name);
@@ -128,7 +135,7 @@ fn reassign(
     partition: &PartitionRegistration,
     target: &[NodeId],
     allow_rf_change: bool,
-) -> Result<Option<MetadataRecord>, ApiError> {
+) -> Result<Option<MetadataRecord>, Rejection> {
     validate_assignment(state, target, None)?;
     if !allow_rf_change {
         check_replication_factor(partition, target.len())?;
@@ -153,7 +160,7 @@ fn reassign(
 
 /// Checks that the target has as many replicas as the partition will have once the reassignment in
 /// progress completes (KIP-860).
-fn check_replication_factor(partition: &PartitionRegistration, target: usize) -> Result<(), ApiError> {
+fn check_replication_factor(partition: &PartitionRegistration, target: usize) -> Result<(), Rejection> {
     let mut staying: SortedSet<NodeId> = partition.replicas.iter().copied().collect();
     staying.extend(&partition.adding_replicas);
     for id in &partition.removing_replicas {
@@ -163,7 +170,7 @@ fn check_replication_factor(partition: &PartitionRegistration, target: usize) ->
     if current == target {
         return Ok(());
     }
-    Err(ApiError::new(
+    Err(Rejection::from_message(
         ErrorCode::InvalidReplicationFactor,
         format!("The replication factor is changed from {current} to {target}"),
     ))

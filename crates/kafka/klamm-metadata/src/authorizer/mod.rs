@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use klamm_common::{IN_PROCESS_HOST, Origin, Principal, Rejection};
 use klamm_wire::api::api_of;
-use klamm_wire::{ApiError, ErrorCode, Request, StrBytes};
+use klamm_wire::{ErrorCode, Request, StrBytes};
 
 pub use self::settings::AuthorizerSettings;
 use crate::acl::{
@@ -145,27 +145,34 @@ impl Authorizer {
     ///
     /// # Errors
     ///
-    /// Returns the authorization error code for the resource type if the operation is not allowed.
+    /// Returns the authorization error for the resource type, with its default message, if the
+    /// operation is not allowed.
     pub fn check_config(
         &self,
         operation: AclOperation,
         kind: ConfigResourceKind,
         name: &str,
-    ) -> Result<(), ErrorCode> {
-        let (allowed, error) = match kind {
-            ConfigResourceKind::Topic => {
-                (self.allows(operation, ResourceType::Topic, name), ErrorCode::TopicAuthorizationFailed)
-            }
-            ConfigResourceKind::Group => {
-                (self.allows(operation, ResourceType::Group, name), ErrorCode::GroupAuthorizationFailed)
-            }
+    ) -> Result<(), Rejection> {
+        let checked = match kind {
+            ConfigResourceKind::Topic => self.check(operation, ResourceType::Topic, name),
+            ConfigResourceKind::Group => self.check(operation, ResourceType::Group, name),
             ConfigResourceKind::Broker
             | ConfigResourceKind::BrokerLogger
-            | ConfigResourceKind::ClientMetrics => {
-                (self.allows_cluster(operation), ErrorCode::ClusterAuthorizationFailed)
-            }
+            | ConfigResourceKind::ClientMetrics => self.check_cluster(operation),
         };
-        if allowed { Ok(()) } else { Err(error) }
+        checked.map_err(Rejection::with_default_message)
+    }
+
+    /// Authorizes a request that needs a permission on the cluster.
+    ///
+    /// # Errors
+    ///
+    /// Returns `CLUSTER_AUTHORIZATION_FAILED`, with a message that names the API and the operation.
+    pub fn check_cluster_request(&self, operation: AclOperation, request: &Request) -> Result<(), Rejection> {
+        self.check_cluster(operation).map_err(|rejection| {
+            let api = api_of(request).name;
+            rejection.with_message(format!("Request {api} needs {} permission.", operation.name()))
+        })
     }
 
     /// Whether the principal may perform the operation on at least one resource of a type
@@ -252,12 +259,6 @@ impl AclContext {
             },
         )
     }
-}
-
-/// Returns the error for a request whose sender lacks a cluster permission.
-pub fn cluster_authorization_error(request: &Request, operation: AclOperation) -> ApiError {
-    let message = format!("Request {} needs {} permission.", api_of(request).name, operation.name());
-    ApiError::new(ErrorCode::ClusterAuthorizationFailed, message)
 }
 
 /// Whether an ACL covers an operation. Allowing an operation implies allowing the corresponding

@@ -1,6 +1,7 @@
 //! DescribeAcls (key 29), CreateAcls (30) and DeleteAcls (31): the handling shared by brokers and
 //! controllers (`AclApis`).
 
+use klamm_common::{Ctx, Rejection, ReplyTo};
 use klamm_sorted::{DynSort as _, SortedMap};
 use klamm_wire::messages::describe_acls_response::{AclDescription, DescribeAclsResource};
 use klamm_wire::messages::{DescribeAclsRequest, DescribeAclsResponse, ResponseKind};
@@ -12,10 +13,16 @@ use crate::image::AclsImage;
 /// The code of `UNKNOWN` in each ACL enum. It is not valid in a request.
 const UNKNOWN: i8 = 0;
 
+/// Returns the rejection of an ACL request by a node without an authorizer.
+pub fn security_disabled() -> Rejection {
+    Rejection::new(ErrorCode::SecurityDisabled, "the node has no authorizer (authorizer.class.name)")
+        .with_message("No Authorizer is configured.")
+}
+
 /// Returns the DescribeAcls response for a node without an authorizer.
-pub fn security_disabled_response() -> ResponseKind {
+pub fn security_disabled_response(ctx: &mut Ctx<'_>, request: ReplyTo) -> ResponseKind {
     let response = DescribeAclsResponse::default()
-        .with_error_code(ErrorCode::SecurityDisabled.code())
+        .with_error_code(ctx.reject(request, &security_disabled()).code())
         .with_error_message(Some(StrBytes::from_static_str("No Authorizer is configured on the broker")));
     ResponseKind::DescribeAcls(response)
 }

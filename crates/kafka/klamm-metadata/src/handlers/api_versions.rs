@@ -1,19 +1,37 @@
 //! ApiVersions (key 18): the APIs and features that a node supports.
 
+use klamm_common::Rejection;
 use klamm_wire::api::APIS;
 use klamm_wire::messages::api_versions_response::{FinalizedFeatureKey, SupportedFeatureKey};
 use klamm_wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
-use klamm_wire::{Api, KafkaVersion, StrBytes};
+use klamm_wire::{Api, ErrorCode, KafkaVersion, StrBytes};
 
 use crate::features::{KRAFT_VERSION, supported_features};
 use crate::image::MetadataImage;
 
-/// Whether a request is valid (`ApiVersionsRequest.isValid`).
-pub fn is_valid(version: i16, request: &ApiVersionsRequest) -> bool {
+/// Validates a request (`ApiVersionsRequest.isValid`).
+///
+/// # Errors
+///
+/// Returns `INVALID_REQUEST` if the client's software name or version is malformed, or if the
+/// request has only one of the cluster id and the node id.
+pub fn validate(version: i16, request: &ApiVersionsRequest) -> Result<(), Rejection> {
     let has_node_id = request.node_id != -1;
-    let names = [&request.client_software_name, &request.client_software_version];
-    (version < 5 || request.cluster_id.is_some() == has_node_id)
-        && (version < 3 || names.iter().all(|name| is_name(name)))
+    if version >= 5 && request.cluster_id.is_some() != has_node_id {
+        let reason = "the request has only one of the cluster id and the node id";
+        return Err(Rejection::new(ErrorCode::InvalidRequest, reason));
+    }
+    let fields = [("name", &request.client_software_name), ("version", &request.client_software_version)];
+    match fields.into_iter().find(|(_, value)| version >= 3 && !is_name(value)) {
+        None => Ok(()),
+        Some((field, value)) => {
+            let reason = format!(
+                "the client's software {field} \"{value}\" must consist of letters, digits, '-' and '.', and \
+                 start and end with a letter or a digit"
+            );
+            Err(Rejection::new(ErrorCode::InvalidRequest, reason))
+        }
+    }
 }
 
 /// `[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?`

@@ -1,8 +1,9 @@
 //! DescribeCluster (key 60): the validation shared by brokers and controllers
 //! (`AuthHelper.computeDescribeClusterResponse`).
 
+use klamm_common::{Ctx, Rejection, ReplyTo};
+use klamm_wire::ErrorCode;
 use klamm_wire::messages::{DescribeClusterRequest, DescribeClusterResponse};
-use klamm_wire::{ErrorCode, StrBytes};
 
 /// All cluster operations, as an `AclOperation` bit field. These are the authorized operations when
 /// nothing is restricted.
@@ -28,30 +29,29 @@ impl EndpointType {
 ///
 /// # Errors
 ///
-/// Returns the error response if `request` is for another endpoint type.
+/// Returns an error if `request` is for another endpoint type.
 pub fn base_response(
     local: EndpointType,
     version: i16,
     request: &DescribeClusterRequest,
-) -> Result<DescribeClusterResponse, Box<DescribeClusterResponse>> {
+) -> Result<DescribeClusterResponse, Rejection> {
     let requested = match request.endpoint_type {
         _ if version == 0 => EndpointType::Broker,
         1 => EndpointType::Broker,
         2 => EndpointType::Controller,
         other => {
-            return reject(ErrorCode::UnsupportedEndpointType, format!("Unsupported endpoint type {other}"));
+            let message = format!("Unsupported endpoint type {other}");
+            return Err(Rejection::from_message(ErrorCode::UnsupportedEndpointType, message));
         }
     };
     if requested != local {
         // Version 0 does not support MISMATCHED_ENDPOINT_TYPE.
         let error = if version == 0 { ErrorCode::InvalidRequest } else { ErrorCode::MismatchedEndpointType };
         let (local, requested) = (local.name(), requested.name());
-        return reject(
-            error,
-            format!(
-                "The request was sent to an endpoint of type {local}, but we wanted an endpoint of type {requested}"
-            ),
+        let message = format!(
+            "The request was sent to an endpoint of type {local}, but we wanted an endpoint of type {requested}"
         );
+        return Err(Rejection::from_message(error, message));
     }
     let mut response = DescribeClusterResponse::default().with_endpoint_type(local as i8);
     if request.include_cluster_authorized_operations {
@@ -60,9 +60,13 @@ pub fn base_response(
     Ok(response)
 }
 
-fn reject<T>(error: ErrorCode, message: String) -> Result<T, Box<DescribeClusterResponse>> {
-    let response = DescribeClusterResponse::default()
-        .with_error_code(error.code())
-        .with_error_message(Some(StrBytes::from_string(message)));
-    Err(Box::new(response))
+/// Builds the response to a request that is rejected.
+pub fn rejected_response(
+    ctx: &mut Ctx<'_>,
+    request: ReplyTo,
+    rejection: &Rejection,
+) -> DescribeClusterResponse {
+    DescribeClusterResponse::default()
+        .with_error_code(ctx.reject(request, rejection).code())
+        .with_error_message(rejection.message())
 }

@@ -1,7 +1,7 @@
 //! DescribeConfigs (key 32) for brokers and controllers (`ConfigHelper.describeConfigs`).
 
-use klamm_common::NodeId;
 use klamm_common::config::{BrokerConfig, ConfigEntry, ConfigKind, describe_client_metrics, describe_group};
+use klamm_common::{Ctx, NodeId, Rejection, ReplyTo};
 use klamm_sorted::SortedMap;
 use klamm_wire::messages::describe_configs_request::DescribeConfigsResource;
 use klamm_wire::messages::describe_configs_response::{
@@ -27,75 +27,67 @@ pub struct DescribeConfigsContext<'a> {
     pub config: &'a BrokerConfig,
 }
 
-/// Removes the resources that the principal may not describe from the request, and returns their
-/// error results. These go last in the response.
-pub fn take_unauthorized(
-    authorizer: &Authorizer,
-    request: &mut DescribeConfigsRequest,
-) -> Vec<DescribeConfigsResult> {
-    let mut unauthorized = Vec::new();
-    request.resources.retain(|resource| {
-        let kind = ConfigResourceKind::from_code(resource.resource_type);
-        let check = |kind| {
-            authorizer.check_config(AclOperation::DescribeConfigs, kind, &resource.resource_name).err()
-        };
-        let Some(error) = kind.and_then(check) else { return true };
-        unauthorized.push(
-            DescribeConfigsResult::default()
-                .with_error_code(error.code())
-                .with_error_message(error.message().map(StrBytes::from_static_str))
-                .with_resource_type(resource.resource_type)
-                .with_resource_name(resource.resource_name.clone()),
-        );
-        false
-    });
-    unauthorized
-}
-
-/// Builds the DescribeConfigs response.
+/// Builds the DescribeConfigs response. The resources that the principal may not describe go last.
 pub fn describe_configs_response(
+    ctx: &mut Ctx<'_>,
+    to: ReplyTo,
     source: &DescribeConfigsContext<'_>,
+    authorizer: &Authorizer,
     request: &DescribeConfigsRequest,
 ) -> DescribeConfigsResponse {
-    let results = request.resources.iter().map(|resource| {
+    let (mut results, mut unauthorized) = (Vec::new(), Vec::new());
+    for resource in &request.resources {
         let result = DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
-        match describe(source, resource) {
-            Ok(mut configs) => {
-                // Like null, an empty list selects all keys.
-                if let Some(keys) = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty()) {
-                    configs.retain(|config| keys.contains(&config.name));
-                }
-                for config in &mut configs {
-                    if !request.include_synonyms {
-                        config.synonyms.clear();
-                    }
-                    if !request.include_documentation {
-                        config.documentation = None;
-                    }
-                }
-                result.with_configs(configs)
-            }
-            Err((error, message)) => {
-                let message = StrBytes::from_string(message.unwrap_or_default());
-                result.with_error_code(error.code()).with_error_message(Some(message))
-            }
+        let mut reject = |result: DescribeConfigsResult, rejection: Rejection| {
+            result.with_error_code(ctx.reject(to, &rejection).code()).with_error_message(rejection.message())
+        };
+        if let Some(kind) = ConfigResourceKind::from_code(resource.resource_type)
+            && let Err(rejection) =
+                authorizer.check_config(AclOperation::DescribeConfigs, kind, &resource.resource_name)
+        {
+            unauthorized.push(reject(result, rejection));
+            continue;
         }
-    });
-    DescribeConfigsResponse::default().with_results(results.collect())
+        results.push(match describe(source, resource) {
+            Ok(configs) => result.with_configs(select(configs, resource, request)),
+            Err(rejection) => reject(result, rejection),
+        });
+    }
+    results.append(&mut unauthorized);
+    DescribeConfigsResponse::default().with_results(results)
 }
 
-type ResourceError = (ErrorCode, Option<String>);
+/// Keeps the keys and the details that the request selects.
+fn select(
+    mut configs: Vec<DescribeConfigsResourceResult>,
+    resource: &DescribeConfigsResource,
+    request: &DescribeConfigsRequest,
+) -> Vec<DescribeConfigsResourceResult> {
+    // Like null, an empty list selects all keys.
+    if let Some(keys) = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty()) {
+        configs.retain(|config| keys.contains(&config.name));
+    }
+    for config in &mut configs {
+        if !request.include_synonyms {
+            config.synonyms.clear();
+        }
+        if !request.include_documentation {
+            config.documentation = None;
+        }
+    }
+    configs
+}
 
-fn reject<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, ResourceError> {
-    Err((error, Some(message.into())))
+fn reject<T>(error: ErrorCode, message: impl Into<StrBytes>) -> Result<T, Rejection> {
+    Err(Rejection::from_message(error, message))
 }
 
 fn describe(
     source: &DescribeConfigsContext<'_>,
     resource: &DescribeConfigsResource,
-) -> Result<Vec<DescribeConfigsResourceResult>, ResourceError> {
+) -> Result<Vec<DescribeConfigsResourceResult>, Rejection> {
     let name = &*resource.resource_name;
     let DescribeConfigsContext { node: me, image, config } = *source;
     match ConfigResourceKind::from_code_in(resource.resource_type, config.release()) {
@@ -104,7 +96,8 @@ fn describe(
                 return reject(ErrorCode::InvalidTopicException, message);
             }
             if image.topics.id(name).is_none() {
-                return reject(ErrorCode::UnknownTopicOrPartition, "");
+                let reason = format!("the metadata of node {me} has no topic {name}");
+                return Err(Rejection::new(ErrorCode::UnknownTopicOrPartition, reason).with_message(""));
             }
             let overrides = dynamic_configs(image, &ConfigResource::topic(resource.resource_name.clone()));
             Ok(config.topic(&overrides).describe_all().into_iter().map(entry).collect())
@@ -151,7 +144,11 @@ fn describe(
             let set = dynamic_configs(image, &key);
             Ok(describe_client_metrics(&set).into_iter().map(entry).collect())
         }
-        None => reject(ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message().unwrap_or_default()),
+        None => {
+            let reason =
+                format!("Kafka {} has no resource type {}", config.release(), resource.resource_type);
+            Err(Rejection::new(ErrorCode::InvalidRequest, reason).with_default_message())
+        }
     }
 }
 
@@ -161,7 +158,7 @@ fn dynamic_configs(image: &MetadataImage, resource: &ConfigResource) -> SortedMa
     set.map(|(name, value)| (name.to_string(), value.to_string())).collect()
 }
 
-fn broker_id(name: &str) -> Result<i32, ResourceError> {
+fn broker_id(name: &str) -> Result<i32, Rejection> {
     name.parse().or_else(|_| {
         reject(ErrorCode::InvalidRequest, format!("Broker id must be an integer, but it is: {name}"))
     })

@@ -7,13 +7,13 @@ pub mod delegation_tokens;
 pub mod describe_cluster;
 pub mod describe_configs;
 
-use klamm_wire::{ApiError, ErrorCode};
+use klamm_common::Rejection;
+use klamm_wire::ErrorCode;
 
 /// Returns the error for a SASL request from a client that does not need to authenticate, or
 /// already has.
-pub fn illegal_sasl_state() -> ApiError {
-    ApiError::new(
-        ErrorCode::IllegalSaslState,
-        "SaslAuthenticate request received after successful authentication",
-    )
+pub fn illegal_sasl_state() -> Rejection {
+    let reason = "the connection has already authenticated, or its listener does not use SASL";
+    Rejection::new(ErrorCode::IllegalSaslState, reason)
+        .with_message("SaslAuthenticate request received after successful authentication")
 }

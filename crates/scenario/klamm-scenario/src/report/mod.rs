@@ -17,6 +17,7 @@ use std::time::Duration;
 use klamm_common::{NodeId, Timestamp, TopicPartition, TraceEvent};
 use klamm_diagnosis::explain::ExplainedChange;
 use klamm_sorted::SortedMap;
+use klamm_wire::{ApiKey, ErrorCode};
 use klamm_world::{ReplicaRole, SegmentInfo};
 
 use crate::run::step_error::StepError;
@@ -47,6 +48,8 @@ pub struct Report {
     pub variant: Option<String>,
     /// The random seed.
     pub seed: u64,
+    /// The errors that clients have received without a reason. Tests require that there are none.
+    pub unexplained_errors: Vec<(ApiKey, ErrorCode)>,
     /// The number of expectations, or properties of one, that were skipped because the backend
     /// cannot observe them.
     pub skipped: usize,

@@ -313,6 +313,7 @@ impl Report {
             version: run.version.clone(),
             variant: run.variant.clone(),
             seed,
+            unexplained_errors: Vec::new(),
             skipped: 0,
             entries: Vec::new(),
             summary: Summary::default(),
@@ -420,6 +421,8 @@ impl<T: Backend> Runner<T> {
 
     /// Adds the results that are known only after the last step.
     fn finish_run(&mut self, report: &mut Report) {
+        self.backend
+            .with_world(|world| report.unexplained_errors = world.history().unexplained_errors().to_vec());
         report.skipped = self.skipped;
         report.summary = self.summary();
         if !report.passed() {

@@ -67,6 +67,10 @@ fn all_scenarios_pass_and_are_named_after_their_id() {
                         failed.push_str(&format!("{name}: event has no cause: {event:#}\n"));
                     }
                 }
+                for (api, error) in reports.iter().flat_map(|report| &report.unexplained_errors) {
+                    failed
+                        .push_str(&format!("{name}: {} in a {api:?} response has no reason\n", error.name()));
+                }
                 if !name.starts_with(&format!("{}-", reports[0].id)) {
                     failed.push_str(&format!("{name}: the name must start with {}\n", reports[0].id));
                 }

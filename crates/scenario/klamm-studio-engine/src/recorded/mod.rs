@@ -128,6 +128,7 @@ impl RecordedRun {
             version: Some(version),
             variant: None,
             seed,
+            unexplained_errors: Vec::new(),
             skipped: 0,
             entries,
             summary: Summary::default(),

@@ -33,8 +33,8 @@ use super::exemption::Exemption;
 use super::model::{OFFSETS_TOPIC, Partition};
 use super::report::{ExpectedLoss, Report, Violation};
 use super::rules::{
-    g01_groups, h01_history, k01_quorum, k09_metadata, k11_stable_leadership, l01_liveness, p01_idempotence,
-    p05_definite_error, s01_log_matching, s02_leader_completeness, s04_replication_quorum,
+    g01_groups, h01_history, h02_reasons, k01_quorum, k09_metadata, k11_stable_leadership, l01_liveness,
+    p01_idempotence, p05_definite_error, s01_log_matching, s02_leader_completeness, s04_replication_quorum,
     s05_no_global_loss, s06_consistent_read, s07_strong_isr, s08_offset_order, s09_high_watermark,
     s12_well_formed, s14_epochs, s17_unclean_exclusion, s18_broker_identity, s20_purgatory, t03_last_stable,
 };
@@ -201,6 +201,7 @@ impl Checker {
         self.waiting.scan(world.now(), &mut self.report);
         self.scan_compacted(world);
         self.scan_groups(world);
+        h02_reasons::scan(world.history().unexplained_errors(), &mut self.report);
     }
 
     /// Checks that running producers have completed their sends. Call this once the faults have

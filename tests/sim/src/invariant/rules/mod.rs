@@ -10,6 +10,7 @@ pub(super) mod g06_commits;
 pub(super) mod g08_sessions;
 pub(super) mod g09_at_least_once;
 pub(super) mod h01_history;
+pub(super) mod h02_reasons;
 pub(super) mod k01_quorum;
 pub(super) mod k09_metadata;
 pub(super) mod k11_stable_leadership;
@@ -127,4 +128,5 @@ pub const INVARIANTS: &[Invariant] = &[
     l01_liveness::L11,
     l01_liveness::L12,
     h01_history::H1,
+    h02_reasons::H2,
 ];

@@ -100,6 +100,8 @@ pub(crate) struct ReplicaSituation {
 pub(crate) struct PendingSelection {
     pub(crate) node: NodeId,
     pub(crate) api: ApiKey,
+    /// See [`Incoming::client_request`](klamm_common::Incoming::client_request).
+    pub(crate) client_request: ReplyTo,
     pub(crate) selection: Selection,
 }
 

@@ -1,11 +1,11 @@
 //! Applies faults to requests and their responses.
 
 use bytes::{Bytes, BytesMut};
-use klamm_common::{EventId, Incoming, NodeId, ReplyTo};
+use klamm_common::{Blocker, EventId, Incoming, NodeId, Rejection, ReplyTo};
 use klamm_sim_client as client;
 use klamm_wire::error_response::error_response;
 use klamm_wire::throttle::set_throttle_time;
-use klamm_wire::{ApiKey, FetchResponse, Request, Response};
+use klamm_wire::{ApiKey, ErrorCode, FetchResponse, Request, Response};
 
 use crate::event::Event;
 use crate::fault::armed::{ExtraFilter, Held, PendingResponseFault, RequestRule};
@@ -81,6 +81,7 @@ impl World {
             RequestAction::Error(error) => {
                 let expects_response =
                     !matches!(&*incoming.request, Request::Produce(produce) if produce.acks == 0);
+                self.emit_injected_error(id, incoming.client_request(), error);
                 let response = error_response(&incoming.request, incoming.api_version, error);
                 match response.filter(|_| expects_response) {
                     Some(response) => self.reply(node, to, response, None, out),
@@ -261,6 +262,22 @@ impl World {
         let ReplyTo::Client { connection, ordinal } = to else { return None };
         let request = self.connections.in_flight(connection).filter(|request| request.ordinal == ordinal)?;
         Some(request.correlation_id)
+    }
+
+    /// Gives a fault as the reason for an error in the response to a client's request.
+    pub(super) fn emit_injected_error(&mut self, id: FaultId, request: ReplyTo, error: ErrorCode) {
+        if let ReplyTo::Client { .. } = request {
+            let rejection = Rejection::new(error, format!("{} injected the error", self.name_fault(id)));
+            self.emit_rejection(request, rejection.blocked_by(Blocker::Fault(id.0)));
+        }
+    }
+
+    /// Returns a phrase with the id and the description of a fault.
+    pub(super) fn name_fault(&self, id: FaultId) -> String {
+        match self.faults.registry.get(id) {
+            Some(fault) => format!("fault {id} ({fault})"),
+            None => format!("fault {id}"),
+        }
     }
 
     /// Records that a fault has fired at a request. See [`FaultedRequest`] for `was_handled`.

@@ -3,7 +3,7 @@
 use klamm_common::{IN_PROCESS_HOST, Incoming, NodeId, Origin, ReplyTo};
 use klamm_wire::api::api_of;
 use klamm_wire::resource_error::Remainder;
-use klamm_wire::{ApiKey, Request, Response, StrBytes};
+use klamm_wire::{ApiKey, ErrorCode, Request, Response, StrBytes};
 
 use crate::fault::RequestFault;
 use crate::fault::armed::{Arrival, ExtraFilter, PendingResponseFault, PendingSelection, RequestRule};
@@ -41,8 +41,9 @@ impl World {
             self.release_repaired_replicas(*follower, out);
         }
         let selection = self.select_faults(node, api, &incoming);
-        let correlation_id = self.correlation_id(to);
+        let (correlation_id, client_request) = (self.correlation_id(to), incoming.client_request());
         for (id, error) in &selection.errors {
+            self.emit_injected_error(*id, client_request, error.code());
             let action = RequestAction::Error(error.code());
             self.fired_at_request(
                 PendingResponseFault { id: *id, action, api, node, correlation_id },
@@ -60,7 +61,11 @@ impl World {
                 // The inspected batches are listed by their positions in the whole request.
                 incoming.inspected = None;
             }
-            self.faults.selections.insert(to, PendingSelection { node, api, selection });
+            if let (ApiKey::AddPartitionsToTxn, Some((id, _))) = (api, selection.errors.first()) {
+                // The other partitions of the request fail too.
+                self.emit_injected_error(*id, client_request, ErrorCode::OperationNotAttempted);
+            }
+            self.faults.selections.insert(to, PendingSelection { node, api, client_request, selection });
             if let Remainder::Respond(response) = remainder {
                 let mut response = response.filter(|_| expects_response);
                 self.complete_selection(to, response.as_mut());
@@ -139,12 +144,17 @@ impl World {
     /// Puts the errors that were selected for a request into its response, which is `None` for
     /// `acks=0`. Returns `true` if the connection must be closed instead.
     pub(super) fn complete_selection(&mut self, to: ReplyTo, mut response: Option<&mut Response>) -> bool {
-        let Some(PendingSelection { node, api, selection }) = self.faults.selections.remove(&to) else {
+        let Some(PendingSelection { node, api, client_request, selection }) =
+            self.faults.selections.remove(&to)
+        else {
             return false;
         };
         let correlation_id = self.correlation_id(to);
         let mut closes = response.is_none() && !selection.errors.is_empty();
         for (id, action) in selection.complete(&mut self.faults.requests, response.as_deref_mut()) {
+            if let RequestAction::Error(error) = action {
+                self.emit_injected_error(id, client_request, error);
+            }
             let is_late = self.faults.requests.iter().any(|rule| rule.id == id && rule.errors_after_handling);
             self.fired_at_request(
                 PendingResponseFault { id, action, api, node, correlation_id },

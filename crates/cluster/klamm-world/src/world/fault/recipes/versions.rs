@@ -1,6 +1,6 @@
 //! Limits on the API versions that a broker supports.
 
-use klamm_common::{IN_PROCESS_HOST, Incoming, NodeId, Origin, ReplyTo};
+use klamm_common::{Blocker, IN_PROCESS_HOST, Incoming, NodeId, Origin, Rejection, ReplyTo};
 use klamm_wire::api::api_of;
 use klamm_wire::messages::{ApiVersionsResponse, ResponseKind};
 use klamm_wire::{Api, ApiKey, ErrorCode, Response};
@@ -62,9 +62,10 @@ impl World {
         out: &mut Vec<Output>,
     ) -> bool {
         // The requests with which klamm administers the cluster have fixed versions.
-        if !matches!(&incoming.origin, Origin::Client { host, .. } if **host != *IN_PROCESS_HOST) {
-            return false;
-        }
+        let connection = match &incoming.origin {
+            Origin::Client { connection, host, .. } if **host != *IN_PROCESS_HOST => *connection,
+            _ => return false,
+        };
         let (api, requested) = (api_of(&incoming.request).key, incoming.api_version);
         let limits = self.version_limits_of(broker).into_iter().filter(|limit| limit.api == api);
         let Some(limit) = limits.min_by_key(|limit| limit.version).filter(|limit| limit.version < requested)
@@ -72,9 +73,17 @@ impl World {
             return false;
         };
         self.fired(limit.id, Some(broker), || format!("rejected version {requested} of {api:?}"));
+        let reason = format!(
+            "the client sent version {requested} of {api:?}, and {} allows only versions up to {}",
+            self.name_fault(limit.id),
+            limit.version
+        );
         if api == ApiKey::ApiVersions {
+            let rejection = Rejection::new(ErrorCode::UnsupportedVersion, reason);
+            self.emit_rejection(incoming.reply_to, rejection.blocked_by(Blocker::Fault(limit.id.0)));
             self.reject_api_versions(limit, incoming.reply_to, out);
         } else {
+            self.report_close(connection, reason);
             self.disconnect_caller(broker, incoming.reply_to, out);
         }
         true

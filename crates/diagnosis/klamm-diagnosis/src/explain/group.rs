@@ -123,12 +123,11 @@ impl<'a> Explainer<'a> {
         match reasons.group.state.unwrap_or(GroupState::Empty) {
             GroupState::PreparingRebalance => {
                 let silent = missing_members(members, "JoinGroup");
-                let is_rejected = |member: &&StrBytes| {
-                    let key = MemberKey { group: id.clone(), id: (*member).clone() };
-                    self.world
-                        .history()
-                        .member(&key)
-                        .is_some_and(|it| rejected.contains(&it.identity.client_id))
+                let history = self.world.history();
+                let history_of =
+                    |member: &StrBytes| history.member(&MemberKey { group: id.clone(), id: member.clone() });
+                let is_rejected = |id: &&StrBytes| {
+                    history_of(id).is_some_and(|it| rejected.contains(&it.identity.client_id))
                 };
                 if !rejected.is_empty() && silent.iter().all(is_rejected) {
                     return;
@@ -154,7 +153,10 @@ impl<'a> Explainer<'a> {
                     let after = self.world.time_until(coordinator, *ends);
                     let timeout_ms = reasons.group.member(id).map_or(0, |member| member.session_timeout_ms);
                     let timeout = Duration::from_millis(timeout_ms.unsigned_abs().into());
-                    if left.is_none_or(|left| after < left) {
+                    // Clients send a heartbeat after at most a third of their session timeout.
+                    let has_missed_heartbeat = timeout.saturating_sub(after) > timeout / 3;
+                    let is_gone = history_of(id).is_some_and(|member| member.disconnected.is_some());
+                    if (has_missed_heartbeat || is_gone) && left.is_none_or(|left| after < left) {
                         self.add_fact(
                             Fact::MemberRemoved { member: id.clone(), after },
                             format!("The session of member {id} expires in {}, unless it sends a heartbeat (session.timeout.ms is {}).", seconds(after), seconds(timeout)),

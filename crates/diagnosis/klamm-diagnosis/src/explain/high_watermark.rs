@@ -156,5 +156,6 @@ impl Explainer<'_> {
             );
         }
         self.explain_session(leader);
+        self.explain_quorum();
     }
 }

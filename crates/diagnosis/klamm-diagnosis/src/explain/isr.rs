@@ -17,6 +17,7 @@ impl<'a> Explainer<'a> {
                 "Broker {id} has no replica of {at}. The partition has {}.",
                 replicas(&status.replicas)
             ));
+            self.state_fact(Fact::Permanent);
             return Some(());
         }
         let is_requested =

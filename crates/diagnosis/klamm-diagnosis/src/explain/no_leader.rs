@@ -49,9 +49,12 @@ impl<'a> Explainer<'a> {
         for id in others.iter().filter(|_| !status.elr.is_empty()) {
             self.explain_absence_from_elr(at, &status, *id);
         }
-        if !trusted.is_empty() {
-            self.explain_empty_disks(&trusted, &status.elr);
-        } else if status.last_known_elr.iter().all(|id| !status.replicas.contains(id)) && !unclean {
+        self.explain_empty_disks(&trusted, &status.elr);
+        let has_lost_elr = !trusted.is_empty()
+            && trusted.iter().all(|id| status.elr.contains(id) && self.has_empty_disk(*id));
+        let has_no_candidate =
+            trusted.is_empty() && status.last_known_elr.iter().all(|id| !status.replicas.contains(id));
+        if (has_lost_elr || has_no_candidate) && !unclean {
             self.add_fact(
                 Fact::Permanent,
                 "The partition needs an unclean election, which can lose committed records.",

@@ -15,6 +15,7 @@ impl Explainer<'_> {
         if let Some((leader, facts)) = self.leader_state(at, &prefix)? {
             self.explain_client_route(leader, "its leader", requests, &prefix);
             self.explain_write(at, leader, &facts)?;
+            self.explain_client_delays(leader, "its leader", requests);
             if !self.has_trouble() && facts.high_watermark == facts.log_end {
                 let have = if facts.isr.len() == 1 { "has" } else { "have" };
                 self.add(format!(
@@ -23,7 +24,6 @@ impl Explainer<'_> {
                     replicas(&facts.isr)
                 ));
             }
-            self.explain_client_delays(leader, "its leader", requests);
         }
         self.explain_detours(at)
     }

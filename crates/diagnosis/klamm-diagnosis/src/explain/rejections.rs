@@ -125,7 +125,14 @@ impl Explainer<'_> {
                 reason.unwrap_or_default()
             ),
         );
-        match setback.rejection.as_ref()?.blocker()? {
+        if let Some(blocker) = setback.rejection.as_ref().and_then(Rejection::blocker) {
+            self.explain_blocker(broker, blocker);
+        }
+        Some(())
+    }
+
+    fn explain_blocker(&mut self, broker: NodeId, blocker: &Blocker) {
+        match blocker {
             Blocker::Partition(at) => _ = self.add_if_blocked(|draft| _ = draft.produce(at)),
             Blocker::Transaction(id) => {
                 self.add_if_troubled(|draft| _ = draft.transaction(id));
@@ -141,7 +148,6 @@ impl Explainer<'_> {
             // The question about a client explains its groups, and the reason has the removal.
             Blocker::Group(_) | Blocker::Removal(_) => {}
         }
-        Some(())
     }
 
     /// Returns `true` if a client's latest write or fetch of a partition is on this connection, and

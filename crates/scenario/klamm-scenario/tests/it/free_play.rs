@@ -168,7 +168,7 @@ impl Play {
         let context = format!("{}\n{isr}\n\n{high_watermark}\n\n{produce}", self.script);
         let is_stopped = |node: &NodeId| self.down.contains(node) || self.paused.contains(node);
         for id in status.isr.iter().filter(|id| is_stopped(id)) {
-            let is_explained = isr.contains(&format!("will fence broker {id}"));
+            let is_explained = isr.contains(&format!("The session of broker {id} expires"));
             assert!(is_explained || isr.contains("no active controller"), "stopped {id}\n{context}");
         }
         let Some(leader) = status.leader.filter(|leader| !is_stopped(leader)) else {
@@ -307,12 +307,12 @@ fn failed_send_may_be_written_unless_every_attempt_was_rejected() {
 }
 
 #[test]
-fn running_broker_without_heartbeats_leaves_the_isr_when_predicted() {
-    for steps in ["cut 3 100", "crash 3\nstart 3"] {
+fn running_broker_without_heartbeats_leaves_the_isr_when_its_session_expires() {
+    for steps in ["cut 3 100\nadvance 2s", "crash 3\nstart 3"] {
         let mut play = Play::new("");
         play.run(steps);
         let isr = play.why(&Question::Isr(t0(), None));
-        let (_, rest) = isr.split_once("will fence broker 3 and remove it from every ISR ").unwrap();
+        let (_, rest) = isr.split_once("The session of broker 3 expires ").unwrap();
         let left = Duration::from_secs_f64(rest.split(' ').nth(1).unwrap().parse().unwrap());
         play.run(&format!("advance {}ms", left.as_millis() - 50));
         assert_eq!(play.partition().unwrap().isr.len(), 3, "{isr}");

@@ -226,7 +226,7 @@ fn replaced_disks_are_not_expected_to_provide_a_clean_leader() {
         ),
         &[
             "broker.session.timeout.ms (broker 1 crashed",
-            "Broker 2 has an empty disk, so it will leave the ELR",
+            "Broker 2 has an empty disk, and such a broker leaves the ELR",
             "The partition needs an unclean election",
         ],
     );
@@ -239,7 +239,7 @@ fn only_the_elr_member_with_its_disk_is_expected_to_lead() {
             "config min.insync.replicas=2\n{HEAD}\nstop 1\nstop 2\nstop 3\nreplace-disk 3\n\
              advance 15s\nstart 2"
         ),
-        &["as soon as broker 2 is back", "because broker 2 is back after it shut down"],
+        &["Broker 3 has an empty disk", "because broker 2 is back after it shut down"],
     );
 }
 

@@ -74,7 +74,7 @@ fn dead_static_member_owns_its_partition_until_its_session_expires() {
     assert_names(&lines, &cause, &[]);
     assert_names(
         &format!("{lines}\nadvance 481s"),
-        &["within its session timeout", "has no members"],
+        &["no heartbeat for 600 s", "has no members"],
         &["still owns"],
     );
     assert_names(&format!("{lines}\nadvance 479s"), &["expires in 1 s"], &[]);
@@ -120,7 +120,7 @@ fn hanging_transaction_is_not_blamed_on_a_later_one_of_its_producer() {
     let remedy = "abort-transaction t-0\nadvance 5s";
     assert_cause(HANGING_WRITE, &cause, remedy);
     let reused = format!("{HANGING_WRITE}\ntransaction z begin\nproduce z other to=u-0\nadvance 5s");
-    assert_names(&reused, &cause, &["will abort"]);
+    assert_names(&reused, &cause, &["transaction.timeout.ms"]);
     assert_cause(&format!("{reused}\nadvance 5m"), &cause, remedy);
 }
 
@@ -168,9 +168,9 @@ fn replication_throttle_is_named_only_while_it_delays_the_replica() {
         };
         let slow_link = throttled(100_000_000, "delay-link 1 4 bytes-per-second=5000");
         assert_names(&slow_link, &["bandwidth 1 <-> 4"], &["throttled"]);
-        assert_names(&throttled(10_000, ""), &[&format!("{key} is 10000")], &["cannot catch up"]);
+        assert_names(&throttled(10_000, ""), &[&format!("{key} is 10000")], &["its lag has grown"]);
         let outrun = throttled(10_000, "load p size=50000 every=1s");
-        assert_names(&outrun, &["its lag has grown", "cannot catch up at these rates"], &[]);
+        assert_names(&outrun, &["its lag has grown"], &[]);
     }
 }
 
@@ -192,8 +192,8 @@ fn former_leader_is_said_to_acknowledge_only_if_it_does() {
         )
     };
     let together = cut("\"1,2\" \"3,100\"") + "\nproduce p b offset=1";
-    assert_names(&together, &["broker 1 still serves", "PASSED"], &["unavailable"]);
-    assert_names(&(cut("\"1,2\" \"3,100\"") + "\ncut 1 2"), &["t-0 is unavailable"], &["still serves"]);
+    assert_names(&together, &["broker 1 and its whole ISR still consider", "PASSED"], &["unavailable"]);
+    assert_names(&(cut("\"1,2\" \"3,100\"") + "\ncut 1 2"), &["t-0 is unavailable"], &["its whole ISR"]);
 }
 
 #[test]
@@ -231,11 +231,15 @@ fn consumer_that_its_group_rejects_is_in_the_summary() {
     let lines = "topic t\nconsumer old group=g assignor=range\nconsumer new group=g assignor=cooperative-sticky\n\
                  subscribe old t\npoll old within=1h wait=#false\nadvance 10s\nsubscribe new t\n\
                  poll new within=10s error=INCONSISTENT_GROUP_PROTOCOL";
-    assert_cause(lines, &["JoinGroup request of client new", "uses the assignor range"], "kill-consumer new");
+    assert_cause(
+        lines,
+        &["JoinGroup request of client new", "the group supports range"],
+        "kill-consumer new",
+    );
 
     // Both blocks are permanent, but they have nothing to do with each other.
     let unrelated = format!("versions \"3.6\"\ntopic u replicas=\"1\" min.insync.replicas=2\n{lines}");
-    assert_names(&unrelated, &["u-0 has only 1 replica", "uses the assignor range"], &[]);
+    assert_names(&unrelated, &["u-0 has only 1 replica", "the group supports range"], &[]);
 }
 
 #[test]
@@ -248,7 +252,7 @@ fn producer_is_in_the_summary_if_its_last_write_failed_or_it_is_slowed_down() {
 
     let slow = "topic t\nproducer p java-defaults=#true\ndelay-link clients 1 latency=150ms\n\
                 send p count=400 size=3750\nadvance 5s";
-    assert_cause(slow, &["can be delayed", "latency"], "heal\nadvance 5s");
+    assert_cause(slow, &["have been delayed", "latency"], "heal\nadvance 5s");
 }
 
 #[test]
@@ -357,7 +361,7 @@ fn fenced_producer_is_shown_with_what_ended_its_epoch() {
     );
     assert_names(
         &format!("{start}\nadvance 20s\n{commit}"),
-        &["of client a", "timed out"],
+        &["of client a", "open for more than 5 s"],
         &["Clients a and b"],
     );
 }

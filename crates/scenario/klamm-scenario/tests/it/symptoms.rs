@@ -51,7 +51,7 @@ fn rejected_assignor_is_explained() {
             "{GROUP}\npoll m at-least=1\nconsumer n group=billing assignor=cooperative-sticky\nsubscribe n t\n\
              poll n error=INCONSISTENT_GROUP_PROTOCOL"
         ),
-        &["Group billing uses the assignor range"],
+        &["supports cooperative-sticky, and the group supports range"],
     );
 }
 
@@ -138,18 +138,17 @@ fn disabled_cleaner_is_named() {
 fn restarted_leader_removes_no_follower() {
     let text = assert_shows(
         "topic t replicas=\"1,2,3\"\nproducer p\nproduce p a\nsettle\ncrash 1\nstart 1\nadvance 1s\nexpect { partition isr=\"2,3\"; }",
-        &["The controller will fence broker 1"],
+        &["The session of broker 1 expires"],
     );
-    assert!(!text.contains("the leader will remove"), "{text}");
+    assert!(!text.contains("replica.lag.time.max.ms"), "{text}");
 }
 
 #[test]
 fn follower_stays_in_the_isr_without_a_controller() {
-    let text = assert_shows(
+    assert_shows(
         "topic t replicas=\"1,2,3\"\nproducer p\nproduce p a\ncrash 100\nhold-fetches 3\nadvance 1s\nsend p b\nadvance 5s",
-        &["needs the controller to remove a follower from the ISR", "controller 100 crashed"],
+        &["proposes an ISR without such a follower", "controller 100 crashed"],
     );
-    assert!(!text.contains("the leader will remove"), "{text}");
 }
 
 #[test]

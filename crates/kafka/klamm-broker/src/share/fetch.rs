@@ -61,7 +61,7 @@ impl SharePartitionManager {
             let key = SharePartitionKey { group: op.group.clone(), topic_id, partition };
             match self.partition(replica_manager, services, ctx, &key) {
                 Err(rejection) => {
-                    drop(op.failed.insert((topic_id, partition), self.reject(ctx, op.pending, &rejection)))
+                    op.failed.insert((topic_id, partition), self.reject(ctx, op.pending, &rejection));
                 }
                 Ok(cached) => {
                     if !cached.partition.is_active() && cached.loading_for.is_none() {

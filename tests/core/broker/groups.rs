@@ -508,3 +508,33 @@ fn the_assignment_interval_can_be_changed_while_the_broker_runs() {
         )
     );
 }
+
+/// Returns the reason for the error in the response to a request to broker 1.
+fn reason(c: &mut Cluster, version: i16, request: impl Into<Request>) -> String {
+    let connection = c.connect(1);
+    c.call(1, version, request);
+    let setbacks = c.world.history().connection(connection).unwrap().setbacks();
+    setbacks.last().unwrap().rejection.as_ref().expect("the error has a reason").reason().to_owned()
+}
+
+#[test]
+fn oversized_group_record_is_rejected_with_the_limit() {
+    let mut c = Cluster::start(1, &[("message.max.bytes", "500")]);
+    let broker = coordinator(&mut c, 1, "g");
+    let ResponseKind::JoinGroup(joined) = c.call(broker, 3, join_request("g", "")) else {
+        panic!("unexpected response type")
+    };
+    let mut request = sync_request("g", joined.generation_id, &joined.member_id);
+    request.assignments[0].assignment = Bytes::from(vec![1; 1000]);
+    let reason = reason(&mut c, 3, request);
+    assert!(reason.starts_with("the record of group g could not be stored: "), "{reason}");
+    assert!(reason.contains(OFFSETS) && reason.ends_with("max.message.bytes is 500"), "{reason}");
+}
+
+#[test]
+fn missing_coordinator_is_explained_by_the_replication_factor() {
+    let mut c = Cluster::start(1, &[("offsets.topic.replication.factor", "3")]);
+    let reason = reason(&mut c, 6, FindCoordinatorRequest::default().with_coordinator_keys(vec![s("g")]));
+    assert!(reason.contains("offsets.topic.replication.factor=3"), "{reason}");
+    assert!(reason.contains("INVALID_REPLICATION_FACTOR"), "{reason}");
+}

@@ -8,7 +8,8 @@
 //!
 //! - `connections.rs`, `group_requests.rs`, `fetches.rs`, `offsets.rs`, `commits.rs`, `writes.rs`
 //!   and `setbacks.rs` record the latest facts, and `prune.rs` bounds them.
-//! - `reasons.rs` pairs each error with the reason that its node has given.
+//! - `reasons.rs` pairs each error with the reason that its node has given, and `rejected.rs`
+//!   keeps the latest of those.
 //! - `requests.rs` and `groups.rs` record what only a complete history keeps.
 //! - A Fetch request names no group, and clients send it on another connection than their
 //!   heartbeats. `origin.rs` finds the request that a fetch follows from, `readers.rs` the groups
@@ -34,6 +35,7 @@ mod partitions;
 mod prune;
 mod readers;
 mod reasons;
+mod rejected;
 mod requests;
 mod setbacks;
 pub mod wait;
@@ -65,6 +67,8 @@ use self::prune::Growth;
 pub use self::readers::{PartitionReaders, Reach, Reader, ReaderOf};
 pub use self::reasons::Removal;
 use self::reasons::{Reasons, describes_failed_partition, retain_returned};
+use self::rejected::Rejected;
+pub use self::rejected::RejectedRequests;
 use self::requests::Derived;
 pub use self::requests::{Ending, FaultRef, RequestChanges, Sent};
 use self::setbacks::first_error;
@@ -174,6 +178,7 @@ pub struct History {
     last_lookup_result: Sequence,
     unexplained_waits: SortedSet<i16>,
     reasons: Reasons,
+    rejected: Rejected,
     growth: Growth,
     derived: Derived,
 }
@@ -264,6 +269,7 @@ impl History {
             last_lookup_result: 0,
             unexplained_waits: SortedSet::new(),
             reasons: Reasons::default(),
+            rejected: Rejected::default(),
             growth: Growth::default(),
             derived: Derived::default(),
         }
@@ -338,6 +344,7 @@ impl History {
             let code = first_error(response);
             if code != 0 || describes_failed_partition(response) {
                 self.reasons.check(api, response, &rejections);
+                self.rejected.add(time, connection, api, &rejections);
             }
             connection.setbacks.on_response(time, api, code, rejections);
         }

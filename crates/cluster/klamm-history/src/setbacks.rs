@@ -90,7 +90,7 @@ impl Setbacks {
 }
 
 /// Returns whether healthy clients get an error in the course of their protocol.
-const fn is_part_of_protocol(api: ApiKey, error: ErrorCode) -> bool {
+pub(crate) const fn is_part_of_protocol(api: ApiKey, error: ErrorCode) -> bool {
     matches!(
         (api, error),
         (ApiKey::ApiVersions | ApiKey::GetTelemetrySubscriptions, _)

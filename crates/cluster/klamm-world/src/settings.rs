@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{Address, LegacyBehaviors, NodeId, WallTime};
 use klamm_sorted::SortedMap;
 use klamm_wire::{KafkaVersion, StrBytes};
@@ -98,6 +99,11 @@ impl WorldSettings {
     pub fn bootstrap_controllers(&self) -> String {
         let addresses: Vec<_> = self.controller_addresses.values().map(ToString::to_string).collect();
         addresses.join(",")
+    }
+
+    /// Returns `true` if the brokers check ACLs.
+    pub fn has_authorizer(&self) -> bool {
+        self.config.get(AUTHORIZER_CLASS_NAME.name()).is_some_and(|class| !class.is_empty())
     }
 
     /// Returns these settings with the APIs, features, defaults and behavior of a Kafka release.

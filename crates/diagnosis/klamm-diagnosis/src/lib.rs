@@ -10,6 +10,7 @@
 //! - `producers/`, `consumers/` and `transactions.rs` derive the findings.
 //! - `diagnoses/` adds the possible causes of a failed test, and ranks them with the findings.
 //! - `cause/` has the causes of the findings, and their sentences.
+//! - `experiment/` tries on copies of a cluster what would end a block.
 //! - `fix.rs` has all advice.
 
 #[cfg(feature = "activity")]
@@ -19,6 +20,8 @@ mod analyzer;
 mod cause;
 mod consumers;
 mod diagnoses;
+#[cfg(feature = "experiment")]
+pub mod experiment;
 pub mod explain;
 mod faults;
 mod finding;
@@ -30,6 +33,7 @@ mod producers;
 #[cfg(feature = "report")]
 pub mod report;
 mod schemas;
+pub mod summary;
 mod text;
 mod transactions;
 #[cfg(feature = "activity")]

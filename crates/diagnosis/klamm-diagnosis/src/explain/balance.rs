@@ -1,10 +1,11 @@
 //! Explains why some brokers lead more partitions than others.
 
-use klamm_common::trace::phrases::{List, count, seconds};
+use klamm_common::trace::phrases::{count, seconds};
 use klamm_common::{NodeId, TopicIdPartition, TopicPartition, is_internal_topic};
 use klamm_sorted::SortedMap;
 
 use super::{Explainer, Fact};
+use crate::summary::describe_leaders;
 
 /// The partitions of one broker, without those of internal topics.
 #[derive(Debug, Default)]
@@ -26,8 +27,7 @@ struct Displaced {
 impl Explainer<'_> {
     pub(super) fn balance(&mut self) -> Option<()> {
         let (shares, total) = self.shares()?;
-        let led = Vec::from_iter(shares.iter().map(|(id, share)| format!("broker {id} leads {}", share.led)));
-        self.add(format!("Of {}, {}.", count(total, "partition"), List(&led)));
+        self.add(describe_leaders(total, shares.iter().map(|(id, share)| (*id, share.led))));
         let mut returning = Vec::new();
         for (id, share) in &shares {
             if share.displaced.is_empty() {

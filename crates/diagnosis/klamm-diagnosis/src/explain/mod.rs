@@ -305,7 +305,7 @@ impl<'a> Explainer<'a> {
 }
 
 /// Returns an event's sentence, starting with a lowercase letter.
-fn clause(world: &World, event: &TraceEvent) -> String {
+pub(crate) fn clause(world: &World, event: &TraceEvent) -> String {
     // The trace has only the kind of a removal's cause, and its coordinator has given the values.
     if let TraceKind::Group(GroupEvent::MemberRemoved { group, member, .. }) = &event.kind {
         let removed = Removed::Member { group: group.clone(), member: member.clone() };

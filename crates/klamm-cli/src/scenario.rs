@@ -17,7 +17,7 @@ use klamm_common::trace::phrases::count;
 pub(crate) use klamm_explore::supervisor::application::print_diagnostics;
 use klamm_scenario::report::{json, text};
 use klamm_scenario::syntax;
-use klamm_scenario::{Options, ScenarioErrors, StateDetail, run_with_progress};
+use klamm_scenario::{Experiments, Options, ScenarioErrors, StateDetail, run_with_progress};
 use klamm_server::RemoteControlClient;
 use klamm_sorted::DynSort as _;
 
@@ -312,7 +312,10 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                 Some(seed) => Some(seed.wrapping_add(round)),
                 None => (round > 0).then_some(round),
             };
-            let options = Options { seed, vary: seed.is_some(), states };
+            let prints_passed_run = is_single_run || (run.quiet && round == 0);
+            let experiments =
+                if run.json || prints_passed_run { Experiments::Always } else { Experiments::OnFailure };
+            let options = Options { seed, vary: seed.is_some(), states, experiments };
             let reports = progress::shown(|progress| match (&run.bootstrap, &run.control) {
                 (Some(_), Some(scenario_server)) => {
                     run_with_progress(name, text, options, progress, |setting| {
@@ -342,7 +345,7 @@ fn run_all(run: &Run) -> anyhow::Result<ExitCode> {
                 failed += usize::from(!report.passed());
                 if let Some(stream) = &mut stream {
                     stream.write_run(report)?;
-                } else if is_single_run || !report.passed() || (run.quiet && round == 0) {
+                } else if prints_passed_run || !report.passed() {
                     print_line(&render(report, style))?;
                     if round > 0 {
                         print_line(&format!(

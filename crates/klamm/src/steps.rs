@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use klamm_scenario::report::{Failure, TimelineEntry, text};
-use klamm_scenario::{ApplicationScenario, Options, ScenarioErrors, Session, StateDetail};
+use klamm_scenario::{ApplicationScenario, Experiments, Options, ScenarioErrors, Session, StateDetail};
 use klamm_scenario_live::application::{STARTUP_TIMEOUT, play_in_test};
 use klamm_scenario_live::{AttachedBackend, StepQueue};
 use klamm_server::Server;
@@ -113,7 +113,8 @@ pub fn run_scenario(file: impl AsRef<Path>) -> Result<(), Error> {
     let name = file.as_ref().display().to_string();
     let source = std::fs::read_to_string(&file)
         .map_err(|error| invalid_input(format!("cannot read the scenario {name}: {error}")))?;
-    let options = Options { states: StateDetail::Abbreviated, ..Options::default() };
+    let options =
+        Options { states: StateDetail::Abbreviated, experiments: Experiments::Always, ..Options::default() };
     for report in klamm_scenario::run(&name, &source, options).map_err(|errors| invalid(&errors))? {
         let output = text::render(&report, text::Style::default());
         if !report.passed() {

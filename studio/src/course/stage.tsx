@@ -159,7 +159,9 @@ export function Stage(props: Props) {
   const lagKey = useMemo(() => ({}), [run.steps[to], replicated?.name]);
   const lags = useLoaded(
     lagKey,
-    isLagging ? () => inspector.why([{ partition: replicated.name, about: "high-watermark" }]) : null,
+    isLagging
+      ? () => inspector.why([{ partition: replicated.name, about: "high-watermark", observe_only: true }])
+      : null,
   );
   const query = props.showsIndex && replicated && isAtEnd ? lookupQuery(run, from, to, replicated) : null;
   const lookup = useLoaded(lagKey, query && (async () => ({ query, found: await inspector.lookup?.(query) })));

@@ -51,7 +51,13 @@ export interface StepDetails {
 
 /** A request to explain the state of a partition or group, in the control API's format. */
 export type ExplainQuery =
-  { partition: string; about: "leader" | "isr" | "high-watermark" | "produce" } | { group: string };
+  | {
+      partition: string;
+      about: "leader" | "isr" | "high-watermark" | "produce";
+      /** Leaves out the experiment. Only the engine accepts it. */
+      observe_only?: true;
+    }
+  | { group: string };
 
 /** A cause or a prediction. The engine has further kinds, which the web UI ignores. */
 export type Fact =

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use klamm_common::{NodeId, Timestamp};
 use klamm_diagnosis::Finding;
 use klamm_net::client::ClientSecurityConfig;
-use klamm_scenario::backend::{Backend, RequestOutcome, Ticket, Transport};
+use klamm_scenario::backend::{Backend, DEFAULT_CLIENT_ID, RequestOutcome, Ticket, Transport};
 use klamm_server::{BrokerEndpoint, Changes, ClientCertificates, Server, block_on};
 use klamm_sorted::{SortedMap, SortedSet};
 use klamm_wire::{ApiKey, Request};
@@ -22,7 +22,7 @@ use klamm_world::{Command, FaultId, FaultStatus, World};
 
 use crate::admin_clients::AdminClients;
 use crate::own_requests::OwnRequests;
-use crate::sockets::{DEFAULT_CLIENT_ID, Sockets, address_of};
+use crate::sockets::{Sockets, address_of};
 
 /// The least time between two polls while a step waits.
 const POLL_INTERVAL: Duration = Duration::from_micros(500);

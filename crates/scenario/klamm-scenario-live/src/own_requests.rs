@@ -1,11 +1,10 @@
 //! Counts the requests of a scenario's clients, to distinguish them from an application's.
 
+use klamm_scenario::backend::DEFAULT_CLIENT_ID;
 use klamm_server::{NoRecording, Server};
 use klamm_sorted::SortedMap;
 use klamm_wire::ApiKey;
 use klamm_world::request_list::RequestFilter;
-
-use crate::sockets::DEFAULT_CLIENT_ID;
 
 /// The APIs that are counted. Every producer and consumer uses some of them.
 const APIS: [ApiKey; 4] = [ApiKey::ApiVersions, ApiKey::Metadata, ApiKey::Produce, ApiKey::Fetch];

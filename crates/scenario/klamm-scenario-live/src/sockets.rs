@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::BytesMut;
 use klamm_common::NodeId;
 use klamm_net::client::{Channel, ClientSecurityConfig, ConnectionError, MAX_FRAME, Timeouts};
-use klamm_scenario::backend::{RequestOutcome, Ticket};
+use klamm_scenario::backend::{DEFAULT_CLIENT_ID, RequestOutcome, Ticket};
 use klamm_server::BrokerEndpoint;
 use klamm_sorted::{Entry, SortedMap, SortedSet};
 use klamm_wire::api::{decode_response, encode_request};
@@ -23,9 +23,6 @@ const TIMEOUTS: Timeouts = Timeouts { connect: Duration::from_secs(5), request: 
 /// The time for which a step waits for a new connection. After that, it is established in the
 /// background, because a broker that is paused or unreachable must not block the next steps.
 const CONNECT_WAIT: Duration = Duration::from_secs(1);
-
-/// The `client.id` of admin steps, and of the records that klamm writes itself.
-pub(crate) const DEFAULT_CLIENT_ID: &str = "klamm";
 
 /// The connections of all scenario clients, and their in-flight requests.
 #[derive(Debug, Default)]

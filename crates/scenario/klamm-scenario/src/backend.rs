@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use klamm_common::config::broker::AUTHORIZER_CLASS_NAME;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
 use klamm_diagnosis::Finding;
 use klamm_metadata::MetadataImage;
@@ -16,6 +15,9 @@ use klamm_world::{
     ClientId, ClientSpec, Command, Fault, FaultId, FaultStatus, GroupStatus, NodeState, PartitionStatus,
     QuorumView, StoredLog, World,
 };
+
+/// The `client.id` of admin steps, and of the records that klamm writes itself.
+pub const DEFAULT_CLIENT_ID: &str = "klamm";
 
 /// A handle to a sent request, used to get its response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -130,10 +132,7 @@ pub trait Backend: Transport {
     }
     /// Returns `true` if the cluster is known to have an authorizer.
     fn has_authorizer(&self) -> bool {
-        let is_set = |world: &World| {
-            world.settings().config.get(AUTHORIZER_CLASS_NAME.name()).is_some_and(|class| !class.is_empty())
-        };
-        self.with_world(is_set).unwrap_or(false)
+        self.with_world(|world| world.settings().has_authorizer()).unwrap_or(false)
     }
     /// Exempts a client of administrative steps from authentication, authorization and
     /// `max.connections`. Returns `false` if it connects like any other client.

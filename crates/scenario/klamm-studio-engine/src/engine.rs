@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use klamm_common::{NodeId, Timestamp, TopicPartition};
+use klamm_diagnosis::experiment::{self, Experiment};
 use klamm_diagnosis::explain::Explain as _;
 use klamm_diagnosis::explain::Question;
 use klamm_diagnosis::report::views::{About, Why, partition};
@@ -110,7 +111,7 @@ impl Engine {
                 let backend = self.session_mut(session)?.session.backend();
                 json!({ "events": backend.with_world(|world| snapshot::trace(world, after)) })
             }
-            Request::Why { session, partition, about, group } => {
+            Request::Why { session, partition, about, group, observe_only } => {
                 let name = partition.clone().or_else(|| group.clone()).unwrap_or_default();
                 let question = question(partition.as_deref(), about, group)?;
                 let backend = self.session_mut(session)?.session.backend();
@@ -120,7 +121,12 @@ impl Engine {
                         "session {session} has no partition or group {name:?}; use `look` to list them"
                     ))
                 };
-                json!(Why::from(response.ok_or_else(unknown)?))
+                let mut explanation = response.ok_or_else(unknown)?;
+                if !observe_only {
+                    let experiment = backend.with_world(|world| Experiment::prepare(world, &question, None));
+                    explanation.reasons.extend(experiment::reasons(experiment.flatten()));
+                }
+                json!(Why::from(explanation))
             }
             Request::Moment { name, text, seed, run, step } => {
                 let steps = step.saturating_add(1);

@@ -1,7 +1,7 @@
 //! The requests of the engine.
 
 use klamm_diagnosis::report::views::About;
-use klamm_scenario::{OpenOptions, Options, StateDetail};
+use klamm_scenario::{Experiments, OpenOptions, Options, StateDetail};
 use serde::Deserialize;
 
 use crate::playback::Subject;
@@ -37,6 +37,9 @@ pub(crate) enum Request {
         #[serde(default)]
         about: About,
         group: Option<String>,
+        /// Whether to leave out the experiment.
+        #[serde(default)]
+        observe_only: bool,
     },
     /// Returns the details of one step of a scenario run.
     Moment {
@@ -112,7 +115,7 @@ fn ends() -> String {
 
 /// Returns the options that `klamm scenario run` uses for `--seed`.
 pub(crate) const fn options(seed: Option<u64>) -> Options {
-    Options { seed, vary: seed.is_some(), states: StateDetail::Full }
+    Options { seed, vary: seed.is_some(), states: StateDetail::Full, experiments: Experiments::OnFailure }
 }
 
 impl Open {

@@ -18,6 +18,11 @@ fn internal_partition(text: &str) -> Option<TopicPartition> {
 }
 
 impl Planner<'_> {
+    /// Like `partition_at`, but also accepts a partition of an internal topic.
+    pub(super) fn any_partition_at(&mut self, line: &Line, at: usize) -> Option<TopicPartition> {
+        internal_partition(&line.text(at)).or_else(|| self.partition_at(line, at))
+    }
+
     pub(super) fn alter_config(&mut self, line: &Line) -> Option<Step> {
         let resource = match (line.prop_text("group"), line.args.first()) {
             (Some(_), Some(_)) => {
@@ -39,7 +44,8 @@ impl Planner<'_> {
             (Some(group), None) => Resource::Group(group),
             (None, Some(arg)) => {
                 let topic = line.text(0);
-                if !self.names.topics.contains_key(&topic) && error(line) == "NONE" {
+                let may_exist = self.names.topics.contains_key(&topic) || is_internal_topic(&topic);
+                if !may_exist && error(line) == "NONE" {
                     self.unknown_topic(&topic, arg.span);
                     return None;
                 }
@@ -103,11 +109,11 @@ impl Planner<'_> {
                     );
                     self.diagnostics.push(diagnostic.suggest(&election_type, ["preferred", "unclean"]));
                 }
-                let partition = internal_partition(&line.text(1)).or_else(|| self.partition_at(line, 1))?;
+                let partition = self.any_partition_at(line, 1)?;
                 AdminOp::Elect { unclean: election_type == "unclean", partition }
             }
             "reassign" => {
-                let partition = self.partition_at(line, 0)?;
+                let partition = self.any_partition_at(line, 0)?;
                 let to = self.brokers_prop(line, "to");
                 if to.is_some() == line.prop_flag("cancel").unwrap_or(false) {
                     self.report_error(

@@ -102,7 +102,7 @@ impl Planner<'_> {
     }
 
     fn partition_expectation(&mut self, line: &Line) -> Option<Vec<Expectation>> {
-        let partition = self.partition_at(line, 0)?;
+        let partition = self.any_partition_at(line, 0)?;
         let mut facts = Vec::new();
         for (name, value) in &line.props {
             let int = || match value.value {

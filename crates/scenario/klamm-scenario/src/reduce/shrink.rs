@@ -189,8 +189,12 @@ impl Shrinker<'_> {
             rename(&mut draft);
             let Some(repeated) = self.trials.run(draft) else { continue };
             let text = comments(&repeated.draft, self.trials.wanted_departure()) + &repeated.draft.render();
-            let reports =
-                crate::run("scenario", &text, Options::default()).map_err(|error| error.to_string())?;
+            let reports = crate::run(
+                "scenario",
+                &text,
+                Options { experiments: crate::Experiments::Never, ..Options::default() },
+            )
+            .map_err(|error| error.to_string())?;
             let Some(failure) =
                 reports.iter().flat_map(|report| &report.entries).find_map(|entry| entry.failures.first())
             else {

@@ -85,6 +85,12 @@ impl ClientOutcome {
         Self { status: Status::Failed(error.to_string()), ..self }
     }
 
+    /// Returns the client's name, which is `None` for the admin client, and the name of its error.
+    pub(crate) fn failure(&self) -> Option<(Option<&str>, &str)> {
+        let Status::Failed(error) = &self.status else { return None };
+        Some((self.client.as_deref(), error))
+    }
+
     /// Renders the outcome. `index` is that of its line in `client_results`.
     pub(super) fn to_json(&self, index: usize) -> Value {
         let mut value = match &self.operation {

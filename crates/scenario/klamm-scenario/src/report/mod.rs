@@ -30,7 +30,7 @@ pub use self::record_change::{ChangedRecord, RecordChange, RecordStatus};
 pub use self::record_result::{RecordResult, SendStatus};
 pub use self::selection::PartitionSelection;
 pub use self::summary::{
-    AffectedRecords, BlockedAlike, BrokerLeaders, LeaderBalance, LoadSummary, Stall, Summary,
+    AffectedRecords, BlockedAlike, BrokerLeaders, LeaderBalance, LoadSummary, SkippedRecords, Stall, Summary,
 };
 
 /// The result of one run of a scenario.

@@ -13,6 +13,10 @@ use super::{ChangedRecord, LogDifference, RecordStatus};
 pub struct Summary {
     /// The acknowledged records that are lost at the end, or were duplicated.
     pub records: Vec<AffectedRecords>,
+    /// The acknowledged records that a group has passed without reading them.
+    pub skipped: Vec<SkippedRecords>,
+    /// A sentence on each request that was rejected for good, unless another entry has it.
+    pub rejected: Vec<String>,
     /// The results of each producer that has run a load.
     pub loads: Vec<LoadSummary>,
     /// The partitions whose in-sync replicas have different logs at the end.
@@ -58,6 +62,19 @@ pub struct AffectedRecords {
     pub records: Vec<ChangedRecord>,
 }
 
+/// The acknowledged records of one partition that a group has skipped.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SkippedRecords {
+    pub group: String,
+    pub partition: TopicPartition,
+    /// The records, by offset. There is at least one.
+    pub records: Vec<ChangedRecord>,
+    /// The number of them that the leader still has, if it is running.
+    pub still_in_log: Option<usize>,
+    /// The change of a consumer's position that passed the last of them, such as `reset to latest`.
+    pub cause: Option<&'static str>,
+}
+
 /// The combined results of a producer's loads.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LoadSummary {
@@ -95,6 +112,9 @@ pub struct LeaderBalance {
     /// The number of partitions, including those without a leader.
     pub partitions: usize,
     pub brokers: SortedMap<NodeId, BrokerLeaders>,
+    /// Whether an election or a reassignment has changed the distribution that the topics were
+    /// created with.
+    pub has_changed: bool,
     /// The reason for an imbalance, one sentence per line, if klamm has one.
     pub explanation: Option<String>,
 }
@@ -111,11 +131,15 @@ pub struct BrokerLeaders {
 }
 
 impl LeaderBalance {
+    /// Returns `true` if each broker leads as many partitions as it is the preferred leader of.
+    pub(crate) fn is_as_assigned(&self) -> bool {
+        self.brokers.values().all(|broker| broker.leads == broker.preferred)
+    }
+
     /// Returns `true` if a running broker leads at least two partitions more than another one. A
     /// few partitions that all have their preferred leader do not count.
     pub fn is_unbalanced(&self) -> bool {
-        let is_as_assigned = self.brokers.values().all(|broker| broker.leads == broker.preferred);
-        if is_as_assigned && self.partitions < 2 * self.brokers.len() {
+        if self.is_as_assigned() && self.partitions < 2 * self.brokers.len() {
             return false;
         }
         let counts = || self.brokers.values().filter(|broker| broker.up).map(|broker| broker.leads);

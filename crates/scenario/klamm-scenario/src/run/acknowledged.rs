@@ -173,6 +173,11 @@ impl AcknowledgedRecords {
         }
     }
 
+    /// Iterates over the partitions to which a record was sent.
+    pub(super) fn partitions(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.partitions.keys()
+    }
+
     /// Returns the acknowledged records of a partition, and whether its leader lacks them.
     pub(super) fn of_partition(&self, world: &World, partition: &TopicPartition) -> Vec<NamedRecord> {
         let mut named = Vec::new();

@@ -4,7 +4,7 @@ use klamm_diagnosis::Finding;
 use klamm_sorted::SortedMap;
 use klamm_world::LinkSettings;
 
-use super::{LineIndex, OpenError, Runner, SimulatedBackend};
+use super::{Experiments, LineIndex, OpenError, Runner, SimulatedBackend};
 use crate::report::Failure;
 
 /// The result of [`run_analyzed`].
@@ -36,7 +36,7 @@ pub fn run_analyzed(name: &str, text: &str) -> Result<AnalyzedRun, OpenError> {
     let run = plan.runs.first().ok_or(OpenError::NoSuchRun { requested: 0, available: 0 })?;
     let mut backend = SimulatedBackend::new(&run.cluster, run.cluster.seed, LinkSettings::default());
     backend.observe();
-    let mut runner = Runner::new(backend);
+    let mut runner = Runner { experiments: Experiments::Never, ..Runner::new(backend) };
     runner.set_up(run).map_err(OpenError::SetupFailed)?;
     let mut result = AnalyzedRun::default();
     let lines = LineIndex::new(text);

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use klamm_common::TopicPartition;
 use klamm_diagnosis::explain::{Explanation, Fact, Scope};
+use klamm_diagnosis::summary::NO_ACTIVE_CONTROLLER;
 use klamm_sorted::SortedMap;
 use klamm_wire::ErrorCode;
 
@@ -92,9 +93,7 @@ impl<T: Backend> Runner<T> {
         let lacks_controller =
             self.backend.with_world(|world| world.active_controller().is_none()) == Some(true);
         if lacks_controller && (has_failed || !self.blocked.lacked_controller) {
-            self.blocked
-                .pending
-                .push("There is no active controller, so no leader or ISR can change.".to_owned());
+            self.blocked.pending.push(NO_ACTIVE_CONTROLLER.to_owned());
         }
         self.blocked.lacked_controller = lacks_controller;
         let before = std::mem::take(&mut self.blocked.explained);

@@ -131,6 +131,8 @@ impl Runner<SimulatedBackend> {
             is_live: self.is_live,
             max_records: self.max_records,
             states: self.states,
+            experiments: self.experiments,
+            final_errors: self.final_errors.clone(),
             tracked: self.tracked.clone(),
             progress: std::sync::Arc::default(),
             changes: self.changes.clone(),

@@ -19,7 +19,7 @@ use crate::report::Failure;
 const MAX_LISTED: usize = 10;
 
 /// The name of a record that was read without a value.
-const TOMBSTONE: &str = "(tombstone)";
+pub(super) const TOMBSTONE: &str = "(tombstone)";
 
 /// A record at an offset.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,7 +30,7 @@ pub(super) struct NamedRecord {
 }
 
 impl NamedRecord {
-    fn new(offset: i64, name: &str) -> Self {
+    pub(super) fn new(offset: i64, name: &str) -> Self {
         Self { offset, name: name.to_owned(), is_lost: false }
     }
 }
@@ -45,7 +45,9 @@ impl<T: Backend> Runner<T> {
         let actual = self.backend.with_world(|world| match fate {
             Fate::Lost => self.lost(world, partition),
             Fate::Duplicated => duplicated(world, partition, &self.supplied),
-            Fate::Skipped { group } => self.skipped(world, partition, group),
+            Fate::Skipped { group } => {
+                self.skipped(world, partition, group).into_iter().map(|record| record.name).collect()
+            }
             Fate::Redelivered { group } => self.redelivered(world, partition, group),
         });
         let mut actual: Vec<String> = actual.unwrap_or_default();
@@ -101,23 +103,6 @@ impl<T: Backend> Runner<T> {
             lost.extend(sent.into_iter().filter(|name| !stored.contains(&Cow::Borrowed(name.as_str()))));
         }
         lost
-    }
-
-    fn skipped(&self, world: &World, partition: &TopicPartition, group: &str) -> Vec<String> {
-        let read: SortedSet<_> = self.reads(world, partition, group).into_iter().collect();
-        let mut position = read.iter().map(|record| record.offset).max();
-        for client in self.members.of_group.get(group).into_iter().flatten() {
-            position = position.max(world.client_positions(*client).get(partition).copied().flatten());
-        }
-        let mut skipped = Vec::new();
-        for record in self.acknowledged.of_partition(world, partition) {
-            let was_read =
-                read.contains(&record) || read.contains(&NamedRecord::new(record.offset, TOMBSTONE));
-            if !record.is_lost && Some(record.offset) < position && !was_read {
-                skipped.push(record.name);
-            }
-        }
-        skipped
     }
 
     fn redelivered(&self, world: &World, partition: &TopicPartition, group: &str) -> Vec<String> {

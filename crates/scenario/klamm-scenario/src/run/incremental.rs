@@ -94,7 +94,8 @@ impl IncrementalRunner {
             paused
         } else {
             let (seed, link_delay) = script.options.seed_and_link_delay(&script.run);
-            let runner = Runner::new(SimulatedBackend::new(&script.run.cluster, seed, link_delay));
+            let backend = SimulatedBackend::new(&script.run.cluster, seed, link_delay);
+            let runner = Runner { experiments: script.options.experiments, ..Runner::new(backend) };
             let mut paused = PausedRun { runner, steps: 0 };
             paused.runner.backend.capture_messages();
             if let Err(message) = paused.runner.set_up(&script.run) {

@@ -1,5 +1,6 @@
 //! Counts the partitions that each broker leads.
 
+use klamm_common::{TraceEvent, TraceKind, is_internal_topic};
 use klamm_diagnosis::explain::Explain as _;
 use klamm_diagnosis::explain::Question;
 use klamm_sorted::SortedMap;
@@ -15,7 +16,8 @@ impl<T: Backend> Runner<T> {
         if self.backend.with_world(|world| world.metadata().is_none()) == Some(true) {
             return None;
         }
-        let mut balance = LeaderBalance { partitions: 0, brokers: SortedMap::new(), explanation: None };
+        let mut balance =
+            LeaderBalance { partitions: 0, brokers: SortedMap::new(), has_changed: false, explanation: None };
         for broker in self.backend.brokers() {
             balance
                 .brokers
@@ -31,7 +33,16 @@ impl<T: Backend> Runner<T> {
                 broker.preferred += 1;
             }
         }
+        balance.has_changed = !balance.is_as_assigned() || (balance.is_unbalanced() && self.has_reassigned());
         Some(balance)
+    }
+
+    fn has_reassigned(&self) -> bool {
+        let is_reassignment = |event: &TraceEvent| match &event.kind {
+            TraceKind::ReplicasChanged { partition, .. } => !is_internal_topic(&partition.topic),
+            _ => false,
+        };
+        self.backend.with_world(|world| world.trace().events().any(is_reassignment)) == Some(true)
     }
 
     /// Explains the distribution of the leaders, for the summary and for a failed `leads`.

@@ -37,6 +37,7 @@ mod incremental;
 mod producer;
 mod quorum;
 mod recipes;
+mod rejections;
 mod result_lines;
 mod rewrites;
 mod session;
@@ -44,6 +45,7 @@ mod settle;
 mod share;
 mod simulated;
 mod simulated_application;
+mod skipped;
 pub(crate) mod step_error;
 mod summary;
 mod symptoms;
@@ -70,6 +72,7 @@ use self::faults::InjectedFault;
 use self::line_index::LineIndex;
 use self::member::Members;
 use self::producer::Producer;
+use self::rejections::FinalErrors;
 use self::rewrites::Rewrites;
 use self::sasl::SaslBackend;
 use self::step_error::StepError;
@@ -98,6 +101,19 @@ pub struct Options {
     pub vary: bool,
     /// How much of the cluster's state each timeline entry has. [`IncrementalRunner`] ignores it.
     pub states: StateDetail,
+    pub experiments: Experiments,
+}
+
+/// The explanations to which a run adds an experiment on copies of its cluster. An experiment can
+/// take longer than the run, so it is for a report that will be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum Experiments {
+    Never,
+    /// Those of a failed expectation, and of the summary of a failed run.
+    #[default]
+    OnFailure,
+    /// Also those of the summary of a run that passes.
+    Always,
 }
 
 /// How much of the cluster's state each timeline entry has.
@@ -200,8 +216,12 @@ pub(crate) fn run_in<T: Backend>(
             requirements: requirements.collect(),
         }) {
             Ok(backend) => {
-                let runner =
-                    Runner { states: options.states, progress: Arc::clone(progress), ..Runner::new(backend) };
+                let runner = Runner {
+                    states: options.states,
+                    experiments: options.experiments,
+                    progress: Arc::clone(progress),
+                    ..Runner::new(backend)
+                };
                 execute_run(&lines, run, runner, &mut report)
                     .map_err(|error| ScenarioErrors::new(file, text, vec![error]))?;
             }
@@ -292,6 +312,8 @@ struct Runner<T> {
     /// The number of latest records of each log that timeline entries show.
     max_records: usize,
     states: StateDetail,
+    experiments: Experiments,
+    final_errors: FinalErrors,
     tracked: TrackedState,
     progress: Arc<Progress>,
     changes: ChangeReader,
@@ -365,6 +387,8 @@ impl<T: Backend> Runner<T> {
             is_live: false,
             max_records: usize::MAX,
             states: StateDetail::Full,
+            experiments: Experiments::default(),
+            final_errors: FinalErrors::default(),
             tracked: TrackedState::default(),
             progress: Arc::default(),
             changes: ChangeReader::default(),
@@ -424,7 +448,7 @@ impl<T: Backend> Runner<T> {
         self.backend
             .with_world(|world| report.unexplained_errors = world.history().unexplained_errors().to_vec());
         report.skipped = self.skipped;
-        report.summary = self.summary();
+        report.summary = self.summary(report.passed());
         if !report.passed() {
             return;
         }
@@ -485,6 +509,7 @@ impl<T: Backend> Runner<T> {
             self.producers.values_mut().flat_map(|producer| producer.take_results(now)).collect();
         client_results.append(&mut self.client_results);
         client_results.extend(self.consumers.values_mut().filter_map(Consumer::take_background_result));
+        self.final_errors.add_results(&client_results);
         client_results
     }
 

@@ -98,6 +98,7 @@ impl<T: Backend> Runner<T> {
             }
         };
         let actual = result.err().unwrap_or(StepError::NONE);
+        self.final_errors.add(name, &actual.to_string());
         if actual.is_named(&step.error) {
             return Vec::new();
         }

@@ -13,7 +13,7 @@ use klamm_world::{
 };
 
 use super::observer::Observer;
-use crate::backend::{Backend, RequestOutcome, Ticket, Transport};
+use crate::backend::{Backend, DEFAULT_CLIENT_ID, RequestOutcome, Ticket, Transport};
 use crate::plan::{ClusterSpec, SASL_LISTENER};
 
 /// The number of trace events to retain.
@@ -296,7 +296,7 @@ impl Transport for SimulatedBackend {
             api_key: key,
             api_version: version,
             client_id: Some(StrBytes::from(
-                self.names.get(&client).cloned().unwrap_or_else(|| "klamm".to_owned()),
+                self.names.get(&client).cloned().unwrap_or_else(|| DEFAULT_CLIENT_ID.to_owned()),
             )),
             request,
             inspected: None,

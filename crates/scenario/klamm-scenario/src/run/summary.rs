@@ -1,13 +1,13 @@
 //! Collects the summary at the end of a run.
 
 use klamm_common::TopicPartition;
-use klamm_diagnosis::explain::{Explain as _, Explanation, Fact, Outage, Question};
+use klamm_diagnosis::explain::{Explain as _, Explanation, Fact, Outage, Question, blockers};
 use klamm_sorted::SortedSet;
 
-use super::Runner;
 use super::blocked::{CURRENT_STATE, causes_of};
 use super::producer::Producer;
 use super::symptoms::Symptom;
+use super::{Experiments, Runner};
 use crate::backend::Backend;
 use crate::report::{BlockedAlike, Stall, Summary};
 
@@ -15,6 +15,17 @@ use crate::report::{BlockedAlike, Stall, Summary};
 const MAX_BLOCKED: usize = 3;
 /// The number of outages that are explained. Each explanation searches the trace.
 const MAX_EXPLAINED: usize = 20;
+/// The number of entries that get an experiment.
+const MAX_EXPERIMENTS: usize = 3;
+/// The number of a client's questions that are tried for an experiment.
+const MAX_QUESTIONS: usize = 8;
+
+/// The state of a summary that is being written.
+struct Draft {
+    experiments_left: usize,
+    /// The facts that its entries state.
+    facts: Vec<Fact>,
+}
 
 /// The partitions that are blocked alike, with what makes them so.
 struct Entry {
@@ -24,9 +35,17 @@ struct Entry {
 }
 
 impl<T: Backend> Runner<T> {
-    pub(super) fn summary(&self) -> Summary {
+    pub(super) fn summary(&self, has_passed: bool) -> Summary {
+        let has_experiments = match self.experiments {
+            Experiments::Never => false,
+            Experiments::OnFailure => !has_passed,
+            Experiments::Always => true,
+        };
+        let mut draft =
+            Draft { experiments_left: if has_experiments { MAX_EXPERIMENTS } else { 0 }, facts: Vec::new() };
         let mut summary = Summary {
             records: self.acknowledged.affected(),
+            skipped: self.skipped_records(),
             log_differences: self.tracked.log_differences(),
             leaders: self.leader_balance(),
             lacks_controller: self.backend.with_world(|world| world.active_controller().is_none())
@@ -47,14 +66,40 @@ impl<T: Backend> Runner<T> {
         }
         let mut known_causes: Vec<Fact> = Vec::new();
         for (index, Entry { outage, causes, partitions }) in entries.into_iter().enumerate() {
-            let explanation =
-                partitions.first().filter(|_| index < MAX_EXPLAINED).and_then(|at| self.blockers(at));
+            let first = partitions.first().filter(|_| index < MAX_EXPLAINED);
+            let explanation = first.and_then(|at| self.explain_outage(at, &mut draft));
             summary.outages.push(BlockedAlike { outage, partitions, explanation });
             known_causes.extend(causes.into_iter().filter(has_identity));
         }
-        self.add_stalled_groups(&mut summary);
-        self.add_stalled_clients(&mut summary, &known_causes);
+        self.add_stalled_groups(&mut summary, &mut draft);
+        self.add_stalled_clients(&mut summary, &known_causes, &mut draft);
+        summary.rejected = self.final_rejections(&draft.facts);
         summary
+    }
+
+    fn explain_outage(&self, at: &TopicPartition, draft: &mut Draft) -> Option<String> {
+        let explanation = self.backend.with_world(|world| blockers(world, at))??;
+        let questions = [Question::Produce(at.clone()), Question::Isr(at.clone(), None)];
+        Some(self.entry_text(explanation, &questions, None, draft))
+    }
+
+    /// Returns an explanation, followed by the first experiment on `questions` that has a result.
+    fn entry_text(
+        &self,
+        mut explanation: Explanation,
+        questions: &[Question],
+        client_id: Option<&str>,
+        draft: &mut Draft,
+    ) -> String {
+        draft.facts.extend(explanation.facts().cloned());
+        if draft.experiments_left > 0 {
+            let mut results = questions.iter().map(|question| self.experiment(question, client_id));
+            if let Some(reasons) = results.find(|reasons| !reasons.is_empty()) {
+                explanation.reasons.extend(reasons);
+                draft.experiments_left -= 1;
+            }
+        }
+        explanation.to_string()
     }
 
     fn blocked_partitions(&self) -> Vec<Entry> {
@@ -83,21 +128,22 @@ impl<T: Backend> Runner<T> {
         entries
     }
 
-    fn add_stalled_groups(&self, summary: &mut Summary) {
+    fn add_stalled_groups(&self, summary: &mut Summary, draft: &mut Draft) {
         let share_groups = self.share.values().map(|member| &member.group);
         for group in SortedSet::from_iter(self.members.of_group.keys().chain(share_groups)) {
             let question = Question::Group(group.clone().into());
             if let Some(explanation) =
                 self.backend.with_world(|world| world.why(&question)).flatten().filter(is_held_up)
             {
-                summary.blocked_groups.insert(group.clone(), explanation.to_string());
+                let text = self.entry_text(explanation, &[question], None, draft);
+                summary.blocked_groups.insert(group.clone(), text);
             }
         }
     }
 
     /// Adds the clients that are held up or idle, unless a group's entry or the partitions'
     /// `known_causes` account for them.
-    fn add_stalled_clients(&self, summary: &mut Summary, known_causes: &[Fact]) {
+    fn add_stalled_clients(&self, summary: &mut Summary, known_causes: &[Fact], draft: &mut Draft) {
         let mut stalled: Vec<(&String, Explanation)> = Vec::new();
         for (name, producer) in &self.producers {
             stalled.extend(self.explain_producer(name, producer).map(|explanation| (name, explanation)));
@@ -116,9 +162,19 @@ impl<T: Backend> Runner<T> {
         for (name, explanation) in stalled {
             let causes = causes_of(&explanation);
             if causes.is_empty() || !causes.iter().all(|cause| known_causes.contains(cause)) {
-                summary.stalled_clients.insert(name.clone(), explanation.to_string());
+                let text = self.entry_text(explanation, &self.questions_of_client(name), Some(name), draft);
+                summary.stalled_clients.insert(name.clone(), text);
             }
         }
+    }
+
+    /// Returns the questions about what a client is trying to do.
+    fn questions_of_client(&self, name: &str) -> Vec<Question> {
+        let symptoms = match self.producers.get(name) {
+            Some(producer) => self.producer_symptoms(name, &Vec::from_iter(producer.pending_partitions())),
+            None => self.member_symptoms(name),
+        };
+        symptoms.into_iter().filter_map(Symptom::into_question).take(MAX_QUESTIONS).collect()
     }
 
     pub(super) fn explain_client(&self, name: &str) -> Option<Explanation> {

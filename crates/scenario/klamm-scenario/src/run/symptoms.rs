@@ -41,6 +41,10 @@ impl Symptom {
         }
     }
 
+    pub(super) fn into_question(self) -> Option<Question> {
+        if let Self::Question { question, .. } = self { Some(question) } else { None }
+    }
+
     pub(super) const fn partition(&self) -> Option<&TopicPartition> {
         match self {
             Self::Question {
@@ -97,7 +101,7 @@ impl<T: Backend> Runner<T> {
         symptoms
     }
 
-    fn member_symptoms(&self, name: &str) -> Vec<Symptom> {
+    pub(super) fn member_symptoms(&self, name: &str) -> Vec<Symptom> {
         let Some((client, spec)) = self.member_and_spec(name) else { return Vec::new() };
         let mut symptoms = Vec::new();
         if let Some(group) = &spec.member.group {

@@ -6,6 +6,7 @@ mod cost;
 mod course;
 mod diagnostics;
 mod docs;
+mod experiments;
 mod explanations;
 mod fates;
 mod files;

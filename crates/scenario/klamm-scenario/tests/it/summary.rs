@@ -106,7 +106,8 @@ fn healthy_run_has_no_summary() {
 #[test]
 fn summary_counts_the_leaders_of_each_broker() {
     let text = quiet(PILE_UP);
-    for part in ["broker 1 leads 8 of 12", "broker 3 leads 0 of 12", "auto.leader.rebalance.enable is false"]
+    for part in
+        ["Of 12 partitions, broker 1 leads 8", "broker 3 leads 0.", "auto.leader.rebalance.enable is false"]
     {
         assert!(text.contains(part), "{text}");
     }
@@ -166,4 +167,72 @@ fn summary_has_the_losses_and_blocks_that_remain() {
         "{text}"
     );
     assert!(!quiet(&format!("{offline}\nstart 1\nadvance 20s")).contains("blocked"));
+}
+
+#[test]
+fn summary_lists_the_records_that_a_group_has_skipped() {
+    let lines = "topic t\nproducer p\nproduce p a b c\nconsumer m group=g\nsubscribe m t\npoll m within=10s\n\
+                 produce p d\npoll m at-least=1";
+    let text = quiet(lines);
+    let skipped = "skipped     3 records from \"a\" (offset 0) to \"c\" (offset 2) in t-0, by group g \
+                   (reset to latest); still in the log\n";
+    assert!(text.contains(skipped), "{text}");
+    assert_eq!(run_json(lines)["summary"]["skipped"][0]["still_in_log"], 3);
+    assert_eq!(quiet(&lines.replace("group=g", "group=g reset=earliest")), "A\nPASSED\n");
+}
+
+#[test]
+fn summary_has_no_line_twice() {
+    let text =
+        quiet("topic t replicas=\"1\"\ntopic u replicas=\"1,2\" min.insync.replicas=2\nstop 1\nadvance 20s");
+    assert_eq!(text.matches("  blocked  ").count(), 2, "{text}");
+    let lines = Vec::from_iter(text.lines().map(str::trim));
+    assert!(lines.iter().enumerate().all(|(at, line)| !lines[..at].contains(line)), "{text}");
+}
+
+#[test]
+fn summary_leaves_out_leaders_that_were_always_uneven() {
+    assert_eq!(quiet("topic t partitions=6 replicas=\"1,2,3\"\nadvance 1s"), "A\nPASSED\n");
+    let reassigned = "topic t partitions=6 replicas=\"1,2\"\nreassign t-0 to=\"1,3\"\nsettle";
+    assert!(quiet(reassigned).contains("leads 6"), "{}", quiet(reassigned));
+}
+
+#[test]
+fn internal_topic_can_be_altered_and_reassigned() {
+    assert_passes(
+        "config offsets.topic.replication.factor=1\ntopic t\nconsumer c group=g\nsubscribe c t\npoll c\n\
+         reassign __consumer_offsets-0 to=\"2,3\"\nexpect-eventually { partition __consumer_offsets-0 isr=\"2,3\"; }\n\
+         alter-config __consumer_offsets max.message.bytes=20\n\
+         commit c t-0 offset=0 error=INVALID_COMMIT_OFFSET_SIZE",
+    );
+    let failure = failure_of("topic t\nalter-config __consumer_offsets max.message.bytes=10");
+    assert!(failure.contains("UNKNOWN_TOPIC_OR_PARTITION"), "{failure}");
+}
+
+#[test]
+fn summary_has_the_reason_for_each_final_rejection() {
+    let text = quiet(
+        "config message.max.bytes=2000\ntopic t\nproducer p\nproduce p a size=3000 error=MESSAGE_TOO_LARGE\nproduce p b\n\
+         delete-topic x error=UNKNOWN_TOPIC_OR_PARTITION\ndelete-topic y error=UNKNOWN_TOPIC_OR_PARTITION\n\
+         consumer c group=g session-timeout=5s\nsubscribe c t\npoll c error=INVALID_SESSION_TIMEOUT\n\
+         kill-consumer c\nadvance 10m\ndelete-topic t",
+    );
+    let rejected = Vec::from_iter(text.lines().filter(|line| line.starts_with("  rejected  ")));
+    let reasons = ["max.message.bytes is 2000", "topic x", "topic y", "group.min.session.timeout.ms"];
+    assert_eq!(rejected.len(), reasons.len(), "{text}");
+    assert!(rejected.iter().zip(reasons).all(|(line, reason)| line.contains(reason)), "{text}");
+}
+
+#[test]
+fn summary_leaves_out_errors_after_which_a_retry_has_succeeded() {
+    let lines = "topic t\nproducer p java-defaults=#true\nfault Produce error=NOT_ENOUGH_REPLICAS first=2\nproduce p a";
+    assert_eq!(quiet(lines), "A\nPASSED\n");
+}
+
+#[test]
+fn rejection_that_still_blocks_its_client_is_listed_once() {
+    let text = quiet(
+        "config message.max.bytes=2000\ntopic t\nproducer p\nproduce p a size=3000 error=MESSAGE_TOO_LARGE",
+    );
+    assert_eq!(text.matches("max.message.bytes is 2000").count(), 1, "{text}");
 }

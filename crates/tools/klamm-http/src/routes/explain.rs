@@ -1,6 +1,7 @@
 //! The endpoint that explains the cluster's state in plain sentences.
 
 use klamm_common::{EventId, NarrativeEvent, NodeId, narrate};
+use klamm_diagnosis::experiment::{self, Experiment};
 use klamm_diagnosis::explain::{Explain as _, Question, Scope};
 use klamm_diagnosis::report::views::{About, Sentence, Why, partition};
 use klamm_server::Server;
@@ -107,7 +108,12 @@ impl ExplainQuery {
 
     fn ask(&self, hosted: &HostedCluster, question: &Question) -> Option<Why> {
         let scope = Scope { client_id: self.client_id.as_deref(), ..Scope::default() };
-        hosted.server().inspect(|world| world.why_for(question, scope)).map(Why::from)
+        let (mut explanation, experiment) = hosted.server().inspect(|world| {
+            Some((world.why_for(question, scope)?, Experiment::prepare(world, question, scope.client_id)))
+        })?;
+        // The cluster keeps running meanwhile.
+        explanation.reasons.extend(experiment::reasons(experiment));
+        Some(explanation.into())
     }
 
     /// Returns an error if a partition-only parameter is given without a partition.

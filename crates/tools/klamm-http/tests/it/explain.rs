@@ -72,6 +72,10 @@ fn why_explains_the_rejected_writes_of_a_partition_and_of_a_client() {
     let all = sentences(at, "partition=u-0");
     assert!(all[0] == high_watermark[0] && all[1].starts_with(rejected), "{all:?}");
 
+    let repair = "In a copy of this cluster, starting broker 2 let a write to u-0 with acks=all succeed";
+    assert!(all.last().unwrap().starts_with(repair), "{all:?}");
+    assert_eq!(request_json(at, "GET /v1/topics/u/partitions/0", "").1["isr"], json!([1]));
+
     let (_, response) = request_json(at, "GET /v1/why?client=p", "");
     assert_eq!(
         response["sentences"][0]["fact"],

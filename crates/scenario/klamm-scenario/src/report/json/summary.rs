@@ -5,7 +5,9 @@ use klamm_sorted::SortedMap;
 use serde_json::{Value, json};
 
 use super::{changed_record, log_difference, millis};
-use crate::report::{AffectedRecords, BlockedAlike, LeaderBalance, LoadSummary, Stall, Summary};
+use crate::report::{
+    AffectedRecords, BlockedAlike, LeaderBalance, LoadSummary, SkippedRecords, Stall, Summary,
+};
 
 pub(super) fn render(summary: &Summary) -> Value {
     let mut differences: Vec<Value> = Vec::new();
@@ -24,6 +26,8 @@ pub(super) fn render(summary: &Summary) -> Value {
     }
     json!({
         "records": summary.records.iter().map(affected_records).collect::<Vec<_>>(),
+        "skipped": summary.skipped.iter().map(skipped_records).collect::<Vec<_>>(),
+        "rejected": summary.rejected,
         "loads": summary.loads.iter().map(load).collect::<Vec<_>>(),
         "log_differences": differences,
         "leaders": summary.leaders.as_ref().map(leaders),
@@ -60,6 +64,16 @@ fn affected_records(affected: &AffectedRecords) -> Value {
         "producer": affected.producer,
         "partition": affected.partition.to_string(),
         "records": affected.records.iter().map(changed_record).collect::<Vec<_>>(),
+    })
+}
+
+fn skipped_records(skipped: &SkippedRecords) -> Value {
+    json!({
+        "group": skipped.group,
+        "partition": skipped.partition.to_string(),
+        "records": skipped.records.iter().map(changed_record).collect::<Vec<_>>(),
+        "still_in_log": skipped.still_in_log,
+        "cause": skipped.cause,
     })
 }
 

@@ -3,22 +3,28 @@
 use std::fmt::Write as _;
 
 use klamm_common::TopicPartition;
-use klamm_common::trace::phrases::{List, count};
 use klamm_diagnosis::explain::Outage;
-use klamm_sorted::SortedMap;
+use klamm_diagnosis::summary::{NO_ACTIVE_CONTROLLER, describe_leaders, describe_outage};
+use klamm_sorted::{SortedMap, SortedSet};
 
 use super::{Paint, Style, render_list};
 use crate::report::record_change::describe_records;
-use crate::report::{AffectedRecords, BlockedAlike, LeaderBalance, LoadSummary, Summary};
+use crate::report::{AffectedRecords, BlockedAlike, LeaderBalance, LoadSummary, SkippedRecords, Summary};
 use crate::run::time;
-
-/// The number of partitions that an outage names.
-const MAX_NAMED: usize = 3;
 
 /// A fact of the summary. Its text can have several lines.
 struct Item {
     label: &'static str,
     text: String,
+}
+
+impl Item {
+    /// Removes the lines that earlier items have. Returns `true` if any line remains.
+    fn remove_repeated_lines(&mut self, earlier: &mut SortedSet<String>) -> bool {
+        let new_lines = self.text.lines().filter(|line| earlier.insert((*line).to_owned()));
+        self.text = Vec::from_iter(new_lines).join("\n");
+        !self.text.is_empty()
+    }
 }
 
 /// Renders the notable facts of a summary, or nothing if it has none.
@@ -28,19 +34,26 @@ pub(super) fn render(summary: &Summary, style: Style, out: &mut String) {
         let text = format!("{} in {partition}, acknowledged to {producer}", describe_records(affected));
         records.push(Item { label: status.name(), text });
     }
+    records.extend(summary.skipped.iter().map(skipped_item));
+    let rejected = summary.rejected.iter().map(|text| Item { label: "rejected", text: text.clone() });
     let mut differences: Vec<Item> = Vec::new();
     for (partition, difference) in &summary.log_differences {
         differences.push(Item { label: "logs", text: format!("{partition}: {difference}") });
     }
     let loads: Vec<Item> = summary.loads.iter().flat_map(load_items).collect();
-    let lists: [(Vec<Item>, usize, &str); 6] = [
+    let mut lists: [(Vec<Item>, usize, &str); 7] = [
         (records, style.max_items(), "lists of records"),
+        (rejected.collect(), style.max_items(), "rejections"),
         (differences, style.max_items(), "log differences"),
         (outage_items(summary), usize::MAX, "blocked partitions"),
         (loads, style.max_items(), "results of loads"),
         (client_items(summary), usize::MAX, "stalled clients"),
         (summary.leaders.iter().filter_map(leader_item).collect(), usize::MAX, "leaders"),
     ];
+    let mut earlier_lines = SortedSet::new();
+    for (items, ..) in &mut lists {
+        items.retain_mut(|item| item.remove_repeated_lines(&mut earlier_lines));
+    }
     if lists.iter().all(|(items, ..)| items.is_empty()) {
         return;
     }
@@ -52,6 +65,21 @@ pub(super) fn render(summary: &Summary, style: Style, out: &mut String) {
             let _ = writeln!(out, "  {label}  {}", item.text.replace('\n', "\n              "));
         });
     }
+}
+
+fn skipped_item(skipped: &SkippedRecords) -> Item {
+    let SkippedRecords { group, partition, records, still_in_log, cause } = skipped;
+    let mut text = format!("{} in {partition}, by group {group}", describe_records(records));
+    if let Some(cause) = cause {
+        let _ = write!(text, " ({cause})");
+    }
+    match *still_in_log {
+        None => {}
+        Some(0) => text.push_str("; no longer in the log"),
+        Some(kept) if kept == records.len() => text.push_str("; still in the log"),
+        Some(kept) => drop(write!(text, "; {kept} of them still in the log")),
+    }
+    Item { label: "skipped", text }
 }
 
 fn load_items(load: &LoadSummary) -> Vec<Item> {
@@ -81,19 +109,11 @@ fn load_items(load: &LoadSummary) -> Vec<Item> {
 }
 
 fn leader_item(balance: &LeaderBalance) -> Option<Item> {
-    if !balance.is_unbalanced() {
+    if !balance.is_unbalanced() || !balance.has_changed {
         return None;
     }
-    let mut lines: Vec<String> = Vec::new();
-    for (id, broker) in &balance.brokers {
-        lines.push(format!(
-            "broker {id}{} leads {} of {}, and is the preferred leader of {}",
-            if broker.up { "" } else { " (down)" },
-            broker.leads,
-            count(balance.partitions, "partition"),
-            broker.preferred
-        ));
-    }
+    let led = balance.brokers.iter().map(|(id, broker)| (*id, broker.leads));
+    let mut lines = vec![describe_leaders(balance.partitions, led)];
     lines.extend(balance.explanation.clone());
     Some(Item { label: "leaders", text: lines.join("\n") })
 }
@@ -101,7 +121,7 @@ fn leader_item(balance: &LeaderBalance) -> Option<Item> {
 fn outage_items(summary: &Summary) -> Vec<Item> {
     let mut texts: Vec<String> = Vec::new();
     if summary.lacks_controller {
-        texts.push("There is no active controller, so no leader or ISR can change.".to_owned());
+        texts.push(NO_ACTIVE_CONTROLLER.to_owned());
     }
     let mut unexplained: SortedMap<Option<Outage>, Vec<TopicPartition>> = SortedMap::new();
     for BlockedAlike { outage, partitions, explanation } in &summary.outages {
@@ -117,21 +137,6 @@ fn outage_items(summary: &Summary) -> Vec<Item> {
         texts.push(format!("{}, for other causes.", describe_outage(*outage, partitions)));
     }
     texts.into_iter().map(|text| Item { label: "blocked", text }).collect()
-}
-
-/// Returns a clause such as `5 partitions (t-0, t-1, t-2 and 2 more) have no working leader`.
-fn describe_outage(outage: Option<Outage>, partitions: &[TopicPartition]) -> String {
-    let mut names: Vec<String> = partitions.iter().take(MAX_NAMED).map(ToString::to_string).collect();
-    if partitions.len() > MAX_NAMED {
-        names.push(format!("{} more", partitions.len() - MAX_NAMED));
-    }
-    let (singular, plural) = match outage {
-        Some(Outage::NoLeader) => ("has no working leader", "have no working leader"),
-        Some(Outage::RejectsWrites) => ("rejects writes with acks=all", "reject writes with acks=all"),
-        None => ("is held up", "are held up"),
-    };
-    let predicate = if partitions.len() == 1 { singular } else { plural };
-    format!("{} ({}) {predicate}", count(partitions.len(), "partition"), List(&names))
 }
 
 fn client_items(summary: &Summary) -> Vec<Item> {

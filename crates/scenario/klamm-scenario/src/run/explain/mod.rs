@@ -1,11 +1,11 @@
 //! Adds explanations to failed steps and expectations about partitions.
 
 use klamm_common::{NodeId, TopicPartition};
-use klamm_diagnosis::explain::Explain as _;
-use klamm_diagnosis::explain::Question;
+use klamm_diagnosis::experiment::{self, Experiment};
+use klamm_diagnosis::explain::{Explain as _, Question, Reason};
 use klamm_wire::ErrorCode;
 
-use super::Runner;
+use super::{Experiments, Runner};
 use crate::backend::Backend;
 use crate::expect::{Expectation, PartitionFact, RecordPattern, ReplicaFact};
 use crate::report::{Failure, Record};
@@ -63,8 +63,19 @@ impl<T: Backend> Runner<T> {
         }
     }
 
+    /// Returns the explanation of a failure, with its experiment.
     fn why(&self, question: &Question) -> Option<String> {
-        Some(self.backend.with_world(|world| world.why(question))??.to_string())
+        let mut explanation = self.backend.with_world(|world| world.why(question))??;
+        if self.experiments != Experiments::Never {
+            explanation.reasons.extend(self.experiment(question, None));
+        }
+        Some(explanation.to_string())
+    }
+
+    /// Runs the experiment for a question, outside the lock of a live cluster.
+    pub(super) fn experiment(&self, question: &Question, client_id: Option<&str>) -> Vec<Reason> {
+        let prepared = self.backend.with_world(|world| Experiment::prepare(world, question, client_id));
+        experiment::reasons(prepared.flatten())
     }
 
     /// Splits an expectation into one per property, each with the query that explains its failure.

@@ -323,7 +323,7 @@ pub(super) const KEYWORDS: &[Keyword] = &[
         ],
         configs: true,
         doc: "Sets configuration keys of a topic, a group or one broker. If none of these is given, \
-             sets them for all brokers.",
+             sets them for all brokers. The topic can be an internal one, once it exists.",
         example: "alter-config t min.insync.replicas=1\nalter-config group=work share.delivery.count.limit=2\n\
                   alter-config unclean.leader.election.enable=#true",
         ..DEFAULTS

@@ -61,7 +61,7 @@ impl Verdicts {
 }
 
 #[expect(clippy::disallowed_methods, reason = "only this test reads the environment")]
-fn seeds(default: Range<u64>) -> Range<u64> {
+pub(crate) fn seeds(default: Range<u64>) -> Range<u64> {
     let Ok(text) = std::env::var("KLAMM_TEST_SEEDS") else { return default };
     match text.split_once("..") {
         Some((start, end)) => start.parse().unwrap()..end.parse().unwrap(),

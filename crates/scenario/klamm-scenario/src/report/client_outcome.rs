@@ -86,9 +86,10 @@ impl ClientOutcome {
     }
 
     /// Returns the client's name, which is `None` for the admin client, and the name of its error.
-    pub(crate) fn failure(&self) -> Option<(Option<&str>, &str)> {
+    /// A send has no final error here, because its outcomes include the attempts that are retried.
+    pub(crate) fn final_error(&self) -> Option<(Option<&str>, &str)> {
         let Status::Failed(error) = &self.status else { return None };
-        Some((self.client.as_deref(), error))
+        (self.operation != Operation::Send).then_some((self.client.as_deref(), error))
     }
 
     /// Renders the outcome. `index` is that of its line in `client_results`.

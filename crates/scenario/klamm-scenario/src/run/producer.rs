@@ -79,6 +79,8 @@ pub(crate) struct Producer {
     record_count: usize,
     /// The final results that have not been reported yet.
     record_results: Vec<RecordResult>,
+    /// The errors after which it has given up on a batch.
+    final_errors: Vec<StepError>,
 }
 
 /// A producer's transaction state.
@@ -212,6 +214,7 @@ impl Producer {
             polled_at: Timestamp::ZERO,
             record_count: 0,
             record_results: Vec::new(),
+            final_errors: Vec::new(),
         }
     }
 

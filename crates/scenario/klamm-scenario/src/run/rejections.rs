@@ -9,7 +9,8 @@ use super::Runner;
 use crate::backend::{Backend, DEFAULT_CLIENT_ID};
 use crate::report::ClientResult;
 
-/// The errors that were the results of the clients' operations, each after its `client.id`.
+/// The errors that were the results of the clients' operations other than sends, each after its
+/// `client.id`.
 #[derive(Debug, Clone, Default)]
 pub(super) struct FinalErrors(SortedSet<(String, String)>);
 
@@ -19,16 +20,9 @@ impl FinalErrors {
     }
 
     pub(super) fn add_results(&mut self, results: &[ClientResult]) {
-        for (client, error) in results.iter().filter_map(|result| result.outcome.as_ref()?.failure()) {
+        for (client, error) in results.iter().filter_map(|result| result.outcome.as_ref()?.final_error()) {
             self.add(client.unwrap_or(DEFAULT_CLIENT_ID), error);
         }
-    }
-
-    /// Returns `true` if no client retries after the requests' error, or if theirs has given up.
-    fn includes(&self, rejected: &RejectedRequests) -> bool {
-        let code = rejected.rejection.code;
-        let is_recoverable = code.is_retriable() || is_membership_error(code);
-        !is_recoverable || self.0.contains(&(rejected.client_id.to_string(), code.name().to_owned()))
     }
 }
 
@@ -38,13 +32,22 @@ impl<T: Backend> Runner<T> {
         let mut sentences = Vec::new();
         self.backend.with_world(|world| {
             let all = world.history().rejected_requests();
-            for rejected in all.iter().filter(|rejected| self.final_errors.includes(rejected)) {
+            for rejected in all.iter().filter(|rejected| self.is_final(rejected)) {
                 if !is_stated(rejected, all, stated) {
                     sentences.push(describe_rejected(world, rejected));
                 }
             }
         });
         sentences
+    }
+
+    /// Returns `true` if no client retries after the requests' error, or if theirs has given up.
+    fn is_final(&self, rejected: &RejectedRequests) -> bool {
+        let (client_id, code) = (rejected.client_id.to_string(), rejected.rejection.code);
+        let is_recoverable = code.is_retriable() || is_membership_error(code);
+        !is_recoverable
+            || self.producers.get(&client_id).is_some_and(|producer| producer.has_given_up_after(code))
+            || self.final_errors.0.contains(&(client_id, code.name().to_owned()))
     }
 }
 

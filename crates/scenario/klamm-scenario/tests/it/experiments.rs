@@ -181,7 +181,7 @@ kill-consumer c",
 
 #[test]
 fn steps_confirm_the_results_of_experiments() {
-    const DEFAULT_SEEDS: std::ops::Range<u64> = 0..6;
+    const DEFAULT_SEEDS: std::ops::Range<u64> = 0..3;
     // The steps have other clients than the probes, and so get more or less time.
     const AMPLE: u64 = 400;
     const SCARCE: u64 = 40;

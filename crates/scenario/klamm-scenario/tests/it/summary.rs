@@ -203,7 +203,7 @@ fn internal_topic_can_be_altered_and_reassigned() {
         "config offsets.topic.replication.factor=1\ntopic t\nconsumer c group=g\nsubscribe c t\npoll c\n\
          reassign __consumer_offsets-0 to=\"2,3\"\nexpect-eventually { partition __consumer_offsets-0 isr=\"2,3\"; }\n\
          alter-config __consumer_offsets max.message.bytes=20\n\
-         commit c t-0 offset=0 error=INVALID_COMMIT_OFFSET_SIZE",
+         commit c t-0 offset=0 error=UNKNOWN_SERVER_ERROR",
     );
     let failure = failure_of("topic t\nalter-config __consumer_offsets max.message.bytes=10");
     assert!(failure.contains("UNKNOWN_TOPIC_OR_PARTITION"), "{failure}");
@@ -227,6 +227,15 @@ fn summary_has_the_reason_for_each_final_rejection() {
 fn summary_leaves_out_errors_after_which_a_retry_has_succeeded() {
     let lines = "topic t\nproducer p java-defaults=#true\nfault Produce error=NOT_ENOUGH_REPLICAS first=2\nproduce p a";
     assert_eq!(quiet(lines), "A\nPASSED\n");
+}
+
+#[test]
+fn summary_has_the_last_error_of_a_record_that_has_expired() {
+    let text = quiet(
+        "topic t replicas=\"1,2\" min.insync.replicas=2\nproducer p java-defaults=#true delivery-timeout=40s\nstop 2\n\
+         produce p a error=REQUEST_TIMED_OUT\nstart 2\nproduce p b",
+    );
+    assert!(text.contains("rejected    Client p got NOT_ENOUGH_REPLICAS for "), "{text}");
 }
 
 #[test]

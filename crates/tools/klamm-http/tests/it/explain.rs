@@ -45,7 +45,9 @@ fn why_explains_partitions_and_events() {
     request_json(at, "POST /v1/steps", "fault Produce client=a do=hold");
     let is_held = |client: &str| {
         let query = format!("partition=t-0&about=produce&client_id={client}");
-        sentences(at, &query)[0].contains("stops the Produce requests")
+        sentences(at, &query)
+            .iter()
+            .any(|sentence| sentence.contains("a copy of this cluster, healing fault"))
     };
     assert!(is_held("a") && !is_held("b"));
 

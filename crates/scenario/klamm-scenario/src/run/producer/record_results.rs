@@ -85,6 +85,13 @@ impl Producer {
     pub(super) fn on_complete(&mut self, at: usize, error: &StepError, offset: i64) {
         let batch = &self.batches[at];
         let status = if !error.is_none() {
+            // A batch that expires has failed because of the error of its last attempt.
+            let has_expired = error.is_one_of(&[ErrorCode::RequestTimedOut]);
+            for error in batch.progress.last_error.iter().filter(|_| has_expired).chain([error]) {
+                if !self.final_errors.contains(error) {
+                    self.final_errors.push(error.clone());
+                }
+            }
             let may_be_written = batch.attempts.len() > batch.progress.rejections;
             SendStatus::Failed { error: error.to_string(), may_be_written }
         } else if batch.acks == 0 {
@@ -93,6 +100,11 @@ impl Producer {
             SendStatus::Acknowledged { offset }
         };
         self.push_record_result(at, status);
+    }
+
+    /// Returns `true` if the producer has given up on a batch after this error.
+    pub(in crate::run) fn has_given_up_after(&self, code: ErrorCode) -> bool {
+        self.final_errors.contains(&code.into())
     }
 
     /// Takes the status of the records that are new or have changed since the last call.

@@ -150,7 +150,7 @@ pub(super) fn check_waits(play: &Play, verdicts: &mut Verdicts) {
     verdicts.check("every delay has a reason", unexplained.is_empty(), || {
         format!("API keys {unexplained:?}\n{}", play.script)
     });
-    let errors = play.inspect(|world| Vec::from_iter(world.history().unexplained_errors()));
+    let errors = play.inspect(|world| world.history().unexplained_errors().to_vec());
     verdicts.check("every error has a reason", errors.is_empty(), || {
         format!("API keys and codes {errors:?}\n{}", play.script)
     });

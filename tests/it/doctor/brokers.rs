@@ -48,6 +48,13 @@ fn non_preferred_leader_is_reported() {
     assert_eq!(names(&finding), ["orders-2"]);
     assert_eq!(finding.subjects[0].detail, format!("led by {other} instead of {leader}"));
     assert!(finding.commands[0].ends_with("--election-type preferred --topic orders --partition 2"));
+    // The replicas are evenly assigned, so nothing needs to be reassigned.
+    let limits = Thresholds { leader_skew_percent: 10, leader_skew_partitions: 0, ..limits() };
+    let uneven = find_with(&cluster, "leaders-uneven", &limits);
+    assert!(
+        matches!(&uneven.commands[..], [elect] if elect.contains("--election-type preferred")),
+        "{uneven:?}"
+    );
 }
 
 #[test]

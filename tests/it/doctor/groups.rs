@@ -23,25 +23,37 @@ fn lagging_and_stuck_group_is_reported() {
     let found = diagnose(&at, &strict);
     assert_eq!((kinds(&found), names(&found[0])), (vec!["group-behind"], vec!["billing"]));
     assert_eq!(found[0].subjects[0].detail, "15 records behind");
+    // Another consumer could not share one partition's backlog.
+    assert!(!found[0].advice.contains("add consumers"), "{found:?}");
+    let found = findings(&observe(&at, WATCH), &strict);
+    let behind = found.iter().find(|finding| finding.kind == "group-behind").unwrap();
+    assert!(behind.advice.contains("commit nothing"), "{behind:?}");
     let found = findings(&observe(&at, WATCH), &limits());
     assert_eq!((kinds(&found), names(&found[0])), (vec!["group-stands-still"], vec!["billing in orders-1"]));
     assert!(found[0].subjects[0].detail.starts_with("stuck at offset 5 with lag 15, assigned to klamm "));
+    produce(&at, "orders", 2, 20);
+    member.commit("orders", 2, 5);
+    assert!(diagnose(&at, &strict)[0].advice.contains("add consumers"));
 }
 
 #[test]
 fn constantly_rebalancing_group_is_reported() {
-    let cluster = healthy().start_blocking().unwrap();
-    let at = cluster.bootstrap_servers();
-    let member = Member::join(&at, "billing", "orders", 6);
-    let other = member.start_rebalance(&at);
-    let found = wait_until(TIMEOUT, || {
-        findings(&observe(&at, WATCH), &limits())
-            .into_iter()
-            .find(|finding| finding.kind == "group-rebalances")
-    });
-    assert_eq!(found.unwrap().subjects[0].detail, "PreparingRebalance, rebalanced in 3 of 3 samples");
-    drop(cluster);
-    other.join().unwrap();
+    for (max_bytes, is_limit_named) in [("1048588", false), ("5000", true)] {
+        let cluster = healthy().config("message.max.bytes", max_bytes).start_blocking().unwrap();
+        let at = cluster.bootstrap_servers();
+        let member = Member::join(&at, "billing", "orders", 6);
+        let other = member.start_rebalance(&at);
+        let found = wait_until(TIMEOUT, || {
+            findings(&observe(&at, WATCH), &limits()).into_iter().find(|finding| {
+                finding.kind == "group-rebalances" && finding.advice.contains("is 5000") == is_limit_named
+            })
+        });
+        let found = found.unwrap();
+        assert_eq!(found.subjects[0].detail, "PreparingRebalance, rebalanced in 3 of 3 samples");
+        assert!(!found.advice.contains("max.poll"), "{found:?}");
+        drop(cluster);
+        other.join().unwrap();
+    }
 }
 
 #[test]

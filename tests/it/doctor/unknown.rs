@@ -146,7 +146,8 @@ fn eligible_leaders_are_read_from_every_page() {
     assert_eq!(subjects(&report, "no-leader"), expected);
     assert_eq!(
         finding(&report, "no-leader")["advice"],
-        "Start broker 3 on its host: it has all acknowledged records."
+        "Start broker 3 on its host: it has all acknowledged records. \
+         If it is already running, check that it can reach the controllers."
     );
 }
 
@@ -165,7 +166,7 @@ fn unknown_eligible_leader_is_not_guessed() {
         finding["advice"]
             .as_str()
             .unwrap()
-            .ends_with("it is unknown which replica has all acknowledged records."),
+            .contains("it is unknown which replica has all acknowledged records."),
         "{finding:#}"
     );
     assert_eq!(finding["alternative"], Value::Null);

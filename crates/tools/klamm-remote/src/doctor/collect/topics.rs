@@ -49,6 +49,7 @@ impl Collector {
                 name,
                 is_internal: topic.is_internal,
                 min_isr: None,
+                max_message_bytes: None,
                 partitions,
             });
         }
@@ -58,7 +59,7 @@ impl Collector {
     /// Fetches the topic details that the Metadata response does not contain.
     pub(super) fn collect_topics(&mut self) {
         let (connection, observed) = (&mut self.bootstrap_connection, &mut self.observed);
-        if let Err(error) = fetch_min_isr(connection, &mut observed.topics) {
+        if let Err(error) = fetch_configs(connection, &mut observed.topics) {
             observed.gaps.push(Gap::of_error(Area::Durability, "min.insync.replicas", &error));
         }
         for topic in &mut observed.topics {
@@ -69,15 +70,18 @@ impl Collector {
     }
 }
 
-fn fetch_min_isr(connection: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
-    const KEY: &str = "min.insync.replicas";
+fn fetch_configs(connection: &mut Connection, topics: &mut [Topic]) -> anyhow::Result<()> {
+    const MIN_ISR: &str = "min.insync.replicas";
+    const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
     let names: Vec<_> = topics.iter().map(|topic| topic.name.as_str()).collect();
-    let mut described = describe_configs(connection, TOPIC_RESOURCE, &names, &[KEY])?;
+    let mut described = describe_configs(connection, TOPIC_RESOURCE, &names, &[MIN_ISR, MAX_MESSAGE_BYTES])?;
     let mut errors = Vec::new();
     for topic in topics {
         let configs = described.remove(&topic.name).unwrap_or_else(|| Ok(Default::default()));
         let value = configs.and_then(|configs| {
-            let value = configs.get(KEY).and_then(|value| value.as_ref()?.parse().ok());
+            topic.max_message_bytes =
+                configs.get(MAX_MESSAGE_BYTES).and_then(|value| value.as_ref()?.parse().ok());
+            let value = configs.get(MIN_ISR).and_then(|value| value.as_ref()?.parse().ok());
             value.context("the broker did not report the value")
         });
         match value {

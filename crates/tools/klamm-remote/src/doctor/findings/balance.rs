@@ -4,6 +4,7 @@ use klamm_sorted::{DynSort as _, SortedMap};
 
 use super::reassignment::reassignment_commands;
 use super::{Area, Finding, RuleContext, Severity, Subject, bytes, count};
+use crate::doctor::observed::Partition;
 
 const ADVICE: &str = "Reassign partitions: the first command generates a plan, and the second executes it.";
 
@@ -11,12 +12,18 @@ fn reassign_all_topics(context: RuleContext<'_>) -> Vec<String> {
     reassignment_commands(context, context.observed.topics.iter().filter(|topic| !topic.is_internal)).into()
 }
 
-pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
-    let mut leader_count: SortedMap<i32, i64> =
+/// Returns the number of partitions for which `select` returns each broker.
+fn count_by_broker(context: RuleContext<'_>, select: fn(&Partition) -> Option<i32>) -> SortedMap<i32, i64> {
+    let mut counts: SortedMap<i32, i64> =
         context.observed.brokers.iter().map(|broker| (broker.id, 0)).collect();
-    for leader in context.observed.partitions().filter_map(|(_, partition)| partition.leader) {
-        *leader_count.entry(leader).or_default() += 1;
+    for broker in context.observed.partitions().filter_map(|(_, partition)| select(partition)) {
+        *counts.entry(broker).or_default() += 1;
     }
+    counts
+}
+
+pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
+    let leader_count = count_by_broker(context, |partition| partition.leader);
     if context.observed.has_hidden_topics
         || !context.thresholds.is_leader_skewed(leader_count.values().copied())
     {
@@ -28,7 +35,16 @@ pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
         let leader_count = usize::try_from(leader_count).unwrap_or(0);
         Subject::new(format!("broker {id}"), format!("leads {}", count(leader_count, "partition")))
     };
-    let mut commands = reassign_all_topics(context);
+    let preferred_count = count_by_broker(context, |partition| partition.replicas.first().copied());
+    let (advice, mut commands) = if context.thresholds.is_leader_skewed(preferred_count.into_values()) {
+        let advice = format!(
+            "{ADVICE} Once the reassignment has finished, the third runs a preferred leader election."
+        );
+        (advice, reassign_all_topics(context))
+    } else {
+        let advice = "The preferred replicas are evenly distributed. Once they are in sync, run a preferred leader election.";
+        (advice.to_owned(), Vec::new())
+    };
     let elect =
         context.tool("kafka-leader-election").raw_args("--election-type preferred --all-topic-partitions");
     commands.push(elect.text());
@@ -40,9 +56,7 @@ pub(super) fn leaders(context: RuleContext<'_>) -> Option<Finding> {
         impact: "Clients produce to and fetch from leaders, so some brokers are busy while others are idle.",
         since: None,
         subjects: subjects.into_iter().map(subject).collect(),
-        advice: format!(
-            "{ADVICE} Once the reassignment has finished, the third runs a preferred leader election."
-        ),
+        advice,
         commands,
         fallback: None,
     })

@@ -18,16 +18,17 @@ pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
     }
     let refused = context.observed.brokers.iter().filter(|broker| broker.is_refused);
     let refused: Vec<_> = refused.map(|broker| broker.id).collect();
-    let fix_address = "advertised.listeners in the broker's server.properties to an address that clients can \
-         reach, and restart the broker. If the address is correct, check whether the broker is hung or a \
-         firewall blocks the connection.";
-    let advice = match refused[..] {
-        [] => format!("Set {fix_address}"),
-        _ => format!(
+    let check_address = "that this host can reach the address, and that the broker listens and responds there. If \
+         the address is wrong, correct advertised.listeners in the broker's server.properties, and restart it.";
+    let (advice, commands) = if refused.is_empty() {
+        (format!("Check {check_address}"), Vec::new())
+    } else {
+        let advice = format!(
             "Broker {} is probably down, because nothing listens at its address: start it on its host. If \
-             it is running, set {fix_address}",
+             it is running, check {check_address}",
             list(refused)
-        ),
+        );
+        (advice, vec![START_BROKER.to_owned()])
     };
     Some(Finding {
         kind: "unreachable",
@@ -39,7 +40,7 @@ pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
         since: None,
         subjects,
         advice,
-        commands: vec![START_BROKER.to_owned()],
+        commands,
         fallback: None,
     })
 }
@@ -47,6 +48,9 @@ pub(super) fn unreachable(context: RuleContext<'_>) -> Option<Finding> {
 /// The command that starts a broker. Run it on the broker's host, in the Kafka installation
 /// directory.
 pub(super) const START_BROKER: &str = "bin/kafka-server-start.sh -daemon config/server.properties";
+
+/// The advice for an offline broker, which may only be cut off.
+pub(super) const IF_RUNNING: &str = "If it is already running, check that it can reach the controllers.";
 
 pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
     let offline = &context.observed.offline_brokers;
@@ -72,9 +76,10 @@ pub(super) fn offline(context: RuleContext<'_>) -> Option<Finding> {
              are falling behind.",
         since: None,
         subjects: offline.iter().map(affected).collect(),
-        advice: "Start the broker on its host. If the host is permanently lost, start a replacement with \
-             the same node.id."
-            .to_owned(),
+        advice: format!(
+            "If the broker has stopped, start it on its host. {IF_RUNNING} If the host is permanently lost, start a \
+             replacement with the same node.id."
+        ),
         commands: vec![START_BROKER.to_owned()],
         fallback: decommission(context),
     })

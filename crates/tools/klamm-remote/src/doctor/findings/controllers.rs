@@ -21,8 +21,8 @@ pub(super) fn unavailable(context: RuleContext<'_>) -> Option<Finding> {
              offline.",
         since: None,
         subjects: vec![Subject::new("controllers", reason)],
-        advice: "Start the controllers on their hosts, until a majority is running and they can reach \
-             each other."
+        advice: "Check that a majority of the controllers is running, and that they and the brokers can reach each \
+             other. Start those that have stopped."
             .to_owned(),
         // Kafka's tools cannot help, because brokers forward their requests to the controllers.
         commands: vec![START_CONTROLLER.to_owned()],
@@ -62,8 +62,9 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
              controllers is lost, no metadata changes are possible.",
         since: lagging.iter().filter_map(|voter| voter.caught_up).min(),
         subjects: lagging.iter().map(subject).collect(),
-        advice: "Check that the controller is running and can reach the other controllers, then restart it."
-            .to_owned(),
+        advice:
+            "Check that the controller is running and can reach the other controllers, and check its log."
+                .to_owned(),
         commands: vec![context.tool("kafka-metadata-quorum").raw_args("describe --replication").text()],
         fallback: None,
     })

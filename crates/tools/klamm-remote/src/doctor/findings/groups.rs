@@ -4,15 +4,19 @@ use std::cmp::Reverse;
 use std::fmt::{Display, Write as _};
 
 use klamm_common::state::{GroupState, GroupType};
-use klamm_sorted::DynSort as _;
+use klamm_sorted::{DynSort as _, SortedMap, SortedSet};
 
 use super::offsets::missed;
-use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, records};
+use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list, records};
 use crate::doctor::observed::{Backlog, Group, GroupPosition, MARKER_LAG, PartitionId, PositionStatus};
 use crate::doctor::shell::ToolCommand;
 
 /// Maximum number of groups or partitions for which a command is suggested.
 pub(super) const MAX_COMMANDS: usize = 3;
+/// The rate from which a lag grows or shrinks, in records per second.
+const MIN_GROWTH: f64 = 0.05;
+/// Kafka's default of `max.message.bytes`.
+const DEFAULT_MAX_MESSAGE_BYTES: i64 = 1_048_588;
 
 /// Returns the Kafka tool for the group's type.
 pub(super) fn tool(context: RuleContext<'_>, group: &Group) -> ToolCommand {
@@ -61,8 +65,8 @@ fn lag_subject(context: RuleContext<'_>, group: &Group) -> Subject {
     let is_exact = group.lag().is_some() && !context.observed.has_hidden_topics;
     let lag = format!("{}{}", if is_exact { "" } else { "at least " }, records(group.known_lag()));
     let detail = match context.observed.growth(group, None) {
-        Some(growth) if growth >= 0.05 => format!("{lag} behind, growing by {growth:.1}/s"),
-        Some(growth) if growth <= -0.05 => format!("{lag} behind, shrinking by {:.1}/s", -growth),
+        Some(growth) if growth >= MIN_GROWTH => format!("{lag} behind, growing by {growth:.1}/s"),
+        Some(growth) if growth <= -MIN_GROWTH => format!("{lag} behind, shrinking by {:.1}/s", -growth),
         _ => format!("{lag} behind"),
     };
     Subject::new(&group.name, detail)
@@ -136,6 +140,33 @@ pub(super) fn blocked(context: RuleContext<'_>) -> Option<Finding> {
     })
 }
 
+/// Returns whether a member has a backlog in several partitions, so that a new one could take some.
+fn has_overloaded_member(group: &Group) -> bool {
+    let behind =
+        group.consumed().filter(|(_, position)| position.visible_lag().is_some_and(|lag| lag > MARKER_LAG));
+    let owners: Vec<_> = behind.filter_map(|(_, position)| position.member.as_ref()).collect();
+    SortedSet::from_iter(&owners).len() < owners.len()
+}
+
+/// Returns a sentence for each way in which groups are behind.
+fn lag_advice(context: RuleContext<'_>, groups: &[&Group]) -> String {
+    let mut names: SortedMap<&str, Vec<&str>> = SortedMap::new();
+    for group in groups {
+        let advice = if group.consumed().any(|(id, position)| is_stalled(context, group, id, position)) {
+            "some consumers commit nothing, so check their logs first"
+        } else if context.observed.growth(group, None).is_some_and(|growth| growth <= -MIN_GROWTH) {
+            "the lag is shrinking, so act only if that is too slow"
+        } else if has_overloaded_member(group) {
+            "if the lag does not shrink, add consumers, up to one per partition, or make them faster"
+        } else {
+            "if the lag does not shrink, make the consumers faster, because none is behind in several partitions"
+        };
+        names.entry(advice).or_default().push(&group.name);
+    }
+    Vec::from_iter(names.into_iter().map(|(advice, names)| format!("For {}: {advice}.", list(names))))
+        .join(" ")
+}
+
 pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
     let has_high_lag = |group: &&Group| {
         let readable = group.consumed().filter(|(id, position)| !is_blocked(context, group, id, position));
@@ -154,7 +185,7 @@ pub(super) fn lagging(context: RuleContext<'_>) -> Option<Finding> {
         impact: "Records are processed late, and are missed if retention deletes them before they are consumed.",
         since: None,
         subjects: groups.iter().map(|group| lag_subject(context, group)).collect(),
-        advice: "Add consumers, up to one per partition, or make the consumers faster.".to_owned(),
+        advice: lag_advice(context, &groups),
         commands: describe_subjects(context, groups),
         fallback: None,
     })
@@ -214,8 +245,7 @@ pub(super) fn stalled(context: RuleContext<'_>) -> Option<Finding> {
         severity: Severity::Warning,
         area: Area::Groups,
         title: format!("Consumers are stalled on {}", count(subjects.len(), "partition")),
-        impact: "The groups have members and unread records, but commit no progress: a consumer is hung, \
-             or keeps failing on the same record.",
+        impact: "The groups have members and unread records, but committed no progress while they were sampled.",
         since: None,
         subjects,
         advice: "Check the log of the assigned consumer, and restart it if it is hung.".to_owned(),
@@ -231,6 +261,30 @@ fn rebalances(context: RuleContext<'_>, name: &str) -> u64 {
     let history: Vec<_> = samples.filter(|group| group.members.is_some()).collect();
     let rebalanced = |pair: &&[&Group]| pair[1].is_rebalancing() || pair[0].generation != pair[1].generation;
     history.windows(2).filter(rebalanced).count() as u64
+}
+
+/// Returns where to find the reason for the rebalances, which no request of an admin client shows.
+fn rebalance_advice(context: RuleContext<'_>, groups: &[&Group]) -> String {
+    let coordinators = SortedSet::from_iter(groups.iter().map(|group| group.coordinator));
+    let mut advice = format!(
+        "The samples do not show why. Read the reason for each rebalance in the log of the coordinator, broker {}.",
+        list(coordinators)
+    );
+    let never_completes = |group: &&Group| {
+        let mut samples = context.observed.groups.iter().filter_map(|sample| sample.group(&group.name));
+        group.group_type() == Some(GroupType::Classic) && samples.all(Group::is_rebalancing)
+    };
+    let limit = context.observed.topic("__consumer_offsets").and_then(|topic| topic.max_message_bytes);
+    if let Some(limit) = limit.filter(|limit| *limit < DEFAULT_MAX_MESSAGE_BYTES)
+        && groups.iter().any(never_completes)
+    {
+        let _ = write!(
+            advice,
+            " A rebalance completes only if the whole assignment fits in one record of __consumer_offsets, whose \
+             max.message.bytes is {limit}, below Kafka's default."
+        );
+    }
+    advice
 }
 
 pub(super) fn rebalancing(context: RuleContext<'_>) -> Option<Finding> {
@@ -256,9 +310,7 @@ pub(super) fn rebalancing(context: RuleContext<'_>) -> Option<Finding> {
              processed twice.",
         since: None,
         subjects: groups.iter().map(subject).collect(),
-        advice: "Members keep joining and leaving, or exceed max.poll.interval.ms between polls. Lower \
-             max.poll.records, or raise max.poll.interval.ms."
-            .to_owned(),
+        advice: rebalance_advice(context, &groups),
         commands: describe_subjects(context, groups),
         fallback: None,
     })
@@ -288,7 +340,9 @@ pub(super) fn abandoned(context: RuleContext<'_>) -> Option<Finding> {
              partitions manually.",
         since: None,
         subjects: groups.iter().map(|group| lag_subject(context, group)).collect(),
-        advice: "Start the consumers.".to_owned(),
+        advice:
+            "If the consumers should be running, check that they are, and that they can join their group."
+                .to_owned(),
         fallback: Some(delete(context, groups.first()?)),
         commands: describe_subjects(context, groups),
     })

@@ -42,8 +42,8 @@ pub(super) fn expired(context: RuleContext<'_>) -> Option<Finding> {
              consumers also skip the records that remain.",
         since: None,
         subjects,
-        advice: "To read the remaining records, stop the group and reset it to the start of the log. Raise \
-             the topic's retention, or keep the consumers running."
+        advice: "To read the remaining records, stop the group and reset it to the start of the log. If \
+             retention deleted the others, raise the topic's retention, or keep the consumers running."
             .to_owned(),
         commands,
         fallback: None,

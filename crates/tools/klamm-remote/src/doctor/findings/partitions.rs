@@ -3,7 +3,7 @@
 
 use klamm_sorted::{SortedMap, SortedSet};
 
-use super::brokers::START_BROKER;
+use super::brokers::{IF_RUNNING, START_BROKER};
 use super::{Area, Fallback, Finding, RuleContext, Severity, Subject, count, list};
 use crate::doctor::observed::{Partition, PartitionId, Topic};
 
@@ -67,6 +67,9 @@ fn restart_advice<'a>(context: RuleContext<'_>, partitions: impl Iterator<Item =
         format!("Start broker {} on its host: {reason}.", list(brokers))
     };
     let mut advice: Vec<_> = stopped.into_iter().map(sentence).collect();
+    if !advice.is_empty() {
+        advice.push(IF_RUNNING.to_owned());
+    }
     if !running.is_empty() {
         advice.push(format!(
             "Broker {} is running but is not elected: check its log directories.",
@@ -128,7 +131,7 @@ fn catch_up(context: RuleContext<'_>, partitions: &[(&Topic, &Partition)]) -> (S
     let mut advice = Vec::new();
     let mut commands = Vec::new();
     if !offline.is_empty() {
-        advice.push(format!("Start broker {} on its host.", list(offline)));
+        advice.push(format!("Start broker {} on its host. {IF_RUNNING}", list(offline)));
         commands.push(START_BROKER.to_owned());
     }
     if !lagging.is_empty() {

@@ -71,8 +71,9 @@ pub(super) fn stalled(context: RuleContext<'_>) -> Option<Finding> {
         let list = context.tool("kafka-reassign-partitions").raw_args("--list").text();
         ("Check that the new replica's broker is running, and check its log, disks and network.", vec![list])
     } else {
-        let advice = "A replication throttle limits the copy. Raise it above the rate at which the partitions \
-             are written, and remove it when the reassignment has finished.";
+        let advice = "A replication throttle applies to the copy. Raise it above the rate at which the partitions \
+             are written, and remove it when the reassignment has finished. If the copy is slower than the \
+             throttle, check the new replica's broker instead.";
         (advice, throttles.iter().map(raise).collect())
     };
     Some(Finding {

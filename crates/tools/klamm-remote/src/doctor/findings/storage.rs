@@ -47,9 +47,10 @@ pub(super) fn failed(context: RuleContext<'_>) -> Option<Finding> {
              depend on their other replicas until it is restored.",
         since: None,
         subjects: failed.iter().map(|(broker, dir)| subject(broker, dir, reason(dir))).collect(),
-        advice: "Repair or replace the disk, check that the broker has write permission, and restart the \
-             broker."
-            .to_owned(),
+        advice:
+            "The broker's log has the I/O error. Correct it, for example by freeing space, restoring the \
+             permissions or replacing the disk, and restart the broker."
+                .to_owned(),
         commands: vec![describe(context, ids)],
         fallback: None,
     })
@@ -84,8 +85,8 @@ pub(super) fn nearly_full(context: RuleContext<'_>) -> Option<Finding> {
              the last one.",
         since: None,
         subjects: full.iter().map(|(broker, dir)| subject(broker, dir, detail(dir))).collect(),
-        advice: "Find the largest topics and reduce their retention (retention.ms, retention.bytes), or \
-             give the broker a larger disk."
+        advice: "If Kafka's logs take the space, reduce the retention of the largest topics (retention.ms, \
+             retention.bytes). Otherwise remove other files, or give the broker a larger disk."
             .to_owned(),
         commands: vec![describe(context, ids)],
         fallback: None,

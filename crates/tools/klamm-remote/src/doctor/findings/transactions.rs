@@ -59,7 +59,7 @@ pub(super) fn long_running(context: RuleContext<'_>) -> Option<Finding> {
         subjects,
         advice: "Check the producer. If it will not complete the transaction, abort it with the command \
              below (Kafka 4.1 and later). A transaction in PrepareCommit or PrepareAbort is waiting \
-             for a partition that has no leader."
+             for its markers instead, so check the leaders and the ISRs of its partitions."
             .to_owned(),
         commands,
         fallback: None,

@@ -130,6 +130,8 @@ pub struct Topic {
     pub is_internal: bool,
     /// `min.insync.replicas`, if reported.
     pub min_isr: Option<usize>,
+    /// `max.message.bytes`, if reported.
+    pub max_message_bytes: Option<i64>,
     /// Sorted by index.
     pub partitions: Vec<Partition>,
 }

@@ -1,6 +1,9 @@
 package klamm
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Error reports a rejected request or a cluster that failed to start.
 type Error struct {
@@ -11,7 +14,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("%s (%s)", e.Message, string(e.Name))
+	return fmt.Sprintf("%s: %s", string(e.Name), strings.TrimSpace(e.Message))
 }
 
 // Is makes errors.Is(err, klamm.ErrorName("UNKNOWN_TOPIC_OR_PARTITION")) true for errors of that name.

@@ -53,3 +53,13 @@ func TestFailedTestLogsFindings(t *testing.T) {
 		t.Errorf("%v:\n%s", err, output)
 	}
 }
+
+func TestFaultThatCannotApplyHasAShortErrorAboutItsOwnPartition(t *testing.T) {
+	t.Parallel()
+	cluster := klamm.Start(t, klamm.Topic("audit", 3, 3), klamm.Topic("orders", 1, 3))
+	cluster.BrokersDown()
+	err := cluster.Try(func(c *klamm.Cluster) { c.InsertPoisonPill("orders", 0) })
+	if err == nil || !strings.HasSuffix(err.Error(), "start or resume its brokers") || strings.Contains(err.Error(), "audit") {
+		t.Error(err)
+	}
+}

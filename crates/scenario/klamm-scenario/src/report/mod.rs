@@ -161,6 +161,8 @@ pub struct Failure {
     pub result: Option<Box<RequestResult>>,
     /// The fault, if the failure is that it never fired.
     pub unfired: Option<UnfiredFault>,
+    /// Whether the step cannot apply to the cluster. `actual` is then the whole reason.
+    pub is_inapplicable: bool,
 }
 
 impl Failure {

@@ -140,6 +140,9 @@ fn render_entry(entry: &TimelineEntry, before: &KnownState<'_>, style: Style, ou
         let _ = writeln!(out, "                {}", paint.yellow(&change.to_string()));
     });
     render_failures(entry, style, out);
+    if entry.failures.iter().any(|failure| failure.is_inapplicable) && !style.trace {
+        return;
+    }
     for explanation in &entry.blocked {
         let _ = writeln!(
             out,

@@ -87,7 +87,8 @@ impl<T: Backend> Runner<T> {
         }
         let has_error = has_failed || expects_error(step);
         let is_due = has_error || matches!(step, Step::Expect { .. }) || took >= MIN_WAIT;
-        if !is_due || failures.iter().any(|failure| failure.explanation.is_some()) {
+        if !is_due || failures.iter().any(|failure| failure.explanation.is_some() || failure.is_inapplicable)
+        {
             return;
         }
         let lacks_controller =

@@ -21,7 +21,11 @@ impl<T: Backend> Runner<T> {
         {
             Ok(planned) => planned,
             Err(reason) => {
-                return vec![Failure::new(format!("coordinator of {subject}"), "another broker", reason)];
+                return vec![Failure::inapplicable(
+                    format!("coordinator of {subject}"),
+                    "another broker",
+                    reason,
+                )];
             }
         };
         let fault = ClusterFault::MoveLeader { partition, to }.into();

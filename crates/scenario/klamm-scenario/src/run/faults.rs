@@ -47,7 +47,7 @@ impl<T: Backend> Runner<T> {
         for inject in all {
             let Some(id) = self.backend.next_fault_id() else { break };
             if let Err(error) = self.backend.check_fault(&inject.fault) {
-                return vec![Failure::new(inject.fault.to_string(), "a valid fault", error)];
+                return vec![Failure::inapplicable(inject.fault.to_string(), "a valid fault", error)];
             }
             if let Fault::Node { node, fault: NodeFault::Start | NodeFault::Restart } = inject.fault {
                 self.end_silence(node);
@@ -59,7 +59,7 @@ impl<T: Backend> Runner<T> {
             let known_warnings = self.backend.with_world(|world| world.fault_warnings().len()).unwrap_or(0);
             self.backend.command(Command::Inject { id, fault: Box::new(inject.fault.clone()) });
             if let Some(rejection) = self.backend.take_rejected_faults().pop() {
-                return vec![Failure::new(inject.fault.to_string(), "a valid fault", rejection)];
+                return vec![Failure::inapplicable(inject.fault.to_string(), "a valid fault", rejection)];
             }
             let warnings = self.backend.with_world(|world| world.fault_warnings()[known_warnings..].to_vec());
             self.client_results.extend(warnings.into_iter().flatten().map(Into::into));

@@ -352,7 +352,13 @@ impl Failure {
             explanation: None,
             unfired: None,
             result: None,
+            is_inapplicable: false,
         }
+    }
+
+    /// Creates the failure of a step that cannot apply.
+    fn inapplicable(subject: impl Into<String>, expected: &str, reason: impl Into<String>) -> Self {
+        Self { is_inapplicable: true, ..Self::new(subject, expected, reason) }
     }
 
     /// Creates a failure for a request whose result is not the expected one.

@@ -42,10 +42,10 @@ impl<T: Backend> Runner<T> {
     }
 
     pub(super) fn fail_over(&mut self, partition: &TopicPartition) -> Vec<Failure> {
-        let failure = |actual| vec![Failure::new(format!("failover of {partition}"), "a new leader", actual)];
+        let (subject, expected) = (format!("failover of {partition}"), "a new leader");
         let old = match self.leader_to_crash(partition) {
             Ok(leader) => leader,
-            Err(reason) => return failure(reason),
+            Err(reason) => return vec![Failure::inapplicable(subject, expected, reason)],
         };
         let stage = recipe::fail_over(partition, old);
         let failures = self.apply(&stage.actions);
@@ -57,7 +57,8 @@ impl<T: Backend> Runner<T> {
         });
         let Some(new) = self.observed().new_leader(partition, old) else {
             let timeout = observe::time(FAILOVER_TIMEOUT);
-            return failure(format!("broker {old} has crashed, but no replica took over within {timeout}"));
+            let actual = format!("broker {old} has crashed, but no replica took over within {timeout}");
+            return vec![Failure::new(subject, expected, actual)];
         };
         self.client_results.push(format!("{partition} failed over from broker {old} to broker {new}").into());
         Vec::new()
